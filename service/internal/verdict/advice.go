@@ -9,7 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A choice is the advice to remove a risk, or to accept it with flags. If it is enough to stop fewer nodes, it has no flags.
+// A choice is advice with two options: remove a risk with the remedy, or accept it by adding the flags. flags is empty if
+// the risk should not be accepted, for example because stopping fewer nodes avoids it.
 type choice struct{ cause, remedy, flags string }
 
 var (
@@ -38,8 +39,8 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the advice of r, with the flags of all reasons that have the same remedy. It offers no flags
-// while too many nodes stop.
+// stepsAmong returns the steps of r's advice. If several reasons have the same remedy, it combines their flags, so that
+// the remedy appears only once. It offers no flags if any reason says that too many nodes would stop.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
@@ -52,8 +53,8 @@ func (r *Reason) stepsAmong(reasons []Reason) []string {
 	return []string{choice{remedy: r.choice.remedy, flags: flags}.String()}
 }
 
-// failure returns the reason for failing partitions of internal topics, or nil if there are none.
-// The predicate says what happens to them.
+// failure returns the reason for failing partitions of internal topics, or nil if there are none. predicate is the end of
+// the message, such as "would have no coordinator".
 func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 	if failing == nil {
 		return nil
@@ -65,7 +66,7 @@ func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 	return s.reasonFor(&t, failing.String()+" "+predicate, filter(failing, Partition.lacksListener).brokers(func(p Partition) []int32 { return p.ToStart() }))
 }
 
-// topicFailure is failure for the partitions of a tally.
+// topicFailure is like failure, but takes the partitions from a tally.
 func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	if t.partitions == 0 {
 		return nil
@@ -73,12 +74,13 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	return s.reasonFor(t, t.String()+" "+predicate, distinct(t.noListener))
 }
 
-// reasonFor chooses the advice for the partitions of a tally. leaders would have to lead them, but lack the listener.
+// reasonFor returns a reason with the message, and with the advice that suits the partitions of a tally. leaders are the
+// brokers that would have to lead these partitions, but lack the listener that coordsvc uses.
 func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 	switch {
-	case t.obstacle == tooFewReplicas && s.whole: // writes fail now, and more replicas may need more brokers
+	case t.obstacle == tooFewReplicas && s.whole: // writes already fail, and more replicas may need new brokers
 		c := t.choice()
-		c.remedy = "Add replicas or lower min.insync.replicas for " + t.lasting.String()
+		c.remedy = "Add replicas or lower min.insync.replicas for " + t.withObstacle.String()
 		return c.reason(message)
 	case t.obstacle > noListener:
 		return t.choice().reason(message)
@@ -93,39 +95,41 @@ func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 	}
 }
 
-// choice is for a tally with an obstacle.
+// choice returns the advice for a tally that has an obstacle.
 func (t *tally) choice() choice {
 	if t.obstacle == tooManyStop {
 		return stopFewerBrokers
 	}
-	topics := t.lasting.String()
-	subject := english.Form(t.lasting.Count, topics, english.Count(t.lasting.Count, "topic"))
-	have := subject + english.Form(t.lasting.Count, " has", " have")
+
+	topics := t.withObstacle.String()
+	subject := english.Form(t.withObstacle.Count, topics, english.Count(t.withObstacle.Count, "topic"))
+	have := subject + english.Form(t.withObstacle.Count, " has", " have")
 	factorTooLow := "the replication factor is too low for " + subject
 	c := map[obstacle]choice{
 		oneReplica:         {cause: have + " only one replica", remedy: "Raise the replication factor of " + topics},
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	if t.obstacle == oneReplica && t.lasting.Count > 1 { // the others may have a lesser obstacle
+	if t.obstacle == oneReplica && t.withObstacle.Count > 1 { // some of the topics may have more than one replica
 		c.cause = factorTooLow
 	}
+
 	patterns := "PATTERN"
-	allNamed := t.lasting.Count <= maxNamed && len(t.lasting.Names) == t.lasting.Count
-	if allNamed && !slices.ContainsFunc(t.lasting.Names, isOddName) {
-		patterns = commas(t.lasting.Names)
+	allNamed := t.withObstacle.Count <= maxNamed && len(t.withObstacle.Names) == t.withObstacle.Count
+	if allNamed && !slices.ContainsFunc(t.withObstacle.Names, isInvalidName) {
+		patterns = commas(t.withObstacle.Names)
 	}
 	c.flags = shell.Line(shell.Flag("--ignore-topic", patterns)...)
 	return c
 }
 
-// isOddName reports whether --ignore-topic would refuse the name of a topic, or match other topics too.
+// isInvalidName reports whether --ignore-topic would refuse the name of a topic, or match other topics too.
 // Kafka allows no such name, but a broker can send one.
-func isOddName(topic string) bool {
+func isInvalidName(topic string) bool {
 	return CheckPattern(topic) != nil || strings.ContainsAny(topic, "*?")
 }
 
-// waitForReplicas returns a reason that ends when all replicas run and are in sync.
+// waitForReplicas returns a reason that goes away once all replicas are running and in sync.
 func (s *Stop) waitForReplicas(message string) *Reason {
 	r := &Reason{Message: message, Brokers: distinct(slices.Concat(s.lagging, s.down)), WaitingHelps: true}
 	r.cause = "an election or a reassignment has not finished"
@@ -151,7 +155,7 @@ func (s *Stop) waitForReplicas(message string) *Reason {
 	return r
 }
 
-// blameDown makes brokers that are down the cause of the reason, if there are any.
+// blameDown makes the given brokers, which are down, the cause of the reason. It does nothing if nodes is nil.
 func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	if nodes == nil {
 		return
@@ -159,12 +163,12 @@ func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	r.toStart = nodes
 	r.cause = s.facts.Evidence.DownClause(nodes)
 	r.action = s.outageWith(nodes).Advice()
-	if s.stalledOn != nil {
-		r.action += " Or cancel the reassignment to " + english.Brokers(distinct(s.stalledOn)) + "."
+	if s.moveWaitsFor != nil {
+		r.action += " Or cancel the reassignment to " + english.Brokers(distinct(s.moveWaitsFor)) + "."
 	}
 }
 
-// blameCutOff does the same for brokers that are cut off.
+// blameCutOff makes the given brokers, which are cut off, the cause of the reason. It does nothing if nodes is nil.
 func (s *Stop) blameCutOff(r *Reason, nodes []int32) {
 	if nodes == nil {
 		return

@@ -9,18 +9,21 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// A damage sorts the partitions that are not in order now, whatever stops, by what their clients notice.
+// A damage counts the partitions that are already failing or under-replicated, regardless of the stop. It groups them by
+// what their clients notice.
 type damage struct {
 	failures // of user topics
 
 	noListener, lagging tally
-	// Metadata doesn't show these yet, or can't without a quorum.
-	internal, user stalled
-	// coordinators has the failures of each internal topic, by key type.
+	// These partitions of internal topics and of user topics are stuck on a failed broker. Metadata doesn't show that
+	// yet, and never will while the controller quorum is down.
+	internal, user stuckPartitions
+	// coordinators holds the failures of each internal topic, by key type.
 	coordinators [kafkawire.KeyTypeShare + 1]failures
 }
 
-// failures has the partitions that Metadata shows to have no leader, or too few in-sync replicas for a write.
+// failures counts the partitions that, according to Metadata, have no leader (onlyReplica and leaderless) or too few
+// in-sync replicas for a write (refusing).
 type failures struct {
 	onlyReplica, leaderless, refusing tally
 }
@@ -54,13 +57,14 @@ func (r *Report) IsOutage() bool {
 	return r.facts.Evidence.Frozen || r.damage.fails() || r.unserved != nil
 }
 
-// stalled has the partitions that wait for a broker that fails, although Kafka still lists it.
-type stalled struct {
+// stuckPartitions counts the partitions whose leader or in-sync follower has failed, although Kafka still lists that
+// broker.
+type stuckPartitions struct {
 	byLeader, byFollower tally
 }
 
-// noteStalled counts a partition if it is stalled, and reports whether it is.
-func (s *Stop) noteStalled(topic string, p *placement) bool {
+// noteStuck counts a partition if it is stuck on a failed leader or follower, and reports whether it did.
+func (s *Stop) noteStuck(topic string, p *placement) bool {
 	if p.leaderless() || !slices.ContainsFunc(p.InSync, s.failingBrokers.Has) {
 		return false
 	}
@@ -126,6 +130,7 @@ func (s *Stop) damageClauses() (list []string) {
 			list = append(list, t.String()+when+english.Form(t.partitions, singular, plural))
 		}
 	}
+
 	for n := range s.facts.Topics {
 		topic := &s.facts.Topics[n]
 		list = append(list, d.coordinators[topic.KeyType].coordinatorClauses(topic, when)...)
@@ -147,11 +152,12 @@ func (s *Stop) damageClauses() (list []string) {
 	}
 	const tooFew = " fewer in-sync replicas than min.insync.replicas, so writes with acks=all fail"
 	add(&d.refusing, "has"+tooFew, "have"+tooFew)
+
 	where := ""
 	if nodes := distinct(d.lagging.awaited); nodes != nil {
 		where = ", with " + english.Brokers(nodes) + " out of the ISR"
 	}
-	if d.lagging.topics.Count >= maxNamed { // a broker that is down lags in all its topics, so names do not help
+	if d.lagging.topics.Count >= maxNamed { // a broker that is down lags in all its topics, so naming a few is useless
 		d.lagging.topics.Names = nil
 	}
 	if d.lagging.partitions > 0 {
@@ -160,7 +166,7 @@ func (s *Stop) damageClauses() (list []string) {
 	return list
 }
 
-// onlyHost names the brokers that have the only replicas.
+// onlyHost names the brokers that host the offline single-replica partitions, such as "one of brokers 2 and 3".
 func (f *failures) onlyHost() string {
 	return english.Form(len(f.onlyReplica.awaited), "broker ", "one of brokers ") + english.And(distinct(f.onlyReplica.awaited))
 }

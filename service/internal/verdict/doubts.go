@@ -10,34 +10,35 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A doubt is a gap in the topics of users or in the quorum. It could change the verdict. If it does
-// not decide, the first sentence names it.
+// A doubt is a gap (a fact that coordsvc could not check) that could change the verdict, such as a hidden topic or an
+// unreadable quorum. If a doubt doesn't make the verdict Unknown, the verdict's message mentions it as not checked.
 type doubt struct {
 	inspect.Gap
 
-	decides bool // the verdict is Unknown
+	decides bool // the doubt makes the verdict Unknown
 }
 
-// unseenSettings are topics whose settings are missing for the same cause.
-type unseenSettings struct {
+// unreadConfigs lists topics whose configs could not be read, all for the same cause.
+type unreadConfigs struct {
 	cause  inspect.Cause
 	topics TopicList
 }
 
-func (s *Stop) noteSettings(topic *inspect.UserTopic) {
-	if topic.MinInSync > 0 || topic.NotSeen == nil || !s.missesConfigs(*topic.NotSeen) {
+func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
+	if topic.MinInSync > 0 || topic.NotSeen == nil || !s.needsConfigs(*topic.NotSeen) {
 		return
 	}
-	i := slices.IndexFunc(s.noSettings, func(u unseenSettings) bool { return u.cause == *topic.NotSeen })
+	i := slices.IndexFunc(s.noConfigs, func(u unreadConfigs) bool { return u.cause == *topic.NotSeen })
 	if i < 0 {
-		i, s.noSettings = len(s.noSettings), append(s.noSettings, unseenSettings{cause: *topic.NotSeen})
+		i, s.noConfigs = len(s.noConfigs), append(s.noConfigs, unreadConfigs{cause: *topic.NotSeen})
 	}
-	s.noSettings[i].topics.add(topic.Name, s.maySee(topic.Name))
+	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// missesConfigs reports whether it matters that coordsvc could not read topic configs. A stop always depends on them. The
-// health of a cluster rarely does, so is-whole needs neither the permission nor the time to read them.
-func (s *Stop) missesConfigs(why inspect.Cause) bool {
+// needsConfigs reports whether the verdict needs topic configs that coordsvc could not read for the given cause. Stopping
+// a broker always depends on them. The health of a cluster rarely does, so is-whole tolerates a missing permission or a
+// lack of time.
+func (s *Stop) needsConfigs(why inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil
 	}
@@ -45,9 +46,10 @@ func (s *Stop) missesConfigs(why inspect.Cause) bool {
 	return why.Failed && !why.OutOfTime() && !why.ZooKeeper && s.facts.HealthNeedsConfigs()
 }
 
-// unreadDoubts returns the facts that single brokers did not return, with one doubt for each fact and cause.
+// unreadDoubts returns doubts for the facts that individual brokers did not return. Brokers share a doubt if both the
+// fact and the cause are the same.
 func (s *Stop) unreadDoubts() (doubts []doubt) {
-	for _, gap := range filter(s.facts.Unread, s.missesFact) {
+	for _, gap := range filter(s.facts.Unread, s.needsFact) {
 		n := slices.IndexFunc(doubts, func(d doubt) bool { return d.Fact == gap.Fact && d.Cause == gap.Cause })
 		if n < 0 {
 			doubts = append(doubts, doubt{gap, true})
@@ -64,9 +66,10 @@ func (s *Stop) unreadDoubts() (doubts []doubt) {
 	return doubts
 }
 
-// missesFact reports whether a gap of [inspect.Facts.Unread] decides. The rule brokerSilent judges a broker that doesn't
-// respond at all, and a stop doesn't wait for a slow broker with which it shares no partition.
-func (s *Stop) missesFact(gap inspect.Gap) bool {
+// needsFact reports whether a gap in [inspect.Facts.Unread] makes the verdict Unknown. A broker that doesn't respond at
+// all is left to the rule brokerSilent, and a slow broker doesn't count if it shares no partition with the stopping
+// brokers.
+func (s *Stop) needsFact(gap inspect.Gap) bool {
 	node := gap.Brokers[0]
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)
 
@@ -78,27 +81,28 @@ func (s *Stop) missesFact(gap inspect.Gap) bool {
 	case gap.Kind == inspect.GapPartitionCount:
 		return s.resizes() != nil
 	default:
-		return s.missesConfigs(gap.Cause)
+		return s.needsConfigs(gap.Cause)
 	}
 }
 
-// concerned returns the brokers whose topics matter.
-func (s *Stop) concerned() []int32 {
+// concernedBrokers returns the brokers whose topics matter: the stopping brokers, or all brokers for is-whole.
+func (s *Stop) concernedBrokers() []int32 {
 	if s.whole {
 		return s.facts.Brokers
 	}
 	return s.Brokers
 }
 
-// hiddenTopics returns the topics of the concerned brokers that ACLs hide.
+// hiddenTopics returns the topics on the concerned brokers that ACLs hide from coordsvc.
 func (s *Stop) hiddenTopics() (topics []string) {
-	for _, node := range s.concerned() {
+	for _, node := range s.concernedBrokers() {
 		topics = append(topics, s.facts.Visibility[node].Hidden...)
 	}
 	return distinct(topics)
 }
 
-// topicDoubts makes a failed request decide in both modes, and a missing permission only if the question is strict.
+// topicDoubts returns the doubts about user topics and their configs. A failed request makes the verdict Unknown, whereas
+// a missing permission does so only with --strict.
 func (s *Stop) topicDoubts() (doubts []doubt) {
 	add := func(kind inspect.GapKind, fact string, cause inspect.Cause, decides bool) {
 		cause = cause.For(s.IAM)
@@ -106,7 +110,8 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 			doubts = append(doubts, doubt{inspect.Gap{Kind: kind, Fact: fact, Cause: cause}, decides})
 		}
 	}
-	if s.facts.DefaultsNotSeen.Failed && s.missesConfigs(s.facts.DefaultsNotSeen) {
+
+	if s.facts.DefaultsNotSeen.Failed && s.needsConfigs(s.facts.DefaultsNotSeen) {
 		add(inspect.GapTopicSettings, "the default min.insync.replicas of every broker", s.facts.DefaultsNotSeen, true)
 	}
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
@@ -117,20 +122,22 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	if !s.readsTopics() {
 		return doubts
 	}
+
 	hidden := filter(s.hiddenTopics(), func(topic string) bool { return !s.ignored[topic] })
 	noList := s.facts.TopicsNotSeen != (inspect.Cause{})
 	switch {
 	case noList && !s.Ignored.everyTopic:
 		add(inspect.GapTopics, "the user topics", s.facts.TopicsNotSeen, true)
-	case noList && !s.ignored[remoteLogMetadata]: // most clusters don't have this topic, so only a strict question waits for it
+	case noList && !s.ignored[remoteLogMetadata]: // most clusters don't have this topic, so the doubt decides only with --strict
 		add(inspect.GapTopics, "whether topic "+remoteLogMetadata+" exists", s.facts.TopicsNotSeen, s.Strict)
 	case slices.Equal(hidden, []string{remoteLogMetadata}):
 		add(inspect.GapTopics, "topic "+remoteLogMetadata, inspect.DescribeTopics, s.Strict)
 	case hidden != nil:
 		add(inspect.GapTopics, english.Count(len(hidden), "topic")+" hidden by ACLs", inspect.DescribeTopics, s.Strict)
 	}
-	for _, node := range s.concerned() {
-		if s.Ignored.everyTopic { // a star accepts the topics of which coordsvc doesn't even know the names
+
+	for _, node := range s.concernedBrokers() {
+		if s.Ignored.everyTopic { // the pattern * also covers topics whose names coordsvc doesn't know
 			break
 		}
 		if v := s.facts.Visibility[node]; v.NoACLs {
@@ -141,7 +148,8 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 			add(inspect.GapTopics, "topics that ACLs may hide", v.Unlisted, s.Strict)
 		}
 	}
-	for _, u := range s.noSettings {
+
+	for _, u := range s.noConfigs {
 		add(inspect.GapTopicSettings, "min.insync.replicas of "+u.topics.String(), u.cause, s.Strict || u.cause.Failed)
 	}
 	return doubts
@@ -152,6 +160,7 @@ func topicsNotSeen(s *Stop) *Reason {
 	if deciding == nil {
 		return nil
 	}
+
 	r := &Reason{WaitingHelps: true}
 	var facts, advice []string
 	for _, d := range deciding {
@@ -165,6 +174,7 @@ func topicsNotSeen(s *Stop) *Reason {
 			advice = append(advice, english.Capitalized(d.Cause.Text)+".")
 		}
 	}
+
 	r.covers = func(gap inspect.Gap) bool { return gap.Cause == deciding[0].Cause && slices.Contains(facts, gap.Fact) }
 	r.action = advice[0]
 	if first := deciding[0].Cause; first.Failed {
@@ -178,6 +188,7 @@ func topicsNotSeen(s *Stop) *Reason {
 		advice = append(advice, accept)
 		r.action += " " + accept
 	}
+
 	r.Message = "it could not check " + english.And(slices.Compact(facts))
 	r.Advice = joinSteps(advice...)
 	r.steps = advice
@@ -189,14 +200,15 @@ func topicsNotSeen(s *Stop) *Reason {
 	return r
 }
 
-// knowsHiddenNames reports whether coordsvc could tell that a list in --ignore-topic has all the hidden topics.
+// knowsHiddenNames reports whether coordsvc knows the names of the hidden topics, so that it could verify that
+// --ignore-topic lists all of them.
 func (s *Stop) knowsHiddenNames() bool {
 	isUnlisted := func(node int32) bool {
 		v := s.facts.Visibility[node]
 		return v.Unlisted != (inspect.Cause{}) && !v.Likely
 	}
 
-	return s.facts.HostsNotSeen == (inspect.Cause{}) && !slices.ContainsFunc(s.concerned(), isUnlisted)
+	return s.facts.HostsNotSeen == (inspect.Cause{}) && !slices.ContainsFunc(s.concernedBrokers(), isUnlisted)
 }
 
 func (s *Stop) doubts() []doubt {
@@ -220,7 +232,7 @@ func notCheckedClause(gaps []inspect.Gap) string {
 	return "coordsvc could not check " + english.And(facts)
 }
 
-// gaps returns all facts that coordsvc could not see, whether they decide or not.
+// gaps returns all facts that coordsvc could not check, whether or not they affect the verdict.
 func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	gaps := slices.Clone(s.facts.Gaps)
 	for n := range gaps {
@@ -244,16 +256,18 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	if why := s.facts.Moves.NotSeen; why != (inspect.Cause{}) && s.lagging != nil {
 		gaps = append(gaps, inspect.Gap{Kind: inspect.GapReassignments, Fact: "whether the lagging replicas belong to a reassignment", Cause: why})
 	}
-	for _, node := range s.unusable {
+	for _, node := range s.unresponsive {
 		b := s.broker(node)
 		gaps = append(gaps, inspect.Gap{
 			Kind: inspect.GapBroker, Fact: fmt.Sprintf("whether broker %d is healthy", node), Cause: inspect.Cause{Text: b.Cause}, Brokers: []int32{node},
 			InSummary: b.Fails() || slices.ContainsFunc(reasons, func(r Reason) bool { return slices.Contains(r.explained, node) }),
 		})
 	}
-	if s.whole || s.Brokers == nil { // the answer has no numbers of keys
+
+	if s.whole || s.Brokers == nil { // the remaining gaps are about moving keys, which only a broker's stop reports
 		return gaps
 	}
+
 	guessed := func(p Partition) bool { return p.OrderUnknown() && len(s.remaining(p.InSync)) > 1 }
 	if slices.ContainsFunc(s.Partitions.WithFate(partitions.Moves), guessed) {
 		gaps = append(gaps, inspect.Gap{Kind: inspect.GapNextLeaders, Fact: "which replicas would become leaders", Cause: inspect.Cause{Text: "brokers without Metadata v3 may not report the order of replicas, so the next leaders are a guess"}})
@@ -265,8 +279,9 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	return gaps
 }
 
-// topicsWithGap returns the names of the internal topics that matter, and of which the view lacks this kind
-// of fact. The advice has the causes. An outage of ZooKeeper has a rule of its own.
+// topicsWithGap returns the names of the internal topics that have a gap of the given kind and are not ignored, and
+// advice that explains the causes. It skips gaps that a ZooKeeper outage has caused, because the rule zooKeeperSilent
+// reports those.
 func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string, waitingHelps bool) {
 	var causes []string
 	waitingHelps = true
@@ -274,6 +289,7 @@ func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice strin
 		if gap.Kind != kind || gap.Topic == nil || gap.Cause.ZooKeeper || !s.readsTopics() || s.ignored[gap.Topic.Name] {
 			continue
 		}
+
 		waitingHelps = waitingHelps && gap.Cause.Failed && !gap.Cause.Final
 		cause := sentence(gap.Cause.Text)
 		if gap.Cause.Failed {
@@ -286,7 +302,9 @@ func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice strin
 				cause = "Grant coordsvc " + describe.Action(s.IAM) + " and " + settings.Action(s.IAM) + " on all three internal topics, even if Kafka hasn't created them yet."
 			}
 		}
+
 		names, causes = append(names, gap.Topic.Name), append(causes, cause)
 	}
+
 	return names, strings.Join(distinct(causes), " "), waitingHelps
 }

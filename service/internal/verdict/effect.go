@@ -7,11 +7,11 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// An Effect is what speaks against a stop in one partition. A greater one is worse. The numbers are
-// those of the API, which describes them.
+// An Effect is the harm that a stop would do to one partition, or that the partition already suffers. A greater value is
+// worse. The values match the API's enum Effect, which documents them.
 type Effect int
 
-// The effects.
+// These are the effects, from harmless to worst.
 const (
 	NoEffect Effect = iota
 	Lagging
@@ -19,41 +19,46 @@ const (
 	WritesFail
 	Offline
 	RecordsLost
-	effects // their number
+	effects // the number of effects
 )
 
-// A placement is a partition of any topic, with the other facts that decide about it.
+// A placement is a partition of any topic, together with the topic configs and the reassignment that its effect depends
+// on.
 type placement struct {
 	partitions.Partition
 
 	minInSync int32 // 0 if it is not known
 	unclean   bool
-	move      kafkawire.Reassignment // zero if there is none
+	move      kafkawire.Reassignment // zero if the partition is not being reassigned
 }
 
-// leaderless is also true if the leader lacks the listener of coordsvc.
+// leaderless reports whether Metadata names no leader. That includes a leader that lacks the listener that coordsvc uses.
 func (p placement) leaderless() bool { return p.Leader == kafkawire.NoNode }
 
-// reallyLeaderless is false if the leader only lacks the listener of coordsvc.
+// reallyLeaderless reports whether the partition has no leader at all, as opposed to a leader that lacks coordsvc's
+// listener.
 func (p placement) reallyLeaderless() bool { return p.leaderless() && !p.Hidden }
 
-// neverWorks reports whether writes fail although all replicas may be in sync.
+// neverWorks reports whether writes would fail even with all replicas in sync, because the leader lacks coordsvc's
+// listener, or because the partition has too few replicas.
 func (p placement) neverWorks() bool { return p.Hidden || len(p.Replicas) < p.needed() }
 
 // needed returns how many in-sync replicas the partition needs for a write.
 func (p placement) needed() int { return max(1, p.Required(p.minInSync)) }
 
-// effectOn has the rule for a partition with a replica on a stopping broker. The first true case counts.
+// effectOn returns the effect on a partition that the stop concerns. The first case that applies decides.
 func (s *Stop) effectOn(p *placement) Effect {
-	touched, left := s.touches(p), 0
+	touched, left := s.removesInSync(p), 0
 	for _, node := range p.InSync {
 		if !s.stops(node) && s.inSync(p, node) {
 			left++
 		}
 	}
+
 	tooFewInSync := !s.whole && left < p.needed()
 	fails := p.reallyLeaderless() || tooFewInSync || s.whole && p.neverWorks()
 	lagMatters := touched || s.whole
+
 	switch {
 	case touched && left == 0 && p.unclean && s.remaining(p.Replicas) != nil:
 		return RecordsLost
@@ -61,7 +66,7 @@ func (s *Stop) effectOn(p *placement) Effect {
 		return Offline
 	case touched && left < p.needed():
 		return WritesFail
-	case s.awaitsLeader(p), fails && !s.givenUp(p) && !s.repairs(p):
+	case s.awaitsLeader(p), fails && !s.isGivenUp(p) && !s.repairs(p):
 		return AlreadyFailing
 	case lagMatters && s.awaited(p) != nil:
 		return Lagging
@@ -70,8 +75,8 @@ func (s *Stop) effectOn(p *placement) Effect {
 	}
 }
 
-// losesListener reports whether the next leader lacks the listener of coordsvc. Clients of this listener then
-// find no leader.
+// losesListener reports whether the stop would move the partition to a leader that lacks the listener that coordsvc uses.
+// Clients of that listener would then find no leader.
 func (s *Stop) losesListener(p *placement) bool {
 	if len(p.Offline) == 0 || !s.stops(p.Leader) {
 		return false
@@ -80,19 +85,21 @@ func (s *Stop) losesListener(p *placement) bool {
 	return fate == partitions.NoCoordinator && s.inSync(p, next)
 }
 
-// touches reports whether the stop removes an in-sync replica.
-func (s *Stop) touches(p *placement) bool {
+// removesInSync reports whether the stop takes away a working in-sync replica of the partition.
+func (s *Stop) removesInSync(p *placement) bool {
 	return slices.ContainsFunc(p.InSync, func(node int32) bool { return s.stops(node) && !slices.Contains(p.OnFailedDisk, node) })
 }
 
-// inSync does not believe a cluster with ZooKeeper, which lists a dead broker as in sync for a moment.
-// With KRaft, an in-sync replica that is not among the brokers only lacks the listener of coordsvc.
+// inSync reports whether a node's replica is really in sync. With ZooKeeper, a dead broker stays in the ISR for a moment,
+// so Metadata must also list the node as a broker. With KRaft, an in-sync replica that is missing from the broker list is
+// alive, and only lacks the listener that coordsvc uses.
 func (s *Stop) inSync(p *placement, node int32) bool {
 	justDied := s.facts.Quorum.ZooKeeper && !s.runs(node)
 	return slices.Contains(p.InSync, node) && !justDied
 }
 
-// behind returns the replicas that are not in sync, and may catch up. Without a leader, none can.
+// behind returns the replicas that are out of sync and may catch up, except for those on ignored brokers. It returns nil
+// if the partition has no leader, because then no replica can catch up.
 func (s *Stop) behind(p *placement) []int32 {
 	if p.reallyLeaderless() {
 		return nil
@@ -100,29 +107,30 @@ func (s *Stop) behind(p *placement) []int32 {
 	return filter(p.Replicas, func(node int32) bool { return !s.inSync(p, node) && !slices.Contains(s.IgnoreBrokers, node) })
 }
 
-// awaited returns the replicas that make a stop wait. A replica that a reassignment adds is not among them, because
-// copying it may take hours.
+// awaited returns the replicas that must catch up before the stop. It leaves out a replica that a reassignment is still
+// copying, because the copy may take hours.
 func (s *Stop) awaited(p *placement) []int32 {
 	return filter(s.behind(p), func(node int32) bool {
-		isCopying := slices.Contains(p.move.Adding, node) && !s.stallsMove(node)
+		isCopying := slices.Contains(p.move.Adding, node) && !s.blocksMove(node)
 		return !s.stops(node) && !isCopying
 	})
 }
 
-// stallsMove reports whether a reassignment to this broker keeps the cluster from being healthy.
-func (s *Stop) stallsMove(node int32) bool {
+// blocksMove reports whether is-whole must wait for a broker to which a reassignment adds replicas, because the broker is
+// not running.
+func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
 
-// gone reports whether an ignored broker has left the partition for good.
-func (s *Stop) gone(p *placement, node int32) bool {
+// isGone reports whether a node is an ignored broker whose replica of the partition no longer works.
+func (s *Stop) isGone(p *placement, node int32) bool {
 	serves := s.runs(node) && s.inSync(p, node) && !slices.Contains(p.OnFailedDisk, node)
 	return slices.Contains(s.IgnoreBrokers, node) && !serves
 }
 
-// givenUp reports whether a failing partition cannot recover without an ignored broker.
-func (s *Stop) givenUp(p *placement) bool {
-	stays := func(node int32) bool { return !s.gone(p, node) }
+// isGivenUp reports whether a failing partition can't recover without an ignored broker.
+func (s *Stop) isGivenUp(p *placement) bool {
+	stays := func(node int32) bool { return !s.isGone(p, node) }
 	if p.leaderless() && !slices.ContainsFunc(p.ToStart(), stays) {
 		return true
 	}
@@ -130,13 +138,14 @@ func (s *Stop) givenUp(p *placement) bool {
 	return left < len(p.Replicas) && left < p.needed()
 }
 
-// repairs reports whether a failing partition waits for a disk of a broker that stops. The stop cannot make it worse.
+// repairs reports whether the partition has a replica on a failed disk of a stopping broker. The stop is then part of the
+// repair, and can't make the partition worse.
 func (s *Stop) repairs(p *placement) bool { return slices.ContainsFunc(p.OnFailedDisk, s.stops) }
 
 // An obstacle is the reason why a stop would harm a partition even with all replicas in sync.
 type obstacle int
 
-// The advice is for the greatest obstacle.
+// If partitions have different obstacles, the advice addresses the obstacle with the greatest value.
 const (
 	noObstacle obstacle = iota
 	noListener
@@ -147,9 +156,10 @@ const (
 )
 
 func (s *Stop) obstacleOf(p *placement) obstacle {
-	final := *p // after the reassignment
+	final := *p // the partition as it will be after the reassignment
 	final.Replicas = filter(p.Replicas, func(node int32) bool { return !slices.Contains(p.move.Removing, node) })
-	usable := filter(final.Replicas, func(node int32) bool { return !s.gone(p, node) })
+	usable := filter(final.Replicas, func(node int32) bool { return !s.isGone(p, node) })
+
 	switch {
 	case s.whole && p.Hidden:
 		return noListener

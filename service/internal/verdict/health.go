@@ -39,8 +39,9 @@ func (s *Stop) repairDisks(message string) *Reason {
 	}
 }
 
-// failedDisksOf returns the replicas that cannot return before a repair. A stop of their own broker is a part of
-// that repair, so it does not wait for them.
+// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It leaves out
+// stopping brokers, because the stop is part of their repair. It also leaves out ignored brokers, unless is-whole is
+// waiting for the partition to get a leader.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk

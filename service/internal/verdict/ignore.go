@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ignorableBrokers returns the brokers that are down, if --ignore-broker removes every reason that they cause. To find
-// that out, it applies the rules again with the flag.
+// ignorableBrokers returns the brokers that are down, provided that --ignore-broker would remove every reason that they
+// cause. Otherwise it returns nil. To find out, it applies the rules again as if the flag were set.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	var stopped partitions.Nodes
 	var caused []string
@@ -37,7 +37,8 @@ func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	return stopped
 }
 
-// goOnWithout returns the advice for the ignorable brokers, or "" if there are none. who names them.
+// goOnWithout returns the advice to proceed with --ignore-broker, or "" if that flag would not help. who is how the
+// sentence refers to the brokers, such as "broker 3" or "them".
 func (r *Report) goOnWithout(who string) string {
 	if r.ignorable == nil {
 		return ""
@@ -54,10 +55,10 @@ func (r *Report) goOnWithout(who string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), who, state)
 }
 
-// awaitsLeader reports whether a partition without a leader keeps the cluster from being healthy in spite of
-// --ignore-broker. The flag gives up a partition only if it covers all replicas.
+// awaitsLeader reports whether is-whole must wait for a leaderless partition. --ignore-broker excuses such a partition
+// only if all of its replicas are on ignored brokers.
 func (s *Stop) awaitsLeader(p *placement) bool {
-	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.gone(p, node) })
+	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
 
 // noteIndispensable records the ignored brokers without which a partition can't get a leader.
@@ -67,12 +68,13 @@ func (s *Stop) noteIndispensable(p *placement) {
 	}
 }
 
-// abandoned returns the ignored brokers that nobody should be told to bring back.
+// abandoned returns the ignored brokers, except for the indispensable ones. The advice never asks the operator to bring
+// an abandoned broker back.
 func (s *Stop) abandoned() partitions.Nodes {
 	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
 }
 
-// ignoreWarnings says where a flag doesn't apply, and where it hides a failure that coordsvc knows of.
+// ignoreWarnings warns if an --ignore flag doesn't apply, or if it hides a failure that coordsvc knows about.
 func (s *Stop) ignoreWarnings() (list []string) {
 	switch {
 	case s.IgnoreQuorum && !s.skipsQuorum():

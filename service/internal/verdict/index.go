@@ -8,16 +8,17 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A position locates a partition: an index of Facts.UserTopics, and an argument of [inspect.UserTopic.At].
+// A position locates a partition of a user topic. topic is an index into Facts.UserTopics, and partition is the argument
+// for [inspect.UserTopic.At].
 type position struct{ topic, partition int32 }
 
 // IndexByBroker speeds up later calls of [Judge.Stop] for single brokers. Without the index, a verdict for each broker
 // would scan all partitions of the cluster once per broker.
 func (j *Judge) IndexByBroker() {
 	j.byBroker = map[int32][]position{}
-	j.sound = make([]soundTopics, len(j.facts.Brokers))
+	j.resilient = make([]resilientTopics, len(j.facts.Brokers))
 	for t := range j.facts.UserTopics {
-		if j.addIfSound(&j.facts.UserTopics[t]) {
+		if j.addIfResilient(&j.facts.UserTopics[t]) {
 			continue
 		}
 
@@ -31,21 +32,23 @@ func (j *Judge) IndexByBroker() {
 	}
 }
 
-// soundTopics adds up the topics of one broker that can lose any single broker without an effect. In a healthy cluster,
-// these are nearly all topics, so the rules need not see each of their partitions once per replica.
-type soundTopics struct {
+// resilientTopics adds up one broker's resilient topics, which are the topics that can lose any single broker without
+// harm. In a healthy cluster nearly all topics are resilient, so these totals save the rules from checking each partition
+// once per replica.
+type resilientTopics struct {
 	topics, partitions int
 	last               *inspect.UserTopic
-	reliesOn           []bool // in the order of facts.Brokers
+	reliesOn           []bool // whether a stop of this broker relies on each broker of facts.Brokers
 }
 
-// addIfSound adds a topic to j.sound, unless the rules must see it.
-func (j *Judge) addIfSound(topic *inspect.UserTopic) bool {
+// addIfResilient adds a topic to j.resilient if all its partitions are resilient, and reports whether it did. The rules
+// must check any other topic partition by partition.
+func (j *Judge) addIfResilient(topic *inspect.UserTopic) bool {
 	if topic.MinInSync == 0 || j.ignored[topic.Name] {
 		return false
 	}
 	for p := range topic.All() {
-		if !j.isSound(&p, topic.MinInSync) {
+		if !j.isResilient(&p, topic.MinInSync) {
 			return false
 		}
 	}
@@ -59,11 +62,11 @@ func (j *Judge) addIfSound(topic *inspect.UserTopic) bool {
 		}
 
 		for n, own := range places {
-			sound := &j.sound[own]
-			sound.count(topic, len(j.sound))
+			totals := &j.resilient[own]
+			totals.count(topic, len(j.resilient))
 			for _, place := range places {
 				if place != own || p.Replicas[n] == p.Leader {
-					sound.reliesOn[place] = true
+					totals.reliesOn[place] = true
 				}
 			}
 		}
@@ -71,8 +74,9 @@ func (j *Judge) addIfSound(topic *inspect.UserTopic) bool {
 	return true
 }
 
-// isSound reports whether all replicas of a partition work and are in sync, and it has one more than it needs.
-func (j *Judge) isSound(p *partitions.Partition, minInSync int32) bool {
+// isResilient reports whether all replicas of a partition are working and in sync, with at least one more than
+// min.insync.replicas requires.
+func (j *Judge) isResilient(p *partitions.Partition, minInSync int32) bool {
 	for _, node := range p.Replicas {
 		if !slices.Contains(p.InSync, node) || !j.runs(node) || j.failingBrokers.Has(node) {
 			return false
@@ -83,8 +87,8 @@ func (j *Judge) isSound(p *partitions.Partition, minInSync int32) bool {
 	return hasSpare && p.Leader >= 0 && len(p.Offline) == 0
 }
 
-// count adds one partition. All partitions of a topic must come in a row.
-func (s *soundTopics) count(topic *inspect.UserTopic, brokers int) {
+// count adds one partition. The caller must add the partitions of a topic consecutively.
+func (s *resilientTopics) count(topic *inspect.UserTopic, brokers int) {
 	if s.reliesOn == nil {
 		s.reliesOn = make([]bool, brokers)
 	}
@@ -97,24 +101,25 @@ func (s *soundTopics) count(topic *inspect.UserTopic, brokers int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addSoundTopics adds the topics that concernedTopics leaves out.
-func (s *Stop) addSoundTopics() {
+// addResilientTopics adds the totals of the stopping broker's resilient topics, which concernedTopics leaves out.
+func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return
 	}
 
-	sound := &s.sound[slices.Index(s.facts.Brokers, s.Brokers[0])]
-	s.Topics.Checked += sound.topics
-	s.Topics.CheckedPartitions += sound.partitions
-	for place, relies := range sound.reliesOn {
+	totals := &s.resilient[slices.Index(s.facts.Brokers, s.Brokers[0])]
+	s.Topics.Checked += totals.topics
+	s.Topics.CheckedPartitions += totals.partitions
+	for place, relies := range totals.reliesOn {
 		if relies {
 			s.involved = s.involved.With(s.facts.Brokers[place])
 		}
 	}
 }
 
-// concernedTopics returns the topics that have a replica on a stopping broker. The positions of each topic include all
-// partitions that the stop concerns, and are valid until the next topic.
+// concernedTopics yields the topics that have a replica on a stopping broker, or all topics for is-whole. With each topic
+// come the positions of at least those partitions that the stop concerns. That slice is valid only until the next
+// iteration.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

@@ -26,7 +26,7 @@ func TestIndexChangesNoVerdict(t *testing.T) {
 			got := indexed.Stop([]int32{node})
 			got.Judge = want.Judge
 			require.Equal(t, want, got, "broker %d of %+v", node, m)
-			summarized += indexed.sound[place].topics
+			summarized += indexed.resilient[place].topics
 		}
 	}
 	require.Greater(t, summarized, 300, "the layouts must have sound topics")

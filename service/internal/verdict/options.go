@@ -10,9 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Options are the parts of a question besides its nodes. OkToStopRequest describes them.
+// Options are the parameters of ok-to-stop and is-whole, apart from the nodes. The API documents them at OkToStopRequest.
 type Options struct {
-	// Cluster is the name in the settings, or "".
+	// Cluster is the cluster's name in coordsvc's settings, or "" if it has no name.
 	Cluster       string
 	Strict        bool
 	IgnoreTopics  []string // each must pass CheckPattern
@@ -20,43 +20,46 @@ type Options struct {
 	IgnoreQuorum  bool
 
 	IgnorePartitionCount bool
-	// IAM makes the advice name the actions of Amazon MSK instead of ACLs.
+	// IAM makes the advice name the IAM actions of Amazon MSK instead of ACLs.
 	IAM bool
-	// ByRack reports that a rack chose the nodes.
+	// ByRack reports that the caller selected the nodes by their rack.
 	ByRack bool
-	// MaySee reports whether the caller may see the name of a user's topic. Nil allows all names.
+	// MaySee reports whether the caller may see the name of a user topic. Nil allows all names.
 	MaySee func(topic string) bool
 }
 
-// A Judge answers questions about one set of facts.
+// A Judge gives verdicts on one set of facts.
 type Judge struct {
 	Options
 
 	facts   *inspect.Facts
-	ignored map[string]bool // topics, by name
-	used    map[string]bool // patterns that match a topic
+	ignored map[string]bool // the names of the ignored topics
+	used    map[string]bool // the ignore patterns that match at least one topic
 
-	failingBrokers partitions.Nodes              // Metadata lists them, but they are down or silent
-	lostLeaders    func() partitions.LostLeaders // reads all partitions, so only on demand
-	oddBrokers     []string                      // warnings that are the same for every stop
-	byBroker       map[int32][]position          // nil without IndexByBroker
-	sound          []soundTopics                 // in the order of facts.Brokers; these topics are not in byBroker
+	failingBrokers partitions.Nodes              // brokers that are down or silent, although Metadata lists them
+	lostLeaders    func() partitions.LostLeaders // computed on first use, because it scans all partitions
+	brokerWarnings []string                      // warnings about ignored brokers, which are the same for every stop
+	byBroker       map[int32][]position          // the user partitions on each broker; nil until IndexByBroker is called
+	resilient      []resilientTopics             // in the order of facts.Brokers; these topics are not in byBroker
 }
 
-// NewJudge takes facts that are complete for every broker that it will judge. It calls interrupted
-// while it compares patterns and topics, and returns the first error.
+// NewJudge returns a Judge. The facts must be complete for every broker that the Judge will be asked about. Matching
+// patterns against topics can take long, so NewJudge calls interrupted regularly, and gives up if that returns an error.
 func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (*Judge, error) {
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
 	j.failingBrokers = facts.Evidence.In(partitions.BrokerDown, partitions.BrokerSilent).Where(facts.Brokers.Has)
 	j.lostLeaders = sync.OnceValue(facts.LostLeaders)
-	j.oddBrokers = j.oddIgnoredBrokers()
+	j.brokerWarnings = j.ignoredBrokerWarnings()
+
 	if len(j.IgnoreTopics) == 0 {
 		return j, nil
 	}
+
 	given := map[string]bool{}
 	for _, pattern := range j.IgnoreTopics {
 		given[pattern] = true
 	}
+
 	var own, visible []string
 	for _, topic := range facts.Topics {
 		own = append(own, topic.Name)
@@ -64,6 +67,7 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 	if facts.TopicsNotSeen != (inspect.Cause{}) { // the topic may exist
 		own = append(own, remoteLogMetadata)
 	}
+
 	for _, topic := range facts.UserTopics {
 		if isKafkasOwn(topic.Name) {
 			own = append(own, topic.Name)
@@ -72,11 +76,13 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 		if given[everyTopic] {
 			j.ignore(topic.Name, everyTopic)
 		}
-		// Patterns could spell out a name letter by letter. So they match only names that the caller may see.
+		// Patterns match only the names that the caller may see. Otherwise a caller could use them to guess a hidden name
+		// letter by letter.
 		if j.maySee(topic.Name) {
 			visible = append(visible, topic.Name)
 		}
 	}
+
 	for _, v := range facts.Visibility {
 		for _, topic := range v.Hidden {
 			if isKafkasOwn(topic) {
@@ -91,9 +97,11 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 			}
 		}
 	}
-	// A star alone must not give up the groups, or tiered storage.
+
+	// Only a pattern that begins with __ can match Kafka's own topics, so that "*" doesn't accept an outage of consumer
+	// groups or of tiered storage by accident.
 	j.ignoreMatches(distinct(own), filter(j.IgnoreTopics, func(pattern string) bool { return strings.HasPrefix(pattern, "__") }))
-	for topics := range slices.Chunk(visible, batchSize) {
+	for topics := range slices.Chunk(visible, maxMatcherNames) {
 		if err := interrupted(); err != nil {
 			return nil, err
 		}
@@ -106,7 +114,7 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 const everyTopic = "*"
 
 // remoteLogMetadata is the topic in which tiered storage tracks its segments. Kafka doesn't mark it as internal, and it
-// stores no keys, so the facts have it among the user topics.
+// stores no keys, so the facts list it among the user topics.
 const remoteLogMetadata = "__remote_log_metadata"
 
 // isKafkasOwn reports whether Kafka itself writes a topic. The prefix __ doesn't show that, because users may use it too.
@@ -117,9 +125,9 @@ func (j *Judge) ignore(topic, pattern string) {
 	j.used[pattern] = true
 }
 
-// ignoreMatches takes at most batchSize topics.
+// ignoreMatches marks the topics that match a pattern as ignored. It accepts at most maxMatcherNames topics.
 func (j *Judge) ignoreMatches(topics, patterns []string) {
-	b := newBatch(topics)
+	b := newMatcher(topics)
 	var matched nameSet
 	for _, pattern := range patterns {
 		if found := b.match(pattern); found != 0 {
@@ -138,9 +146,9 @@ func (j *Judge) maySee(topic string) bool {
 	return j.MaySee == nil || isKafkasOwn(topic) || j.MaySee(topic)
 }
 
-// Ignored is what the exceptions left out of a verdict.
+// Ignored lists what the --ignore flags have excluded from a verdict.
 type Ignored struct {
-	// Topics are those with a replica on the stopping brokers.
+	// Topics are the ignored topics that have a replica on a stopping broker.
 	Topics  TopicList
 	Brokers []int32
 	Quorum  bool

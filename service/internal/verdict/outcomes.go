@@ -7,17 +7,17 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// An Outcome has the partitions to which the same happens.
+// An Outcome groups the partitions of internal topics that have the same fate and, if they move, the same next leader.
 type Outcome struct {
 	Fate partitions.Fate
-	// NextLeader takes over, if the fate is Moves.
+	// NextLeader is the broker that takes over, if the fate is Moves.
 	NextLeader int32
 	// Cause says why the partitions fail. It is "" if they do not, or if their causes differ.
 	Cause      string
 	Partitions Partitions
 }
 
-// outcomes returns the worst fate first.
+// outcomes groups the partitions of internal topics by their fate, with the worst fate first.
 func (s *Stop) outcomes() []Outcome {
 	var all []Outcome
 	for _, fate := range []partitions.Fate{partitions.NoCoordinator, partitions.CommitsFail} {

@@ -18,18 +18,18 @@ type Partition struct {
 	// NextLeader is the leader after the stop, or [kafkawire.NoNode].
 	NextLeader int32
 	Fate       partitions.Fate
-	// Keys is the number of keys. It is 0 if nothing changes for them.
+	// Keys is the number of groups or transactional ids in the partition. It is 0 if the stop changes nothing for them.
 	Keys uint32
 	// Counted reports that Keys is complete.
 	Counted bool
 }
 
-// lacksListener reports whether the leader, now or after the stop, lacks the listener of coordsvc.
+// lacksListener reports whether the leader, now or after the stop, lacks the listener that coordsvc uses.
 func (p Partition) lacksListener() bool {
 	return p.Hidden || p.Fate == partitions.NoCoordinator && p.NextLeader != kafkawire.NoNode
 }
 
-// Partitions are sorted by key type, then by number.
+// Partitions is a list that is sorted by key type, and then by partition number.
 type Partitions []Partition
 
 // WithFate returns the partitions with one of the fates, or nil.
@@ -37,12 +37,12 @@ func (list Partitions) WithFate(fates ...partitions.Fate) Partitions {
 	return filter(list, func(p Partition) bool { return slices.Contains(fates, p.Fate) })
 }
 
-// hasLeaderless reports whether a partition has no leader at all.
+// hasLeaderless reports whether any partition in the list has no leader at all.
 func (list Partitions) hasLeaderless() bool {
 	return slices.ContainsFunc(list, func(p Partition) bool { return p.reallyLeaderless() })
 }
 
-// Keys returns the number of keys of a type.
+// Keys returns the total number of keys of one type in the partitions.
 func (list Partitions) Keys(t kafkawire.KeyType) (n uint32) {
 	for _, p := range list {
 		if p.Topic.KeyType == t {
@@ -52,7 +52,7 @@ func (list Partitions) Keys(t kafkawire.KeyType) (n uint32) {
 	return n
 }
 
-// NotCounted returns the types for which Keys may be too low.
+// NotCounted returns the key types that were not counted completely, so that Keys may be too low for them.
 func (list Partitions) NotCounted() (types []kafkawire.KeyType) {
 	for _, p := range list {
 		if !p.Counted && inspect.Listable(p.Topic.KeyType) {
@@ -62,7 +62,7 @@ func (list Partitions) NotCounted() (types []kafkawire.KeyType) {
 	return distinct(types)
 }
 
-// brokers returns the node ids that of returns for any partition, sorted.
+// brokers applies a function to each partition, and returns the resulting node ids, sorted and without duplicates.
 func (list Partitions) brokers(of func(Partition) []int32) (nodes []int32) {
 	for _, p := range list {
 		nodes = append(nodes, of(p)...)

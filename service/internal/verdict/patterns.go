@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// validPattern has the characters of Kafka's topic names, and the wildcards.
+// validPattern accepts the characters that Kafka allows in topic names, and the wildcards * and ?.
 var validPattern = regexp.MustCompile(`^[a-zA-Z0-9._*?-]+$`)
 
 // CheckPattern returns an error for a pattern that no topic can match.
@@ -23,34 +23,38 @@ func CheckPattern(pattern string) error {
 		keytext.Quote(keytext.Shorten(pattern, shownBytes)))
 }
 
-// A nameSet has one bit for each name of a batch.
+// A nameSet is a set of a matcher's names. Bit n stands for the name at index n.
 type nameSet uint64
 
-const batchSize = 64
+const maxMatcherNames = 64
 
-// A batch compares a pattern with up to batchSize names at the same time. Name by name, a pattern such
-// as *aaab* costs the product of both lengths for each topic, and a request may have 256 patterns.
-type batch struct {
+// A matcher compares a pattern with up to maxMatcherNames topic names at once, using bit operations. Matching the names
+// one by one would be too slow: for each topic, a pattern such as *aaab* costs its own length times the length of the
+// name, and a call may have 256 patterns.
+type matcher struct {
 	// having['x'][n] are the names with an x at position n. having['?'][n] are those with any character there.
 	having [utf8.RuneSelf][]nameSet
 	// ofLength[n] are the names with n characters.
 	ofLength []nameSet
-	// matching[n] is for match. It has the names that match so far if the stars stand for n characters.
+	// matching is scratch space for match. matching[n] are the names that match the pattern so far, if its stars stand
+	// for n characters in total.
 	matching []nameSet
 }
 
-func newBatch(names []string) *batch {
+func newMatcher(names []string) *matcher {
 	longest := 0
 	for _, name := range names {
 		longest = max(longest, len(name))
 	}
-	b := &batch{ofLength: make([]nameSet, longest+1), matching: make([]nameSet, longest+1)}
+	b := &matcher{ofLength: make([]nameSet, longest+1), matching: make([]nameSet, longest+1)}
+
 	add := func(char rune, position int, name nameSet) {
 		if b.having[char] == nil {
 			b.having[char] = make([]nameSet, longest)
 		}
 		b.having[char][position] |= name
 	}
+
 	for n, name := range names {
 		if strings.Contains(name, "/") { // as in a shell, no wildcard stands for a slash
 			continue
@@ -69,15 +73,17 @@ func newBatch(names []string) *batch {
 }
 
 // match returns the names that match a pattern. The pattern must pass CheckPattern.
-func (b *batch) match(pattern string) (found nameSet) {
+func (b *matcher) match(pattern string) (found nameSet) {
 	fixed := len(pattern) - strings.Count(pattern, "*")
 	if fixed >= len(b.matching) {
 		return 0
 	}
+
 	all := b.matching[:len(b.matching)-fixed]
 	clear(all)
 	all[0] = ^nameSet(0)
-	matching := all[:1] // the rest is empty until the first star
+	matching := all[:1] // before the first star, only n = 0 is possible
+
 	position := 0
 	for _, char := range []byte(pattern) {
 		switch {
@@ -90,13 +96,15 @@ func (b *batch) match(pattern string) (found nameSet) {
 			position++
 		}
 	}
+
 	for n, names := range matching {
 		found |= names & b.ofLength[fixed+n]
 	}
 	return found
 }
 
-// stretch lets a star stand for any number of further characters.
+// stretch handles a star in the pattern. A star can stand for any number of characters, so a name that is in matching[n]
+// is added to all later elements.
 func stretch(matching []nameSet) {
 	var earlier nameSet
 	for n, names := range matching {

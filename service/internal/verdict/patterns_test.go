@@ -44,7 +44,7 @@ func TestPatternsMatchAsPathDoes(t *testing.T) {
 			}
 		}
 		expect("__ab", func(pattern string, matches bool) bool { return matches && strings.HasPrefix(pattern, "__") })
-		for _, name := range texts(random.IntN(3*batchSize), "aaaaaabbbb__é/", 1+random.IntN(12)) {
+		for _, name := range texts(random.IntN(3*maxMatcherNames), "aaaaaabbbb__é/", 1+random.IntN(12)) {
 			facts.UserTopics = append(facts.UserTopics, inspect.NewUserTopic(&kafkawire.MetadataTopic{Name: name}, nil))
 			expect(name, func(pattern string, matches bool) bool { return pattern == everyTopic || matches && maySee(name) })
 		}
@@ -60,7 +60,7 @@ func TestPatternsMatchAsPathDoes(t *testing.T) {
 }
 
 func TestAnInterruptionLeavesNoJudge(t *testing.T) {
-	facts := &inspect.Facts{View: &inspect.View{Evidence: new(partitions.Evidence)}, UserTopics: make([]inspect.UserTopic, 10*batchSize)}
+	facts := &inspect.Facts{View: &inspect.View{Evidence: new(partitions.Evidence)}, UserTopics: make([]inspect.UserTopic, 10*maxMatcherNames)}
 	late := errors.New("late")
 	calls := 0
 	j, err := NewJudge(facts, Options{IgnoreTopics: []string{"a*"}}, func() error {

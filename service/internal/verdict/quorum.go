@@ -23,7 +23,7 @@ func (s *Stop) stopsVoter() bool {
 	return !s.IgnoreQuorum && slices.ContainsFunc(s.facts.Quorum.Voters, s.stops)
 }
 
-// BreaksQuorum reports whether voters stop, and the others are no majority.
+// BreaksQuorum reports whether the stop includes a voter, and would leave fewer up-to-date voters than a majority.
 func (s *Stop) BreaksQuorum() bool {
 	voters := s.facts.Quorum.Voters
 	return slices.ContainsFunc(voters, s.stops) && s.votersLeft() <= len(voters)/2
@@ -43,7 +43,8 @@ func (s *Stop) maySkipQuorum() bool {
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority is the objection to a quorum whose leader responds, but has lost its majority, in spite of --ignore-quorum.
+// lostMajority returns the reason that applies in spite of --ignore-quorum: the quorum's leader still responds, but has
+// lost its majority. It returns nil if that is not the case.
 func (s *Stop) lostMajority() *Reason {
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
@@ -53,7 +54,8 @@ func (s *Stop) lostMajority() *Reason {
 	return r
 }
 
-// noMajority also objects if no voter stops, because no leader moves without a majority.
+// noMajority objects if fewer than a majority of the voters would be up to date during the stop. It does so even if no
+// voter stops, because Kafka can't move any leader without a majority.
 func noMajority(s *Stop) *Reason {
 	if s.IgnoreQuorum {
 		return s.lostMajority()
@@ -94,7 +96,8 @@ func (s *Stop) awaitedVoters() []int32 {
 	return filter(s.remaining(s.LaggingVoters()), func(node int32) bool { return !slices.Contains(s.IgnoreBrokers, node) })
 }
 
-// waitForVoters returns a reason that ends when the awaited voters are back.
+// waitForVoters returns a reason that goes away once the awaited voters have caught up. A voter that was reformatted
+// never will, so the reason then advises a repair.
 func (s *Stop) waitForVoters(message string) *Reason {
 	nodes := s.awaitedVoters()
 	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })
@@ -107,12 +110,14 @@ func (s *Stop) waitForVoters(message string) *Reason {
 			cause: names + english.Form(len(replaced), " was reformatted and can no longer vote", " were reformatted and can no longer vote"), action: repair,
 		}
 	}
+
 	names := english.Nodes(nodes, nodes)
 	r := &Reason{
 		Message: message, Advice: "Wait until " + names + english.Form(len(nodes), " is up and has", " are up and have") + " caught up.", Brokers: nodes, WaitingHelps: true,
 		cause:  names + english.Form(len(nodes), " is", " are") + " down or lagging behind the quorum leader",
 		action: "Start " + names + english.Form(len(nodes), " if it is down, and wait until it has", " if they are down, and wait until they have") + " caught up.",
 	}
+
 	if s.outageCoversAll {
 		r.action = r.Advice
 	}
@@ -139,8 +144,8 @@ func votersLagging(s *Stop) *Reason {
 	return r
 }
 
-// rackMayHaveVoter objects while a voter is missing and the quorum cannot lose another one. Kafka does not show the
-// rack of a controller, so one may stop with the rack although the question does not name it.
+// rackMayHaveVoter objects to stopping a rack while a voter is missing and the quorum can't afford to lose another. Kafka
+// doesn't report racks for controllers, so a controller could go down with the rack although the call doesn't name it.
 func rackMayHaveVoter(s *Stop) *Reason {
 	voters, lagging := s.facts.Quorum.Voters, s.LaggingVoters()
 	current := filter(s.remaining(voters), func(node int32) bool { return !slices.Contains(lagging, node) })
@@ -166,6 +171,7 @@ func quorumSilent(s *Stop) *Reason {
 	if s.skipsQuorum() || !q.NotSeen.Failed {
 		return nil
 	}
+
 	if !q.Silent {
 		advice := q.NotSeen.Advice()
 		if q.NotSeen.Closed {
@@ -173,6 +179,7 @@ func quorumSilent(s *Stop) *Reason {
 		}
 		return notChecked("the controller quorum", q.NotSeen.Text, advice)
 	}
+
 	r := &Reason{
 		Message:      "the controller quorum is not responding, so Kafka may be unable to elect leaders",
 		outageFirst:  true,

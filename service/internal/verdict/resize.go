@@ -8,8 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// resizes returns the checks that count for the question. An ignored topic counts too: the operator has accepted that
-// it fails for a while, not that it loses its keys.
+// resizes returns the results of checking the internal topics for a changed partition count, or nil if the verdict
+// doesn't depend on them. It includes ignored topics, because the operator has accepted only that such a topic fails for
+// a while, not that it loses its keys.
 func (s *Stop) resizes() []inspect.Resize {
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil
@@ -40,7 +41,7 @@ func partitionsChanged(s *Stop) *Reason {
 	}
 }
 
-// resizeGaps returns the topics whose number of partitions coordsvc could not check.
+// resizeGaps returns a gap for each internal topic whose partition count coordsvc could not check.
 func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 	for _, r := range s.resizes() {
 		if r.NotSeen != (inspect.Cause{}) {
@@ -51,12 +52,13 @@ func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 	return gaps
 }
 
-// isDoubt reports whether an operator can close a gap of resizeGaps. The others would be in every first sentence.
+// isDoubt reports whether the operator can close a gap from resizeGaps, by trying again or by granting an ACL. Other gaps
+// don't count as doubts, because they would appear in the message of every verdict.
 func isDoubt(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }
 
-// resizeDoubts makes only a failed request decide.
+// resizeDoubts returns the doubts about partition counts. Only a failed request makes the verdict Unknown.
 func (s *Stop) resizeDoubts() (doubts []doubt) {
 	for _, gap := range filter(s.resizeGaps(), isDoubt) {
 		doubts = append(doubts, doubt{gap, gap.Cause.Failed})

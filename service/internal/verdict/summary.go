@@ -10,28 +10,31 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Summary has a report in the order in which an operator needs it. The API describes its fields.
+// A Summary presents a report in the order in which an operator needs it. The API's message Summary documents the fields.
 type Summary struct {
 	Headline, Cause string
 	Effects         []string
 	Action          string
-	// IfLost and Repair are the condition and the advice of the last resort. Both are empty if no broker is down.
+	// IfLost and Repair say what to do as a last resort. IfLost is the condition, such as "If broker 3 is permanently
+	// lost", and Repair is the advice. Both are empty if no broker is down.
 	IfLost, Repair string
 }
 
-// maxHeadline is the length of a line that an operator reads at a glance.
+// maxHeadline limits a headline that includes the cause, in bytes, so that an operator can read it at a glance.
 const maxHeadline = 120
 
-// Summary returns the cause, the effects and one action.
+// Summary condenses the report into a headline with the cause, a list of effects, and one action.
 func (r *Report) Summary() Summary {
 	if r.Verdict == Safe {
 		return r.goodSummary()
 	}
+
 	lead := r.lead()
 	down := r.facts.Evidence.DownClause(r.down)
 	alsoDown := r.down != nil && lead.toStart == nil && lead.urgency() > urgencyOfStart
+
 	var s Summary
-	var said []string // the clauses that the effects need not repeat, besides the cause
+	var said []string // clauses that the summary already contains besides the cause, so the effects skip them
 	switch crash := slices.IndexFunc(r.Reasons, func(reason Reason) bool { return reason.suspects != nil }); {
 	case alsoDown:
 		said = append(said, down)
@@ -50,7 +53,8 @@ func (r *Report) Summary() Summary {
 	default:
 		s = r.headline(", because ", lead.cause)
 	}
-	// A lost voter has done no harm yet, so it follows the partitions.
+
+	// A lost voter has done no harm yet, so its effects are listed after those on partitions.
 	isVoter := func(reason Reason) bool { return reason.Name == votersLaggingName }
 	others := filter(r.Reasons, func(reason Reason) bool { return !isVoter(reason) })
 	for _, reason := range slices.Concat(others, filter(r.Reasons, isVoter)) {
@@ -60,10 +64,12 @@ func (r *Report) Summary() Summary {
 		s.addEffects([]string{down}, said...)
 	}
 	s.addNotChecked(r.NotChecked)
+
 	s.Action = r.action(lead)
 	if lead.urgency() > urgencyOfStart {
 		s.Action = joinSteps(r.outage, s.Action)
 	}
+
 	if stopped := r.facts.Evidence.Stopped(r.down); stopped != nil {
 		loss := partitions.Loss{Brokers: stopped, Leaderless: r.hasLeaderless()}
 		s.IfLost = loss.Condition()
@@ -72,7 +78,8 @@ func (r *Report) Summary() Summary {
 	return s
 }
 
-// frozenHeadline names the lost quorum or ZooKeeper before the brokers that are down, because they can't return without it.
+// frozenHeadline returns the headline for a cluster that has lost its controller quorum or ZooKeeper. It names that loss
+// before the brokers that are down, because they can't start until it is repaired.
 func (r *Report) frozenHeadline(lead Reason) Summary {
 	frozen := r.facts.Evidence.FrozenClause()
 	both := r.headline(", because ", frozen+", and "+lead.cause)
@@ -85,7 +92,8 @@ func (r *Report) frozenHeadline(lead Reason) Summary {
 	return s
 }
 
-// goodSummary gives each limit of the answer a line, unless all fit into the headline.
+// goodSummary returns the summary of a Safe verdict. If the things that were not checked or were ignored don't fit into
+// the headline, each gets its own line.
 func (r *Report) goodSummary() Summary {
 	s := r.headline(r.separator(), r.Cause)
 	if s.Cause != "" || r.limits() == "" {
@@ -117,7 +125,7 @@ func (r *Report) headline(separator, cause string) Summary {
 		return Summary{Headline: answer + "."}
 	}
 	answers := []string{answer}
-	if r.Verdict != Safe && r.Cluster == "" { // nobody acts on this answer, so the cause matters more than the id
+	if r.Verdict != Safe && r.Cluster == "" { // nobody stops a broker on this answer, so the cluster id may give way to the cause
 		answers = append(answers, r.answer(""))
 	}
 	for _, answer := range answers {
@@ -145,6 +153,7 @@ func (r *Report) answer(cluster string) string {
 			return "coordsvc cannot tell whether " + subject + " is healthy"
 		}
 	}
+
 	subject := english.Nodes(r.Nodes, r.Controllers)
 	if slices.ContainsFunc(r.Reasons, Reason.stopsTooMany) {
 		subject += " together"
@@ -152,6 +161,7 @@ func (r *Report) answer(cluster string) string {
 	if cluster != "" {
 		subject += " in cluster " + cluster
 	}
+
 	switch {
 	case r.facts.Mixed != nil:
 		return "coordsvc cannot tell whether it is safe to stop any broker"
@@ -166,7 +176,7 @@ func (r *Report) answer(cluster string) string {
 	}
 }
 
-// addEffects adds the clauses that the summary does not have yet.
+// addEffects adds each clause to the effects as a sentence, unless it is there already or is listed in except.
 func (s *Summary) addEffects(clauses []string, except ...string) {
 	for _, clause := range clauses {
 		if line := sentence(clause); clause != "" && !slices.Contains(except, clause) && !slices.Contains(s.Effects, line) {
@@ -175,7 +185,7 @@ func (s *Summary) addEffects(clauses []string, except ...string) {
 	}
 }
 
-// lead returns the reason that gives the cause.
+// lead returns the reason whose cause goes into the headline, which is the most urgent of the leading reasons.
 func (r *Report) lead() Reason {
 	return slices.MinFunc(r.leading(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
 }
@@ -199,7 +209,7 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the next step. It never advises only to wait if that cannot help.
+// action returns the operator's next step. It never advises just waiting if waiting can't resolve all reasons.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {
@@ -221,7 +231,7 @@ func (r *Report) hasLeaderless() bool {
 	return r.damage.hasLeaderless() || r.failing.hasLeaderless()
 }
 
-// sentence returns a clause as a sentence. Names keep their lower case.
+// sentence turns a clause into a sentence. It doesn't capitalize the name of a config or a setting.
 func sentence(clause string) string {
 	if strings.HasPrefix(clause, "min.") || strings.HasPrefix(clause, "kafka.") || strings.HasPrefix(clause, "clusters.") {
 		return clause + "."

@@ -6,8 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// markGapsInSummary marks the gaps of the reason whose action the summary has. The summary names the other reasons'
-// facts too, but not what to do about them.
+// markGapsInSummary sets InSummary on the gaps that the summary's action deals with. The gaps of other reasons stay
+// unmarked, because the summary names their facts, but doesn't say what to do about them.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
 		if reason.covers == nil || reason.action != r.Summary().Action {

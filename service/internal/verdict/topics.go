@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// maxListed is the number of topics in a list of a report, and maxNamed that in a sentence.
+	// maxListed is the most topics that a report lists, and maxNamed is the most that a sentence names.
 	maxListed = 20
 	maxNamed  = 3
 )
@@ -23,7 +23,7 @@ type TopicList struct {
 	last string
 }
 
-// add counts a topic once if all its partitions come in a row.
+// add counts a topic, and keeps its name if it is visible. Consecutive calls for the same topic count only once.
 func (l *TopicList) add(topic string, visible bool) {
 	if topic == l.last {
 		return
@@ -51,13 +51,13 @@ func (l TopicList) String() string {
 
 // A tally adds up the partitions with one effect.
 type tally struct {
-	partitions int
-	topics     TopicList
-	lasting    TopicList // waiting does not help them
-	obstacle   obstacle
-	awaited    []int32
-	noListener []int32 // leaders, now or after the stop, that lack the listener of coordsvc
-	failedDisk bool
+	partitions   int
+	topics       TopicList
+	withObstacle TopicList // the topics that have an obstacle, so that waiting won't help
+	obstacle     obstacle
+	awaited      []int32
+	noListener   []int32 // leaders, now or after the stop, that lack the listener that coordsvc uses
+	failedDisk   bool
 }
 
 // String returns `3 partitions of topic "orders"`.
@@ -65,7 +65,7 @@ func (t *tally) String() string {
 	return english.Count(t.partitions, "partition") + " of " + t.topics.String()
 }
 
-// addTo adds a partition only to the numbers of a tally.
+// addTo counts a partition and its topic in a tally. Unlike count, it records nothing about replicas or obstacles.
 func (s *Stop) addTo(t *tally, topic string) {
 	t.partitions++
 	if topic != t.topics.last {
@@ -73,7 +73,8 @@ func (s *Stop) addTo(t *tally, topic string) {
 	}
 }
 
-// count adds a partition to a tally, and reports whether waiting helps it.
+// count adds a partition to a tally, with its awaited replicas, failed disks and obstacle. It reports whether waiting
+// would help the partition.
 func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
 	s.addTo(t, topic)
 	t.awaited = union(t.awaited, s.awaited(p))
@@ -87,34 +88,34 @@ func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waiti
 		t.noListener = union(t.noListener, p.ToStart())
 	}
 	t.obstacle = max(t.obstacle, o)
-	if topic != t.lasting.last {
-		t.lasting.add(topic, s.maySee(topic))
+	if topic != t.withObstacle.last {
+		t.withObstacle.add(topic, s.maySee(topic))
 	}
 	return false
 }
 
-// UserTopics says what a stop does to the topics of users.
+// UserTopics says what a stop does to user topics.
 type UserTopics struct {
-	// Checked and CheckedPartitions have a replica on the stopping brokers.
+	// Checked and CheckedPartitions count the topics and partitions that have a replica on a stopping broker.
 	Checked, CheckedPartitions int
-	// Affected is the number of topics with any effect, and AtRisk of those that would fail.
+	// Affected counts the topics with any effect, and AtRisk counts the topics that the stop would make fail.
 	Affected, AtRisk int
-	// Worst has the first topics that the caller may see, worst first.
+	// Worst lists up to maxListed affected topics whose names the caller may see, worst first.
 	Worst []AffectedTopic
 
 	tallies [effects]tally
 }
 
-// Total returns how many topics and partitions have an effect.
+// Total returns how many topics and partitions have the effect e.
 func (t *UserTopics) Total(e Effect) (topics, partitions int) {
 	return t.tallies[e].topics.Count, t.tallies[e].partitions
 }
 
-// An AffectedTopic has the worst effect on one topic.
+// An AffectedTopic describes the worst effect on one topic.
 type AffectedTopic struct {
 	Name   string
 	Effect Effect
-	// Partitions is the number of those with the effect, and Example is the first of them.
+	// Partitions is the number of partitions that have this effect, and Example is the first such partition.
 	Partitions int
 	Example    partitions.Partition
 	// Needed is the number of in-sync replicas that Example needs, or 0 if it is not known.
@@ -123,7 +124,7 @@ type AffectedTopic struct {
 }
 
 func (s *Stop) addUserTopics() {
-	s.addSoundTopics()
+	s.addResilientTopics()
 	for topic, list := range s.concernedTopics() {
 		if s.ignored[topic.Name] {
 			s.Ignored.Topics.add(topic.Name, s.maySee(topic.Name))
@@ -133,7 +134,7 @@ func (s *Stop) addUserTopics() {
 	}
 }
 
-// rank adds a topic to Worst, if it is among the worst. Of equal topics, the earlier one comes first.
+// rank inserts a topic into Worst, if it is among the worst. In a tie, the topic that was added first stays ahead.
 func (t *UserTopics) rank(a AffectedTopic) {
 	at := slices.IndexFunc(t.Worst, func(b AffectedTopic) bool {
 		return cmp.Or(cmp.Compare(a.Effect, b.Effect), cmp.Compare(a.Partitions, b.Partitions)) > 0
@@ -147,7 +148,8 @@ func (t *UserTopics) rank(a AffectedTopic) {
 
 func (s *Stop) addUserTopic(topic *inspect.UserTopic, list []position) {
 	s.Topics.Checked++
-	s.noteSettings(topic)
+	s.noteUnreadConfigs(topic)
+
 	worst := AffectedTopic{Name: topic.Name, WaitingHelps: true}
 	moves := s.facts.Moves.ByTopic[topic.Name]
 	for _, at := range list {
@@ -155,13 +157,15 @@ func (s *Stop) addUserTopic(topic *inspect.UserTopic, list []position) {
 		if !s.concerns(&partition) {
 			continue
 		}
+
 		s.Topics.CheckedPartitions++
 		p := placement{partition, topic.MinInSync, topic.Unclean, moves[partition.Index]}
 		effect := s.effectOn(&p)
-		s.note(topic.Name, &p, effect)
+		s.notePartition(topic.Name, &p, effect)
 		if effect == NoEffect {
 			continue
 		}
+
 		worst.WaitingHelps = s.count(&s.Topics.tallies[effect], topic.Name, &p, effect) && worst.WaitingHelps
 		if effect > worst.Effect {
 			worst.Effect, worst.Partitions, worst.Example, worst.Needed = effect, 0, partition, p.Required(topic.MinInSync)
@@ -170,6 +174,7 @@ func (s *Stop) addUserTopic(topic *inspect.UserTopic, list []position) {
 			worst.Partitions++
 		}
 	}
+
 	if worst.Effect == NoEffect {
 		return
 	}

@@ -1,24 +1,38 @@
-// Package verdict decides whether brokers may stop, or whether a cluster is healthy, and says why. It
-// does no I/O: package inspect reads the facts. The API, the terminal and the console only show the report.
+// Package verdict decides whether brokers may stop (ok-to-stop) or whether a cluster is healthy (is-whole), and says why.
+// It does no I/O, because package inspect reads the facts. The API, the CLI and the console only display its report.
+//
+// The package uses these terms:
+//
+//   - A verdict is the answer to either question: safe, wait, unknown or not safe.
+//   - A rule is a function that checks the facts for one kind of problem.
+//   - A reason is the problem that a rule has found. The worst reason decides the verdict.
+//   - An effect is the harm that a stop would do to one partition, or that the partition already suffers. In a
+//     [Summary], the effects are the sentences that describe such harm.
+//   - An obstacle makes a stop harmful even with all replicas in sync, so waiting can't help. A single replica is an
+//     example.
+//   - A doubt is a gap (a fact that coordsvc could not check) that could change the verdict. It either makes the
+//     verdict unknown, or is listed as not checked.
+//
+// Each file has one subject:
 //
 //	rules.go       the rules; add a new one here
 //	verdict.go     how the reasons of the rules become one verdict and one sentence
-//	summary.go     how they become a cause, its effects and one action
-//	damage.go      the partitions that are not in order now
+//	summary.go     how the reasons become a cause, its effects and one action
+//	damage.go      the partitions that are already failing or under-replicated
 //	stop.go        the facts that rules read
 //	effect.go      what a stop does to one partition of any topic
-//	topics.go      the same, added up over topics
+//	topics.go      the effects of a stop, added up over topics
 //	quorum.go      the rules for the KRaft quorum
 //	health.go      the rules for failed disks, partitions that are not served, and brokers that are cut off
 //	resize.go      the rule for internal topics whose number of partitions has changed
-//	doubts.go      facts that coordsvc could not see, and which of them decide
+//	doubts.go      facts that coordsvc could not check, and which of them make the verdict unknown
 //	options.go     strictness and exceptions
 //	ignore.go      when an --ignore flag helps, and when it doesn't apply
 //	patterns.go    the patterns of ignored topics
-//	advice.go      what helps against failing partitions
+//	advice.go      the advice for failing partitions
 //	warnings.go    what the operator should know, whatever the verdict is
 //	partitions.go  lists of internal partitions, and their keys
-//	outcomes.go    the same partitions, grouped by what happens to them
+//	outcomes.go    internal partitions, grouped by what happens to them
 package verdict
 
 import (
@@ -32,7 +46,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Verdict says whether brokers may stop. A greater one is worse.
+// A Verdict says whether brokers may stop. A greater value is worse.
 type Verdict int
 
 const (
@@ -40,41 +54,44 @@ const (
 	Safe Verdict = iota + 1
 	// Wait means that nothing would fail, but the cluster has not settled.
 	Wait
-	// Unknown means that coordsvc could not check a fact that decides.
+	// Unknown means that coordsvc could not check a fact on which the verdict depends.
 	Unknown
 	// NotSafe means that something would fail.
 	NotSafe
 )
 
-// A Reason is the objection of one rule.
+// A Reason is the problem that one rule has found.
 type Reason struct {
-	// Name and Verdict come from the row of the rule.
+	// Name and Verdict are copied from the rule.
 	Name    string
 	Verdict Verdict
 
-	// Message is a clause: in lower case, without a period. Advice has whole sentences.
+	// Message is a clause, in lower case and without a period. Advice consists of whole sentences.
 	Message, Advice string
 	// Brokers are the brokers to wait for or to check.
 	Brokers      []int32
 	WaitingHelps bool
 
-	// isFault marks a reason with the verdict Unknown that is a fact about Kafka, and not only a missing fact.
+	// isFault reports that the reason describes a real problem in Kafka, and not just a fact that coordsvc could not
+	// check. Only rules with the verdict Unknown need to set it, because complete sets it for all other rules.
 	isFault bool
-	// covers selects the gaps that a summary with this reason's action explains in full. It may be nil.
+	// covers reports whether this reason's action fully explains a gap, so that the gap need not be shown next to the
+	// summary. It may be nil.
 	covers func(inspect.Gap) bool
 	choice choice // the parts of Advice, if it offers a choice
 
-	// outageFirst reports that the steps of the outage come before the rule's own advice, which may be empty.
+	// outageFirst reports that the advice for the outage (Stop.outage) goes before the rule's own advice, which may be
+	// empty.
 	outageFirst bool
-	steps       []string // the rule's own advice, in parts that other reasons may share
-	explained   []int32  // the brokers whose cause is among the effects
+	steps       []string // the rule's own advice, split up so that a step of several reasons appears only once
+	explained   []int32  // brokers that could not be checked, and for which the effects already say why
 
-	// These are for the Summary. cause is a short clause, and effects are clauses. action has one step.
-	// If a rule leaves one of them empty, Message or Advice takes its place.
+	// The remaining fields are for the Summary. cause is a short clause, effects are clauses, and action is a single
+	// step. cause and effects default to Message, and action defaults to Advice.
 	cause, action string
 	effects       []string
 	toStart       []int32 // the brokers that are down, if they are the cause
-	suspects      []int32 // brokers that are not checked, but look as if they have just failed
+	suspects      []int32 // brokers that could not be checked, but look as if they have just failed
 }
 
 // complete fills the fields that a rule has left empty.
@@ -82,7 +99,7 @@ func (r *Reason) complete(from rule, s *Stop) {
 	r.Name, r.Verdict = from.name, from.verdict
 	r.isFault = r.isFault || r.Verdict != Unknown
 	r.action = cmp.Or(r.action, r.Advice)
-	if !r.stopsTooMany() { // then the question itself is the cause
+	if !r.stopsTooMany() { // otherwise the headline needs no cause, because it says "together"
 		r.cause = cmp.Or(r.cause, r.Message)
 	}
 	if r.effects == nil {
@@ -97,20 +114,20 @@ func (r *Reason) complete(from rule, s *Stop) {
 	}
 }
 
-// A Report is the decision on a stop.
+// A Report is the verdict on a stop or on the cluster's health, with its reasons and advice.
 type Report struct {
 	*Stop
 
 	Verdict Verdict
-	// Reasons has the worst first. It is empty if the verdict is Safe.
+	// Reasons is sorted with the worst reason first. It is empty if the verdict is Safe.
 	Reasons []Reason
 	// Cause is the clause that follows the verdict in Message.
 	Message, Cause, Advice string
-	// WaitingHelps reports that there are reasons, and that waiting helps against all of them.
+	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps has every fact that coordsvc could not see. NotChecked has those that could change the
-	// verdict, but did not make it Unknown.
+	// Gaps lists every fact that coordsvc could not check. NotChecked lists only the gaps that could change the verdict,
+	// but did not make it Unknown.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
@@ -127,8 +144,8 @@ func (j *Judge) Stop(nodes []int32) *Report {
 	return j.newStop(nodes, false).report(stopRules)
 }
 
-// Whole says whether the cluster has recovered. Its verdict is never NotSafe. The nodes must run, and
-// no running node has one of the absent hosts.
+// Whole says whether the cluster is healthy. Its verdict is never NotSafe. The caller expects the given nodes to be
+// running. absentHosts are expected hosts that match no running node.
 func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 	s := j.newStop(nil, true)
 	s.expected, s.absentHosts = distinct(nodes), absentHosts
@@ -140,7 +157,7 @@ func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 
 func (j *Judge) clusterName() string { return cmp.Or(j.Cluster, j.facts.ClusterID) }
 
-// report applies the rules. The worst reason decides.
+// report applies the rules. The worst reason decides the verdict.
 func (s *Stop) report(rules []rule) *Report {
 	r := &Report{Stop: s, Verdict: Safe, NotChecked: s.notChecked()}
 	for _, rule := range rules {
@@ -149,6 +166,7 @@ func (s *Stop) report(rules []rule) *Report {
 			r.Reasons = append(r.Reasons, *reason)
 		}
 	}
+
 	r.Outcomes = s.outcomes()
 	slices.SortStableFunc(r.Reasons, func(a, b Reason) int { return cmp.Compare(b.Verdict, a.Verdict) })
 	switch {
@@ -160,6 +178,7 @@ func (s *Stop) report(rules []rule) *Report {
 	default:
 		r.Cause = r.safeCause()
 	}
+
 	r.Gaps = s.gaps(r.Reasons)
 	r.markGapsInSummary()
 	r.Warnings = s.warnings(r.Verdict)
@@ -167,10 +186,11 @@ func (s *Stop) report(rules []rule) *Report {
 	return r
 }
 
-// IsKnown reports whether the reason is a fact about Kafka, and not only a missing fact.
+// IsKnown reports whether the reason describes a real problem in Kafka, and not just a fact that coordsvc could not
+// check.
 func (r Reason) IsKnown() bool { return r.isFault }
 
-// decide derives the verdict and its words from the reasons.
+// decide derives the verdict, the cause and the advice from the reasons, which must be sorted.
 func (r *Report) decide() {
 	r.Verdict = r.Reasons[0].Verdict
 	deciding := filter(r.Reasons, func(reason Reason) bool { return reason.Verdict == r.Verdict })
@@ -200,8 +220,8 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons that may give the cause. Those that decide the verdict come first, but if they only name
-// missing facts, a known fault says more.
+// leading returns the reasons from which the cause is taken. These are the worst of the known faults, because a known
+// fault tells the operator more than a fact that could not be checked. If no fault is known, it returns all reasons.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {
@@ -210,7 +230,7 @@ func (r *Report) leading() []Reason {
 	return filter(faults, func(reason Reason) bool { return reason.Verdict == faults[0].Verdict })
 }
 
-// join joins one text of each reason, without repeating a text.
+// join joins the texts that textOf returns for the reasons, and leaves out duplicates.
 func join(reasons []Reason, separator string, textOf func(Reason) string) string {
 	var texts []string
 	for _, reason := range reasons {
@@ -235,7 +255,7 @@ func (r *Report) separator() string {
 	}
 }
 
-// limits says what a good verdict leaves out, or returns "".
+// limits returns a clause that says what a Safe verdict did not check or has ignored, or "" if it covers everything.
 func (r *Report) limits() string {
 	var clauses []string
 	if r.NotChecked != nil {

@@ -13,10 +13,11 @@ import (
 func (s *Stop) warnings(verdict Verdict) (list []string) {
 	active, known := s.facts.ActiveController()
 	needsRepair := slices.Contains(s.facts.Hosts.FailedDisks, active)
-	if known && s.stops(active) && !needsRepair && verdict == Safe { // after another verdict, this advice would hide the action
+	if known && s.stops(active) && !needsRepair && verdict == Safe { // with any other verdict, this would distract from the action
 		name := english.Nodes([]int32{active}, filter(s.Controllers, func(node int32) bool { return node == active }))
 		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that the controller fails over only once.")
 	}
+
 	list = append(list, s.ignoreWarnings()...)
 	if nodes := s.withoutListener(); nodes != nil && s.whole {
 		list = append(list, english.Capitalized(english.Brokers(nodes))+english.Form(len(nodes), " has in-sync replicas, but doesn't", " have in-sync replicas, but don't")+
@@ -28,17 +29,19 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 	if nodes := s.down.Without(s.facts.Brokers).Where(s.facts.Hosts.Working.Has); nodes != nil && s.facts.Quorum.ZooKeeper {
 		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " is running, it doesn't advertise", " are running, they don't advertise")+" the listener that coordsvc uses, and waiting will not help.")
 	}
+
 	list = append(list, s.assumedControllers(verdict)...)
 	if disks := filter(s.facts.Hosts.FailedDisks, s.stops); disks != nil {
 		list = append(list, english.Capitalized(partitions.DiskProblem(disks))+". "+partitions.DiskAdvice(disks))
 	}
+
 	if s.whole {
 		list = append(list, s.oneReplicaWarnings()...)
 	} else {
 		list = append(list, s.failuresElsewhere()...)
 	}
 	if s.readsTopics() && s.facts.TopicsNotSeen == (inspect.Cause{}) && !s.facts.Redpanda {
-		list = slices.Concat(list, s.unusedPatterns(), s.oddBrokers)
+		list = slices.Concat(list, s.unusedPatterns(), s.brokerWarnings)
 	}
 	return list
 }
@@ -48,11 +51,12 @@ func (s *Stop) withoutListener() partitions.Nodes {
 	return s.in(partitions.BrokerNotChecked).Without(s.facts.Brokers)
 }
 
-// assumedControllers warns about the named nodes that count as controllers only because they follow the quorum. A new
-// broker does the same until it has registered, and no response of a broker tells the two apart.
+// assumedControllers warns about nodes that the caller has named, and that coordsvc takes for controllers only because
+// they are observers of the quorum. A new broker is an observer too until it has registered, and nothing in the brokers'
+// responses tells the two apart.
 func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	named := partitions.NodesOf(s.expected).Without(s.IgnoreBrokers)
-	if verdict == Safe { // a refused stop doesn't rest on the assumption
+	if verdict == Safe { // only a Safe verdict depends on the stopping nodes being controllers
 		named = partitions.NodesOf(named, s.Controllers)
 	}
 
@@ -65,7 +69,8 @@ func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	return list
 }
 
-// failuresElsewhere names the coordinator partitions that already fail, although the stop does not concern them.
+// failuresElsewhere warns about coordinator partitions that are already failing, but have no replica on a stopping
+// broker.
 func (s *Stop) failuresElsewhere() (list []string) {
 	for t := range s.facts.Topics {
 		topic := &s.facts.Topics[t]
@@ -85,7 +90,7 @@ func (s *Stop) failuresElsewhere() (list []string) {
 	return list
 }
 
-// failureWords has the words for each health in which the keys of a partition do not work.
+// failureWords describes each health in which the keys of a partition don't work.
 var failureWords = []struct {
 	health    partitions.Health
 	predicate string
@@ -96,7 +101,8 @@ var failureWords = []struct {
 	{partitions.CannotCommit, "cannot commit"},
 }
 
-// oneReplicaWarnings returns one warning for all internal topics, or none.
+// oneReplicaWarnings returns a single warning about all internal partitions that have only one replica, or nil if there
+// are none.
 func (s *Stop) oneReplicaWarnings() []string {
 	var t tally
 	for i := range s.Partitions {
@@ -125,7 +131,7 @@ func (s *Stop) unusedPatterns() (list []string) {
 	return list
 }
 
-func (j *Judge) oddIgnoredBrokers() (list []string) {
+func (j *Judge) ignoredBrokerWarnings() (list []string) {
 	for _, node := range distinct(j.IgnoreBrokers) {
 		known := j.facts.IsBroker(node) || slices.Contains(j.facts.Quorum.Voters, node)
 		if j.runs(node) {
