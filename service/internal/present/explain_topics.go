@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// This file has the words for the partitions that a stable group isn't reading.
+// This file has the messages about partitions that a stable group isn't reading.
 
 func missingProblem(d *inspect.Description) keyProblem {
 	topics := topicsOf(d.Missing) + ", which " + english.Form(d.Missing.Topics, "does", "do") + " not exist"
@@ -17,7 +17,7 @@ func missingProblem(d *inspect.Description) keyProblem {
 
 	if d.Unassigned {
 		return keyProblem{
-			text: "has no assigned " + workOf(d) + "s, and subscribes to " + topics,
+			text: "has no assigned " + assignedNoun(d) + "s, and subscribes to " + topics,
 			advice: "Create " + theTopic + ", or correct the members' subscriptions. Some clients assign nothing at all while one of their topics is missing. " +
 				"After a deletion, " + recreate,
 		}
@@ -42,7 +42,8 @@ func leaderlessProblem(d *inspect.Description) keyProblem {
 	}
 }
 
-// unownedProblem must also be true of a healthy group in which a member is slow to give up its partitions.
+// unownedProblem describes partitions that are assigned to no member. Its text must also be true of a healthy group,
+// which looks the same while a member is slow to give up its partitions.
 func unownedProblem(u inspect.Unowned) keyProblem {
 	const (
 		ownGroups = "give each service a group id of its own, because some assignors can't handle different subscriptions in one group."
@@ -84,7 +85,8 @@ func partitionsText(some inspect.SomePartitions) string {
 	return english.Count(some.Count, "partition") + " of " + topicsOf(some)
 }
 
-// topicsOf names the topics of some partitions. It only counts the topics that the policy hides.
+// topicsOf names the topics of some partitions. Topics that coordsvc's policy hides from the caller are counted, but not
+// named.
 func topicsOf(some inspect.SomePartitions) string {
 	if some.Names == nil {
 		return english.Count(some.Topics, "topic")

@@ -15,7 +15,8 @@ func CannotCreate(e *inspect.Explanation) string {
 	return message + " No consumer group can work without this topic. " + advice
 }
 
-// creationWarnings returns the warning about __consumer_offsets, unless the topic has turned out to be only hidden.
+// creationWarnings returns a warning if Kafka can't create __consumer_offsets. It returns nil if the topic has turned out
+// to exist, and was only hidden from coordsvc.
 func creationWarnings(s *inspect.Survey) []string {
 	if s.NoOffsetsTopic == nil || s.NoOffsetsTopic.Topic.State != inspect.Missing {
 		return nil
@@ -24,7 +25,8 @@ func creationWarnings(s *inspect.Survey) []string {
 	return []string{CannotCreate(s.NoOffsetsTopic)}
 }
 
-// cannotCreateWords returns the words for [inspect.TopicCannotBeCreated]. The client is what would need the topic.
+// cannotCreateWords returns the message and the advice for [inspect.TopicCannotBeCreated]. client names the kind of
+// client that needs the topic, such as "a consumer".
 func cannotCreateWords(t kafkawire.KeyType, e *inspect.Explanation, client string) (message, advice string) {
 	setting := inspect.FactorSetting(t)
 	if e.Cordoned != nil {
