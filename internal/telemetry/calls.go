@@ -12,29 +12,29 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// The protocols of calls, spelled as in the log.
+// These are the values of the label "protocol", spelled as in the log.
 const (
 	GRPC = "gRPC"
 	REST = "REST"
 )
 
-// seconds has the buckets of durations, from a lookup in the same rack (0.25 ms) to the
-// longest call.
-var seconds = []float64{.00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
+// durationBuckets are the histogram buckets for durations, in seconds. They range from a lookup within one rack (0.25 ms)
+// to the longest call.
+var durationBuckets = []float64{.00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 
-// grpcCodes is the number of gRPC codes. They begin at 0 (OK).
+// grpcCodes is the number of gRPC status codes, which are numbered from 0 (OK).
 const grpcCodes = codes.Unauthenticated + 1
 
 type callMetrics struct {
-	byMethod map[methodBy]*Calls
+	byMethod map[methodKey]*Calls
 	others   *Calls // gRPC health and reflection
 	inFlight prometheus.Gauge
 	refused  *prometheus.CounterVec
 }
 
-// methodBy is a method, by its full name (/coordsvc.v1.CoordinatorService/GetCoordinator),
-// and the protocol of the call.
-type methodBy struct{ fullMethod, protocol string }
+// methodKey identifies a method and the protocol over which it is called. fullMethod is a name such as
+// /coordsvc.v1.CoordinatorService/GetCoordinator.
+type methodKey struct{ fullMethod, protocol string }
 
 // Calls counts the calls of one method over one protocol.
 type Calls struct {
@@ -52,10 +52,10 @@ func newCallMetrics(r *prometheus.Registry) callMetrics {
 	duration := prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Namespace: namespace, Name: "call_duration_seconds",
 		Help:    "Duration of calls, without reading the request and writing the response.",
-		Buckets: seconds,
+		Buckets: durationBuckets,
 	}, []string{"method", "protocol"})
 	m := callMetrics{
-		byMethod: make(map[methodBy]*Calls),
+		byMethod: make(map[methodKey]*Calls),
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
 			Namespace: namespace, Name: "calls_in_flight", Help: "Calls that coordsvc is handling now.",
 		}),
@@ -69,7 +69,7 @@ func newCallMetrics(r *prometheus.Registry) callMetrics {
 	count := func(method, protocol string) *Calls {
 		c := &Calls{took: duration.WithLabelValues(method, protocol), inFlight: m.inFlight}
 		for i := range c.byCode {
-			c.byCode[i] = total.WithLabelValues(method, protocol, code.Code(i).String()) // as in answers and logs
+			c.byCode[i] = total.WithLabelValues(method, protocol, code.Code(i).String()) // spelled as in responses and logs
 		}
 		return c
 	}
@@ -77,7 +77,7 @@ func newCallMetrics(r *prometheus.Registry) callMetrics {
 	for _, method := range service.Methods {
 		full := "/" + service.ServiceName + "/" + method.MethodName
 		for _, protocol := range []string{GRPC, REST} {
-			m.byMethod[methodBy{full, protocol}] = count(method.MethodName, protocol)
+			m.byMethod[methodKey{full, protocol}] = count(method.MethodName, protocol)
 		}
 	}
 	m.others = count(other, GRPC)
@@ -88,7 +88,7 @@ func newCallMetrics(r *prometheus.Registry) callMetrics {
 	return m
 }
 
-// refusalStatuses has the HTTP statuses of refused requests.
+// refusalStatuses are the HTTP statuses that get their own label value in rest_refusals_total.
 var refusalStatuses = map[int]bool{
 	http.StatusBadRequest: true, http.StatusUnauthorized: true, http.StatusForbidden: true, http.StatusNotFound: true,
 	http.StatusMethodNotAllowed: true, http.StatusRequestTimeout: true, http.StatusLengthRequired: true,
@@ -99,7 +99,7 @@ var refusalStatuses = map[int]bool{
 
 // Calls returns the counters of a method and protocol. Unknown methods share counters.
 func (m *Metrics) Calls(fullMethod, protocol string) *Calls {
-	if c, ok := m.calls.byMethod[methodBy{fullMethod, protocol}]; ok {
+	if c, ok := m.calls.byMethod[methodKey{fullMethod, protocol}]; ok {
 		return c
 	}
 	return m.calls.others
@@ -117,13 +117,13 @@ func (c *Calls) End(answer codes.Code, took time.Duration) {
 
 // Count counts a finished call without its duration.
 func (c *Calls) Count(answer codes.Code) {
-	if answer >= grpcCodes { // gRPC does not check the codes of a service
+	if answer >= grpcCodes { // gRPC lets a handler return any number as its code
 		answer = codes.Unknown
 	}
 	c.byCode[answer].Inc()
 }
 
-// Refused counts an HTTP request that did not become a call.
+// Refused counts an HTTP request that was rejected before it reached the API.
 func (m *Metrics) Refused(status int) {
 	label := other
 	if refusalStatuses[status] {

@@ -6,14 +6,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Certificate is a certificate in use. Its name ("server", "kafka") and the cluster are labels.
+// Certificate describes a TLS certificate that is in use. Name ("server" or "kafka") and Cluster become label values.
 type Certificate struct {
 	Name     string
 	Cluster  string
 	NotAfter time.Time
 }
 
-// Certificates adds a metric of the certificates in use. Each scrape calls list, so it must be cheap.
+// Certificates adds a metric with the expiry time of each certificate in use. Each scrape calls list, so it must be
+// cheap.
 func (m *Metrics) Certificates(list func() []Certificate) {
 	labels := []string{"certificate"}
 	if m.byCluster {

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// Sources returns the values that other packages count. Each scrape calls them, so they
-// must be cheap.
+// Sources holds the functions that return the statistics of other packages. Each scrape calls them, so they must be
+// cheap.
 type Sources struct {
 	Pool    func() pool.Stats
 	Brokers func() []pool.BrokerStatus
@@ -26,9 +26,9 @@ type Sources struct {
 // Collect adds the metrics whose values come from the sources.
 func (m *ClusterMetrics) Collect(s Sources) { m.registry.MustRegister(collector{s}) }
 
-// brokersShown is the number of brokers with their own series: the ones with the lowest
-// ids. The rest share "other", because Metadata may list thousands.
-const brokersShown = 100
+// maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. The brokers with the
+// lowest ids get their own, and the rest share the label value "other".
+const maxBrokerSeries = 100
 
 // collector creates the metrics during each scrape, so that the series of a removed
 // broker disappear.
@@ -51,7 +51,7 @@ var (
 	kafkaRequests   = desc("kafka_requests_total", "Requests to brokers, by API and API version.", "api", "version")
 
 	brokerConnections = desc("broker_connections", "Open connections to a broker, by its node id and by state. The node is \"unknown\" for brokers without a known id, "+
-		"and \"other\" for brokers beyond the first "+strconv.Itoa(brokersShown)+".", "node", "state")
+		"and \"other\" for brokers beyond the first "+strconv.Itoa(maxBrokerSeries)+".", "node", "state")
 	brokerReachable = desc("broker_reachable", "1 if coordsvc has a working connection to the broker, and 0 otherwise. A broker that is down keeps its series as long as it has replicas, or for up to 24 hours if ACLs hide them. "+
 		"For the nodes \"unknown\" and \"other\", the value is the number of reachable brokers.", "node")
 	brokers = desc("brokers", "Known brokers, by whether coordsvc can reach them. A bootstrap address that no broker advertises counts only while coordsvc depends on it.", "reachable")
@@ -132,8 +132,8 @@ func (ch scrape) pool(s pool.Stats) {
 	}
 }
 
-// brokers adds up the connections by node id. While a broker moves, two endpoints can
-// have the same id, and a duplicate series would make Prometheus reject the scrape.
+// brokers reports the connections and the reachability of each broker, added up by node id. While a broker is changing
+// its address, two endpoints can have the same id, and a duplicate series would make Prometheus reject the scrape.
 func (ch scrape) brokers(all []pool.BrokerStatus) {
 	type sum struct{ inUse, idle, reachable int }
 	slices.SortFunc(all, func(a, b pool.BrokerStatus) int { return cmp.Compare(a.NodeID, b.NodeID) })
@@ -146,7 +146,7 @@ func (ch scrape) brokers(all []pool.BrokerStatus) {
 		case b.NodeID < 0:
 			node = "unknown"
 		case b.NodeID == last: // two endpoints of one broker share its series
-		case shown < brokersShown:
+		case shown < maxBrokerSeries:
 			shown, last = shown+1, b.NodeID
 		default:
 			node = other
@@ -159,6 +159,7 @@ func (ch scrape) brokers(all []pool.BrokerStatus) {
 		}
 		sums[node] = s
 	}
+
 	for node, s := range sums {
 		ch.gauge(brokerConnections, s.inUse, node, "in_use")
 		ch.gauge(brokerConnections, s.idle, node, "idle")
@@ -173,8 +174,8 @@ func (ch scrape) brokers(all []pool.BrokerStatus) {
 	ch.gauge(brokers, unreachable, "false")
 }
 
-// countBrokers counts each node id once. A bootstrap address without an id, such as a load balancer, stands in for the
-// brokers only while the pool depends on it.
+// countBrokers counts the reachable and unreachable brokers, each node id once. Bootstrap addresses without an id, such
+// as a load balancer, count only while no broker with an id is reachable, because the pool then depends on them.
 func countBrokers(all []pool.BrokerStatus) (reachable, unreachable int) {
 	isReachable := map[int32]bool{}
 	workingAddresses := 0

@@ -9,15 +9,15 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// readHeaders reads the headers for the collector from the variables of OpenTelemetry. In
-// addition to name=value, it accepts the form of HTTP, name: value. It returns nil if there
-// are none.
+// readHeaders reads the HTTP headers for the trace collector from OpenTelemetry's environment variables. Besides
+// name=value, it accepts HTTP's own form, "name: value". It returns nil if there are no headers.
 func readHeaders(logger *slog.Logger) map[string]string {
 	const all, traces = "OTEL_EXPORTER_OTLP_HEADERS", "OTEL_EXPORTER_OTLP_TRACES_HEADERS"
 	variable := all
 	if os.Getenv(traces) != "" {
 		variable = traces
 	}
+
 	var headers map[string]string
 	for i, entry := range strings.Split(os.Getenv(variable), ",") {
 		if strings.TrimSpace(entry) == "" {
@@ -45,7 +45,7 @@ func readHeader(entry string) (name, value string, ok bool) {
 		}
 		unescaped, err := url.PathUnescape(value)
 		if err != nil {
-			unescaped = value // a percent sign of the value itself
+			unescaped = value // the value is not URL-encoded, and contains a literal percent sign
 		}
 		value = strings.TrimSpace(unescaped)
 		return name, value, httpguts.ValidHeaderFieldValue(value)

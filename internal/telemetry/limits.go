@@ -19,5 +19,5 @@ func newLimitMetrics(r *prometheus.Registry) *prometheus.CounterVec {
 	return met
 }
 
-// LimitMet counts a call that exceeded the limit of a setting.
+// LimitMet counts a call that was rejected because it exceeded the limit in the named setting.
 func (m *Metrics) LimitMet(setting string) { m.limits.WithLabelValues(setting).Inc() }

@@ -10,10 +10,10 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// found is the outcome of a key that has a coordinator.
+// found is the value of the label "outcome" for a key whose coordinator was found.
 const found = "FOUND"
 
-// ClusterMetrics has the metrics of one Kafka cluster. It implements service.Observer.
+// ClusterMetrics holds the metrics of one Kafka cluster. It implements service.Observer.
 type ClusterMetrics struct {
 	lookupMetrics
 
@@ -31,7 +31,7 @@ type lookupMetrics struct {
 	acquireFails prometheus.Counter
 }
 
-// typeMetrics has the counters of the keys of one type.
+// typeMetrics holds the counters for one key type.
 type typeMetrics struct {
 	found    prometheus.Counter
 	byReason map[service.Reason]prometheus.Counter
@@ -63,7 +63,7 @@ func newLookupMetrics(r prometheus.Registerer) lookupMetrics {
 		exchange: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: namespace, Name: "exchange_duration_seconds",
 			Help:    "Broker latency: the time from sending a batch of lookups until its last response arrives or the batch fails.",
-			Buckets: seconds,
+			Buckets: durationBuckets,
 		}),
 		acquireWait: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: namespace, Name: "acquire_wait_seconds",

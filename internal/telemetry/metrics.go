@@ -15,7 +15,7 @@ const namespace = "coordsvc"
 // other is the label value for everything that has no label value of its own.
 const other = "other"
 
-// Metrics has the metrics of one instance of coordsvc.
+// Metrics holds the metrics of one instance of coordsvc.
 type Metrics struct {
 	registry  *prometheus.Registry
 	calls     callMetrics
@@ -23,11 +23,11 @@ type Metrics struct {
 	byCluster bool
 }
 
-// Build names the source of the binary.
+// Build identifies the version and the commit from which the binary was built.
 type Build struct{ Version, Commit string }
 
-// NewMetrics creates the metrics that do not belong to a cluster. Cluster, Certificates and Ready
-// add the rest. If byCluster is true, the metrics of clusters have the label cluster.
+// NewMetrics creates the metrics that don't belong to a Kafka cluster. The methods Cluster, Certificates and Ready add
+// the rest. If byCluster is true, the metrics of each cluster get the label "cluster".
 func NewMetrics(build Build, byCluster bool) *Metrics {
 	m := &Metrics{registry: prometheus.NewRegistry(), byCluster: byCluster}
 	m.calls = newCallMetrics(m.registry)
@@ -45,18 +45,18 @@ func NewMetrics(build Build, byCluster bool) *Metrics {
 	return m
 }
 
-// scrapesAtOnce is the maximum number of concurrent scrapes. Further ones get a 503.
-const scrapesAtOnce = 4
+// maxConcurrentScrapes limits concurrent scrapes. Any further scrape gets a 503.
+const maxConcurrentScrapes = 4
 
-// Handler serves the metrics to Prometheus. If one metric fails, it serves the others.
+// Handler serves the metrics to Prometheus. If collecting one metric fails, it still serves the rest.
 func (m *Metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
 		ErrorHandling:       promhttp.ContinueOnError,
-		MaxRequestsInFlight: scrapesAtOnce,
+		MaxRequestsInFlight: maxConcurrentScrapes,
 	})
 }
 
-// Ready adds a metric with the result of ready.
+// Ready adds the metric coordsvc_ready, which calls ready on each scrape.
 func (m *Metrics) Ready(ready func() bool) {
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "ready",
@@ -64,7 +64,7 @@ func (m *Metrics) Ready(ready func() bool) {
 	}, func() float64 { return zeroOrOne(ready()) }))
 }
 
-// Cluster creates the metrics of a Kafka cluster. Its name is "" if it has none.
+// Cluster creates the metrics of a Kafka cluster. name is "" for an unnamed cluster.
 func (m *Metrics) Cluster(name string) *ClusterMetrics {
 	var registry prometheus.Registerer = m.registry
 	if m.byCluster {

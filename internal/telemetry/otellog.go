@@ -25,9 +25,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
-// OpenTelemetry reports its errors through two global hooks. Its texts can contain the
-// credential for the collector: it quotes variables that it cannot read, and a collector may
-// repeat a header in its response. This file therefore logs only texts of known origin.
+// OpenTelemetry reports its errors through two global hooks. Its messages can contain the credential for the collector,
+// because it quotes environment variables that it can't parse, and because a collector may echo a header in its response.
+// This file therefore logs only text that is known to be safe.
 
 // logOpenTelemetry sends the messages of OpenTelemetry to logger.
 func logOpenTelemetry(logger *slog.Logger) {
@@ -35,10 +35,11 @@ func logOpenTelemetry(logger *slog.Logger) {
 	otel.SetErrorHandler(&deliveryErrors{logger: logger})
 }
 
-// otelLog logs messages without their attributes, which quote variables.
+// otelLog logs OpenTelemetry's messages without their attributes, which can quote environment variables.
 type otelLog struct{ slog.Handler }
 
-// level translates the levels of OpenTelemetry: logr negates its V(1) for warnings, V(4) and V(8).
+// level maps OpenTelemetry's log levels to coordsvc's. OpenTelemetry logs warnings at V(1), and details at V(4) and V(8),
+// which logr turns into the slog levels -1, -4 and -8.
 func (otelLog) level(l slog.Level) slog.Level {
 	if l >= -1 {
 		return slog.LevelWarn
@@ -54,7 +55,7 @@ func (h otelLog) Enabled(ctx context.Context, l slog.Level) bool {
 // Handle implements [slog.Handler].
 func (h otelLog) Handle(ctx context.Context, r slog.Record) error {
 	if strings.Contains(r.Message, "header") {
-		return nil // readHeaders has reported it
+		return nil // readHeaders has already warned about invalid headers
 	}
 	line := slog.NewRecord(r.Time, h.level(r.Level), "OpenTelemetry: "+r.Message, 0)
 	r.Attrs(func(a slog.Attr) bool {
@@ -73,11 +74,11 @@ func (h otelLog) WithAttrs([]slog.Attr) slog.Handler { return h }
 // WithGroup implements [slog.Handler].
 func (h otelLog) WithGroup(string) slog.Handler { return h }
 
-// deliveryErrors logs at most once a minute that spans are lost, because a collector can be
-// down for long.
+// deliveryErrors logs that spans are being lost. It does so at most once a minute, because a collector can be down for a
+// long time.
 type deliveryErrors struct {
 	logger *slog.Logger
-	last   atomic.Int64 // unix seconds
+	last   atomic.Int64 // the time of the last warning, in Unix seconds
 	escape sync.Once
 }
 
@@ -100,16 +101,16 @@ func (e *deliveryErrors) Handle(err error) {
 	}
 }
 
-// quietExporter replaces the errors of an exporter, so that no log shows what the collector
-// sent.
-type quietExporter struct {
+// redactingExporter replaces an exporter's errors with safe messages, so that the collector's response never appears in a
+// log.
+type redactingExporter struct {
 	sdktrace.SpanExporter
 
 	route string // names the proxy from the environment, or is ""
 }
 
 // ExportSpans implements [sdktrace.SpanExporter].
-func (q quietExporter) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpan) error {
+func (q redactingExporter) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpan) error {
 	err := q.SpanExporter.ExportSpans(ctx, spans)
 	if err == nil {
 		return nil
@@ -123,7 +124,7 @@ func (q quietExporter) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnl
 // refusedStatus finds the HTTP status in an error of the exporter.
 var refusedStatus = regexp.MustCompile(`^traces export: failed to send to \S+: ([45][0-9][0-9]) `)
 
-// deliveryError returns the cause of err in words that do not come from the collector.
+// deliveryError describes err without quoting anything that the collector sent.
 func deliveryError(err error) error {
 	var ours safeError
 	var network *net.OpError
@@ -144,6 +145,7 @@ func deliveryError(err error) error {
 	case errors.Is(err, context.Canceled):
 		return safeError("canceled")
 	}
+
 	if status := refusedStatus.FindStringSubmatch(err.Error()); status != nil {
 		code, _ := strconv.Atoi(status[1]) // three digits
 		text := "the collector responded with " + status[1] + " " + http.StatusText(code)
@@ -152,6 +154,7 @@ func deliveryError(err error) error {
 		}
 		return safeError(text)
 	}
+
 	var request *url.Error
 	if errors.As(err, &request) {
 		return safeError("the server closed the connection, or it is not a collector for OTLP over HTTP")
@@ -159,7 +162,7 @@ func deliveryError(err error) error {
 	return safeError("the collector refused the spans; its log has the reason")
 }
 
-// safeError is a text that logs may show.
+// safeError is an error message that contains no secret, so it may be logged.
 type safeError string
 
 func (e safeError) Error() string { return string(e) }

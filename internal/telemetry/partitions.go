@@ -30,15 +30,16 @@ func (ch scrape) partitions(k *service.KeyPartitions) {
 	if k.CommitsKnown || k.CommitsFail > 0 {
 		ch.gauge(keyPartitions, k.CommitsFail, keyType, "commits_fail")
 	}
+
 	rest := 0
 	for i, node := range slices.Sorted(maps.Keys(k.Led)) {
-		if i < brokersShown {
+		if i < maxBrokerSeries {
 			ch.gauge(keyPartitionsLed, k.Led[node], keyType, strconv.Itoa(int(node)))
 		} else {
 			rest += k.Led[node]
 		}
 	}
-	if len(k.Led) > brokersShown {
+	if len(k.Led) > maxBrokerSeries {
 		ch.gauge(keyPartitionsLed, rest, keyType, other)
 	}
 }
@@ -48,7 +49,7 @@ func (ch scrape) health(h service.ClusterHealth) {
 		ch.gauge(quorumUp, oneIf(h.QuorumUp))
 	}
 	for i, node := range slices.Sorted(maps.Keys(h.DiskFailed)) {
-		if i < brokersShown || h.DiskFailed[node] {
+		if i < maxBrokerSeries || h.DiskFailed[node] {
 			ch.gauge(diskFailed, oneIf(h.DiskFailed[node]), strconv.Itoa(int(node)))
 		}
 	}

@@ -22,8 +22,8 @@ func (t *Tracing) Traced(ctx context.Context) bool {
 	return trace.SpanContextFromContext(ctx).IsSampled()
 }
 
-// Batch implements service.Tracer. A batch can serve calls of many traces. Its span is a child of
-// the first call's span. Links connect it with the spans of all its calls, in both directions.
+// Batch implements service.Tracer. A batch can serve calls from many traces, but a span has only one parent. So the
+// batch's span is a child of the first call's span, and is linked in both directions with the spans of all its calls.
 func (t *Tracing) Batch(ctx context.Context, calls []context.Context, keyType kafkawire.KeyType, keys int) (batch context.Context, done func([]service.Result)) {
 	links := make([]trace.Link, len(calls))
 	for i, call := range calls {
@@ -56,14 +56,16 @@ func (t *Tracing) Exchange(batch context.Context) (done func(service.Exchange)) 
 			attribute.Int("coordsvc.kafka.api_version", int(e.Version)), attribute.Int("coordsvc.kafka.node_id", int(e.Node)),
 			attribute.Int("coordsvc.kafka.requests", e.Requests), attribute.Int("coordsvc.kafka.answered", e.Answered),
 			attribute.Int("coordsvc.keys", e.Keys))
+
 		if host, port, err := net.SplitHostPort(e.Broker); err == nil {
 			span.SetAttributes(semconv.ServerAddress(host))
 			if n, err := strconv.Atoi(port); err == nil {
 				span.SetAttributes(semconv.ServerPort(n))
 			}
 		}
+
 		if e.Err != nil {
-			kind, text := other, "" // only texts of the pool never quote a key
+			kind, text := other, "" // only the pool's errors are sure not to quote a key, so others get no text
 			if k := pool.KindOf(e.Err); k != 0 {
 				kind, text = k.String(), e.Err.Error()
 			}

@@ -28,26 +28,25 @@ import (
 
 // TracingConfig configures the export of spans.
 type TracingConfig struct {
-	// Endpoint is the collector's base URL, http://host:4318; spans are posted to
-	// /v1/traces below it (OTLP over HTTP, protobuf). https:// is TLS.
+	// Endpoint is the collector's base URL, such as http://host:4318, or https:// for TLS. Spans are posted to /v1/traces
+	// below it, as OTLP over HTTP with protobuf.
 	Endpoint string
-	// SampleRatio is the share of the calls that are traced, 0 to 1. A call whose
-	// caller says whether it is traced (W3C traceparent) follows the caller.
+	// SampleRatio is the fraction of calls to trace, from 0 to 1. If a call has a W3C traceparent header, that header
+	// decides instead.
 	SampleRatio float64
 	// Version is shown as service.version.
 	Version string
-	// Logger receives the problems of the export, and all messages of OpenTelemetry in this
-	// process. Default: none.
+	// Logger receives export errors, and everything that the OpenTelemetry library logs in this process. If it is nil,
+	// nothing is logged.
 	Logger *slog.Logger
 	// Exporter receives the spans instead of the collector. It is for tests.
 	Exporter sdktrace.SpanExporter
 }
 
-// Tracing creates a span for every traced call, and for its batches and exchanges. It
-// implements service.Tracer.
+// Tracing creates a span for every traced call, for each batch that carries its keys, and for each exchange of a batch
+// with a broker. It implements service.Tracer.
 //
-// Spans never contain a key. Keys are often names of customers, and more people see traces
-// than logs.
+// Spans never contain a key, because keys often include customer names, and more people can see traces than logs.
 type Tracing struct {
 	provider *sdktrace.TracerProvider
 	tracer   trace.Tracer
@@ -55,8 +54,8 @@ type Tracing struct {
 	ratio    float64
 }
 
-// deliveryTimeout limits one attempt to send spans. Other spans wait in a bounded queue, which
-// drops them if it is full. Calls never wait.
+// deliveryTimeout limits one attempt to send spans to the collector. Meanwhile, new spans wait in a bounded queue, and
+// are dropped if it is full. Calls never wait for the collector.
 const deliveryTimeout = 5 * time.Second
 
 // NewTracing starts tracing. It connects to the collector when the first span is complete.
@@ -65,6 +64,7 @@ func NewTracing(cfg TracingConfig) (*Tracing, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	logOpenTelemetry(cfg.Logger)
+
 	exporter := cfg.Exporter
 	if exporter == nil {
 		to, err := tracesURL(cfg.Endpoint)
@@ -80,7 +80,8 @@ func NewTracing(cfg TracingConfig) (*Tracing, error) {
 			return nil, fmt.Errorf("tracing.endpoint is %s, which contradicts a variable OTEL_EXPORTER_OTLP_*: %w", to, err)
 		}
 	}
-	exporter = quietExporter{exporter, envproxy.Route(cfg.Endpoint)}
+	exporter = redactingExporter{exporter, envproxy.Route(cfg.Endpoint)}
+
 	about, err := resource.New(context.Background(),
 		resource.WithTelemetrySDK(), resource.WithHost(),
 		resource.WithAttributes(semconv.ServiceName("coordsvc"), semconv.ServiceVersion(cfg.Version)),
@@ -88,16 +89,17 @@ func NewTracing(cfg TracingConfig) (*Tracing, error) {
 	if err != nil { // a stray comma, for example
 		cfg.Logger.Warn("OTEL_RESOURCE_ATTRIBUTES has an entry that is not name=value; traces have the other entries")
 	}
+
 	t := &Tracing{ratio: cfg.SampleRatio, exporter: exporter, provider: sdktrace.NewTracerProvider(
 		sdktrace.WithResource(about),
-		sdktrace.WithSampler(sdktrace.ParentBased(sdktrace.AlwaysSample())), // Call has chosen before
+		sdktrace.WithSampler(sdktrace.ParentBased(sdktrace.AlwaysSample())), // Tracing.Call has already applied the ratio
 		sdktrace.WithBatcher(exporter, sdktrace.WithExportTimeout(2*deliveryTimeout)),
 	)}
 	t.tracer = t.provider.Tracer("github.com/coordsvc/coordsvc", trace.WithSchemaURL(semconv.SchemaURL))
 	return t, nil
 }
 
-// tracesURL returns the URL that accepts spans.
+// tracesURL returns the URL at which the collector accepts spans.
 func tracesURL(endpoint string) (string, error) {
 	u, err := url.Parse(endpoint)
 	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
@@ -109,7 +111,7 @@ func tracesURL(endpoint string) (string, error) {
 	return u.String(), nil
 }
 
-// Close sends the waiting spans. When ctx ends, it drops the rest.
+// Close sends the queued spans and stops tracing. If ctx ends first, the remaining spans are dropped.
 func (t *Tracing) Close(ctx context.Context) error {
 	err := t.provider.Shutdown(ctx)
 	if err != nil {
@@ -118,17 +120,17 @@ func (t *Tracing) Close(ctx context.Context) error {
 	return err
 }
 
-// Flush sends the complete spans.
+// Flush sends the spans that have ended, without waiting for the next regular export.
 func (t *Tracing) Flush(ctx context.Context) error { return t.provider.ForceFlush(ctx) }
 
-// traceparent reads the trace of a call from its headers:
-// https://www.w3.org/TR/trace-context/. It is the same in gRPC metadata and HTTP headers.
+// traceparent extracts the caller's trace from the headers of a call (https://www.w3.org/TR/trace-context/). The format
+// is the same in gRPC metadata and in HTTP headers.
 var traceparent propagation.TraceContext
 
 // TraceHeaders returns the names of the headers of W3C Trace Context.
 func TraceHeaders() []string { return traceparent.Fields() }
 
-// carrier reads gRPC metadata for traceparent.
+// carrier adapts gRPC metadata to the interface from which traceparent reads headers.
 type carrier metadata.MD
 
 // Get implements propagation.TextMapCarrier.
@@ -156,7 +158,7 @@ func (c carrier) Keys() []string {
 func (t *Tracing) Call(ctx context.Context, fullMethod, protocol, requestID string) (context.Context, CallSpan) {
 	if given := metadata.ValueFromIncomingContext(ctx, "traceparent"); len(given) > 0 {
 		md, _ := metadata.FromIncomingContext(ctx)
-		ctx = traceparent.Extract(ctx, carrier(md)) // ignores a malformed one
+		ctx = traceparent.Extract(ctx, carrier(md)) // ignores a malformed header
 	}
 	if !trace.SpanContextFromContext(ctx).IsValid() && rand.Float64() >= t.ratio {
 		return ctx, CallSpan{untraced} // most calls are not traced, so keep this cheap
@@ -172,8 +174,8 @@ func (t *Tracing) Call(ctx context.Context, fullMethod, protocol, requestID stri
 	return ctx, CallSpan{span}
 }
 
-// Dashboards still search for the attributes that OpenTelemetry renamed, so spans have them too.
-// The old rpc.method had no service, and cannot stay beside the new one.
+// OpenTelemetry has renamed these attributes, but dashboards still search for the old names, so spans carry both.
+// rpc.method exists only in its new form, which includes the service, because its name has not changed.
 const (
 	oldRPCSystem     = "rpc.system"
 	oldRPCService    = "rpc.service"
@@ -188,15 +190,15 @@ var untraced = trace.SpanFromContext(context.Background())
 // CallSpan is the span of a call.
 type CallSpan struct{ span trace.Span }
 
-// Recording reports whether the span keeps its attributes.
+// Recording reports whether the span is being recorded. If it is not, setting attributes has no effect.
 func (s CallSpan) Recording() bool { return s.span.IsRecording() }
 
-// Asked sets the key type and the number of keys.
+// Asked records the key type and the number of keys that the call asked for.
 func (s CallSpan) Asked(keyType string, keys int) {
 	s.span.SetAttributes(attribute.String("coordsvc.key_type", keyType), attribute.Int("coordsvc.keys", keys))
 }
 
-// Waited sets the longest wait of the call, if it had any.
+// Waited records the longest wait of the call, if it had to wait at all.
 func (s CallSpan) Waited(w waits.Wait) {
 	if w.Took > 0 {
 		s.span.SetAttributes(attribute.Float64("coordsvc.wait.seconds", w.Took.Seconds()), attribute.String("coordsvc.wait.for", string(w.Cause)),
@@ -204,8 +206,8 @@ func (s CallSpan) Waited(w waits.Wait) {
 	}
 }
 
-// End ends the span. reason is the reason of an error. There is no message, because messages
-// quote keys.
+// End ends the span. If the call failed, reason is its error reason, such as OVERLOADED. The span gets no error message,
+// because messages quote keys.
 func (s CallSpan) End(status codes.Code, reason string) {
 	if !s.span.IsRecording() {
 		return

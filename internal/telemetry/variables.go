@@ -11,8 +11,8 @@ const (
 	fixedTimeout = "there is no setting for the timeout"
 )
 
-// ignoredVariables has the standard variables of OpenTelemetry that have no effect, and what to do instead. Platforms
-// inject them into every container, so obeying them would change running installations.
+// ignoredVariables lists the standard OpenTelemetry environment variables that coordsvc ignores, and what to do instead.
+// Some platforms inject them into every container, so honoring them would change the behavior of existing installations.
 var ignoredVariables = []struct{ name, instead string }{
 	{"OTEL_SDK_DISABLED", onOrOff},
 	{"OTEL_TRACES_EXPORTER", onOrOff},
