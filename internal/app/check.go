@@ -18,7 +18,7 @@ func Check(loaded *config.Loaded, build Build) (warnings []string, err error) {
 	return warnings, err
 }
 
-// policyWarnings collects the warnings about the policy file.
+// policyWarnings is a log handler that collects the warnings about the policy file, and discards everything else.
 type policyWarnings struct {
 	slog.Handler
 

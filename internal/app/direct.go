@@ -8,17 +8,17 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// Direct answers the RPCs for one Kafka cluster in this process, without ports and access checks.
-// Unlike a service, it has just started. So ListBrokers and ListClusters try the brokers first.
+// Direct answers the RPCs for one Kafka cluster inside a CLI command's process, without ports or access checks. Its pool
+// has only just started, so ListBrokers and ListClusters first wait until the pool has tried to connect to the brokers.
 type Direct struct {
-	*service.Clusters // has one cluster without a name, so that messages get no prefix
+	*service.Clusters // holds one unnamed cluster, so that messages are not prefixed with a cluster name
 
 	instance *instance
 	loaded   *config.Loaded
 	build    Build
 	network  Network
-	base     *slog.Logger // without the name of the cluster
-	memory   int64        // limits.max-calls-memory
+	base     *slog.Logger // the logger before the cluster's name was added to it
+	memory   int64        // limits.max-calls-memory, in bytes
 }
 
 // Connect starts to connect to the cluster. The caller must call Close.
@@ -38,20 +38,21 @@ func Connect(loaded *config.Loaded, build Build, network Network, logger *slog.L
 
 // Close closes all connections.
 func (d *Direct) Close() {
-	const briefly = 100 * time.Millisecond // the command has its answer, which must not age while a broker hangs
+	const briefly = 100 * time.Millisecond // a hung broker must not delay the exit, or the command's answer gets stale
 	d.instance.close(briefly)
 }
 
-// WaitsForZooKeeper reports whether a request of this command holds a thread of a broker until ZooKeeper returns.
+// WaitsForZooKeeper reports whether a request of this command is still blocking a broker thread, which stays blocked
+// until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout is the number of steps of a connection that may time out within the
-// timeout of the command. A broker of Kafka 0.9.0 answers only the third request. One more step
-// leaves time to report a broker that answers none.
+// dialsWithinTimeout is how many dial timeouts must fit into a command's timeout. A Kafka 0.9.0 broker answers only the
+// third request that coordsvc tries, so connecting can take three. The fourth leaves time to report a broker that never
+// answers.
 const dialsWithinTimeout = 4
 
-// FitTimeouts adapts the other timeouts to lookup.default-timeout, for Connect. A command has one
-// caller and no service to protect, so its timeout may exceed lookup.max-timeout.
+// FitTimeouts adjusts the other timeouts to lookup.default-timeout, which is a CLI command's timeout. Call it before
+// Connect. A command has only one caller and no service to protect, so its timeout may exceed lookup.max-timeout.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
 	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)
@@ -61,7 +62,8 @@ func FitTimeouts(loaded *config.Loaded) {
 	}
 }
 
-// ShortenRequests leaves ListBrokers the time for another broker if one does not answer Metadata.
+// ShortenRequests caps kafka.request-timeout at half of the command's timeout, unless the user has set it. ListBrokers
+// then has time to ask another broker if the first doesn't answer its Metadata request.
 func ShortenRequests(loaded *config.Loaded) {
 	if loaded.Origin("kafka.request-timeout").Source == config.SourceDefault {
 		loaded.Kafka.RequestTimeout = min(loaded.Kafka.RequestTimeout, loaded.Lookup.DefaultTimeout/2)

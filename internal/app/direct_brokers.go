@@ -14,7 +14,8 @@ import (
 
 var onlyConnections = &coordsvcv1.ListBrokersRequest{OmitHealth: true}
 
-// ListClusters returns the cluster after it has tried the brokers, or after the timeout.
+// ListClusters waits until the pool has tried to connect to the brokers, or until the timeout, and then returns the
+// cluster.
 func (d *Direct) ListClusters(ctx context.Context, req *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
 	if _, err := d.tryBrokers(ctx, onlyConnections, time.Now().Add(d.loaded.Lookup.DefaultTimeout)); err != nil {
 		return nil, err
@@ -24,20 +25,23 @@ func (d *Direct) ListClusters(ctx context.Context, req *coordsvcv1.ListClustersR
 	return clusters.ListClusters(ctx, req)
 }
 
-// ListBrokers returns the brokers after it has tried each one, or after the timeout.
+// ListBrokers waits until the pool has tried to connect to each broker, or until the timeout, and then returns the
+// brokers.
 func (d *Direct) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	deadline := time.Now().Add(d.loaded.Lookup.DefaultTimeout)
 	list, err := d.tryBrokers(ctx, &coordsvcv1.ListBrokersRequest{OmitHealth: req.GetOmitHealth()}, deadline)
 	if err != nil {
 		return nil, err
 	}
-	// The pool stops at the first address that returns the brokers of the cluster. The other
-	// addresses may be wrong, so try them too.
+
+	// The pool stops at the first bootstrap address that returns the cluster's brokers. The remaining addresses may be
+	// wrong, so try them too, with a second pool.
 	given := *d.loaded
 	given.Kafka.DiscoverBrokers, given.Kafka.Brokers = false, untriedAddresses(list)
 	if len(given.Kafka.Brokers) == 0 || time.Now().After(deadline) {
 		return list, nil
 	}
+
 	rest, err := Connect(&given, d.build, d.network, d.base)
 	if err != nil {
 		return nil, err
@@ -47,6 +51,7 @@ func (d *Direct) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersReq
 	if err != nil {
 		return nil, err
 	}
+
 	list.Brokers = append(slices.DeleteFunc(list.GetBrokers(), isUntriedAddress), others.GetBrokers()...)
 	slices.SortFunc(list.GetBrokers(), func(a, b *coordsvcv1.Broker) int {
 		return cmp.Or(cmp.Compare(a.GetNodeId(), b.GetNodeId()), cmp.Compare(a.GetHost(), b.GetHost()), cmp.Compare(a.GetPort(), b.GetPort()))
@@ -61,7 +66,7 @@ const brokerPoll = 20 * time.Millisecond
 func (d *Direct) tryBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest, deadline time.Time) (*coordsvcv1.ListBrokersResponse, error) {
 	for {
 		list, err := d.instance.ListBrokers(ctx, req)
-		if err = cmp.Or(err, ctx.Err()); err != nil || !waiting(list.GetBrokers(), d.loaded.Kafka.DiscoverBrokers) || time.Now().After(deadline) {
+		if err = cmp.Or(err, ctx.Err()); err != nil || !isStarting(list.GetBrokers(), d.loaded.Kafka.DiscoverBrokers) || time.Now().After(deadline) {
 			return list, err
 		}
 		select {
@@ -72,26 +77,26 @@ func (d *Direct) tryBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequ
 	}
 }
 
-// waiting reports whether the pool has yet to try a broker, or to get the brokers of the cluster.
-func waiting(brokers []*coordsvcv1.Broker, discover bool) bool {
+// isStarting reports whether the pool is still making its first connections, or has not discovered the brokers yet.
+func isStarting(brokers []*coordsvcv1.Broker, discover bool) bool {
 	untried := slices.ContainsFunc(brokers, isUntried)
 	if !discover {
 		return untried
 	}
-	if slices.ContainsFunc(brokers, isNamed) {
-		return slices.ContainsFunc(brokers, func(b *coordsvcv1.Broker) bool { return isUntried(b) && isNamed(b) })
+	if slices.ContainsFunc(brokers, hasNodeID) {
+		return slices.ContainsFunc(brokers, func(b *coordsvcv1.Broker) bool { return isUntried(b) && hasNodeID(b) })
 	}
 	return untried || slices.ContainsFunc(brokers, (*coordsvcv1.Broker).GetReachable)
 }
 
-func isNamed(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
+func hasNodeID(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
 
 func isUntried(b *coordsvcv1.Broker) bool {
 	return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED
 }
 
 // isUntriedAddress reports whether b is an untried address from kafka.brokers.
-func isUntriedAddress(b *coordsvcv1.Broker) bool { return isUntried(b) && !isNamed(b) }
+func isUntriedAddress(b *coordsvcv1.Broker) bool { return isUntried(b) && !hasNodeID(b) }
 
 func untriedAddresses(list *coordsvcv1.ListBrokersResponse) []string {
 	var addresses []string

@@ -10,13 +10,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/server"
 )
 
-// A command keeps all pages of a list, and their text. TestCostOfHalfAMillionGroups measures it.
+// These constants estimate how many bytes a CLI command needs to print a list of keys, because it keeps all pages and
+// their formatted text in memory. TestCostOfHalfAMillionGroups measures the real cost.
 const (
 	memoryPerPrintedKey  = 300
-	memoryPerPrintedByte = 3 // of a name
+	memoryPerPrintedByte = 3 // per byte of a key's name
 )
 
-// ListKeys implements the RPC of that name. It refuses a list that the command has no memory to print.
+// ListKeys implements the ListKeys RPC. It fails if printing the whole list would exceed the command's memory limit.
 func (d *Direct) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
 	page, err := d.Clusters.ListKeys(ctx, req)
 	var ofPage int64

@@ -1,7 +1,7 @@
 // Package app builds coordsvc from its settings.
 //
-//	serve.go     the life of the process that serves: its log, its heap, start and stop
+//	serve.go     the serve command: startup, memory tuning and shutdown
 //	service.go   the service with its ports, for all Kafka clusters
-//	direct.go    the API without ports, for the terminal
+//	direct.go    the same API inside the process, without ports, for CLI commands
 //	instance.go  the pool, the Finder and the RPCs of one Kafka cluster
 package app

@@ -14,8 +14,9 @@ type SettingsError struct{ error }
 
 func (e *SettingsError) Unwrap() error { return e.error }
 
-// named adds the origin of the setting to an error about a setting.
-func named(err error, loaded *config.Loaded) error {
+// withOrigin turns an error about a setting into a SettingsError that also says where the setting was set. It returns
+// other errors unchanged.
+func withOrigin(err error, loaded *config.Loaded) error {
 	var file *reload.Error
 	var setting *auth.SettingError
 	var mistake *config.Error

@@ -13,30 +13,31 @@ const (
 	// when the heap has doubled. The live heap of coordsvc is a few MiB, so Go would collect
 	// hundreds of times per second under load.
 	heapRoom = 16 << 20
-	// mostGCPercent raises Go's minimum heap, 4 MiB at 100 percent, to heapRoom.
-	mostGCPercent = 100 * heapRoom / (4 << 20)
+	// maxGCPercent is the GC percentage at which Go's minimum heap size, which is 4 MiB at 100 percent, equals heapRoom.
+	maxGCPercent = 100 * heapRoom / (4 << 20)
 )
 
-// keepHeapRoom adapts the garbage collection until the caller calls stop, unless GOGC is set.
-// Go still collects earlier if GOMEMLIMIT requires it.
+// keepHeapRoom keeps adjusting the GC percentage so that about heapRoom bytes can be allocated between collections, until
+// the caller calls stop. It does nothing if GOGC is set. Go still collects earlier if GOMEMLIMIT requires it.
 func keepHeapRoom() (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}
 	}
 	debug.SetGCPercent(gcPercent(0))
 	c := &collections{}
-	c.follow()
+	c.adjustAfterNextGC()
 	return func() { c.stopped.Store(true) }
 }
 
-// collections adapts the percentage after each collection. A finalizer runs then.
+// collections adjusts the GC percentage after each garbage collection. It learns of a collection through the finalizer of
+// an unreachable object.
 type collections struct{ stopped atomic.Bool }
 
-func (c *collections) follow() {
+func (c *collections) adjustAfterNextGC() {
 	runtime.SetFinalizer(&struct{ *collections }{c}, func(*struct{ *collections }) {
 		if !c.stopped.Load() {
 			c.adjust()
-			c.follow()
+			c.adjustAfterNextGC()
 		}
 	})
 }
@@ -49,8 +50,9 @@ func (c *collections) adjust() {
 	}
 }
 
-// gcPercent returns the growth of the live heap, in percent, at which Go collects.
+// gcPercent returns the GC percentage that lets a live heap of the given size grow by heapRoom bytes. The result is
+// between Go's default of 100 and maxGCPercent.
 func gcPercent(live uint64) int {
 	const usual = 100
-	return int(min(mostGCPercent, max(usual, heapRoom*100/max(live, 1))))
+	return int(min(maxGCPercent, max(usual, heapRoom*100/max(live, 1))))
 }

@@ -30,7 +30,7 @@ func TestHeapRoomFollowsWhatIsLive(t *testing.T) {
 	}
 	stop := keepHeapRoom()
 	t.Cleanup(stop)
-	require.EqualValues(t, mostGCPercent, percent())
+	require.EqualValues(t, maxGCPercent, percent())
 
 	live := make([]byte, 4*heapRoom)
 	require.Eventually(t, func() bool {

@@ -14,39 +14,42 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// instance is the service for one Kafka cluster, without ports. serve, demo and the commands for
-// the terminal share it.
+// An instance is the service for one Kafka cluster, without ports. The commands serve and demo use it, and so do the CLI
+// commands.
 type instance struct {
 	*service.CoordinatorService
 
-	name    string // of the cluster, or ""
+	name    string // the cluster's name, or "" if it has none
 	cluster *pool.Cluster
 	finder  *service.Finder
 	secure  func() *tls.Config // the TLS configuration for brokers; nil without TLS
 	logger  *slog.Logger
 }
 
-// newInstance creates an instance, which connects to Kafka after start. seen is nil for commands
-// without metrics and traces.
-func newInstance(loaded *config.Loaded, build Build, network Network, seen *observation, logger *slog.Logger) (*instance, error) {
+// newInstance creates an instance, which doesn't connect to Kafka until start is called. monitor is nil for CLI commands,
+// which have no metrics or traces.
+func newInstance(loaded *config.Loaded, build Build, network Network, monitor *monitoring, logger *slog.Logger) (*instance, error) {
 	settings := &loaded.Settings
 	var settingNames func(string) string
 	if loaded.Cluster != "" || loaded.Kafka.PropertiesFile != "" || loaded.Kafka.SASL.JAASFile != "" {
 		settingNames = loaded.WrittenNames
-		logger = slog.New(ownNames{logger.Handler(), loaded})
+		logger = slog.New(settingNamesHandler{logger.Handler(), loaded})
 	}
 	if loaded.Cluster != "" {
 		logger = logger.With("cluster", loaded.Cluster)
 	}
+
 	secure, sasl, err := brokerAuth(settings, logger)
 	if err != nil {
-		return nil, named(err, loaded)
+		return nil, withOrigin(err, loaded)
 	}
-	if isCommand := seen == nil; isCommand && settings.Kafka.SASL.Mechanism == pool.MechanismGSSAPI {
-		// A command has one attempt, and a login takes several requests to the KDC. The rest is for the question.
+	if isCommand := monitor == nil; isCommand && settings.Kafka.SASL.Mechanism == pool.MechanismGSSAPI {
+		// A CLI command gets only one attempt, and a Kerberos login takes several requests to the KDC. So the login may
+		// use three quarters of the timeout, which leaves the rest for the command's own requests.
 		sasl.Timeout = settings.Lookup.DefaultTimeout * 3 / 4
 	}
 	login := newLogin(secure, sasl)
+
 	cluster, err := pool.NewCluster(pool.Config{
 		Bootstrap:               settings.Kafka.Brokers,
 		ClientID:                settings.Kafka.ClientID,
@@ -67,7 +70,7 @@ func newInstance(loaded *config.Loaded, build Build, network Network, seen *obse
 		AddressMap:              settings.Kafka.Targets(),
 		Proxy:                   settings.Kafka.ProxyURL(),
 		MaxListBytes:            int(settings.Kafka.MaxListBytes),
-		OneHandler:              seen == nil, // a command
+		OneHandler:              monitor == nil, // true for a CLI command
 		SettingNames:            settingNames,
 		Dial:                    network.Dial,
 		LookupHost:              network.lookup(),
@@ -76,6 +79,7 @@ func newInstance(loaded *config.Loaded, build Build, network Network, seen *obse
 	if err != nil {
 		return nil, &SettingsError{err}
 	}
+
 	finderConfig := service.FinderConfig{
 		ChunkKeys:      settings.Lookup.ChunkKeys,
 		PipelineWindow: settings.Lookup.PipelineWindow,
@@ -83,8 +87,9 @@ func newInstance(loaded *config.Loaded, build Build, network Network, seen *obse
 		MaxWaitingKeys: settings.Limits.MaxWaitingKeys,
 		Logger:         logger,
 	}
-	metrics := seen.watchFinder(&finderConfig, loaded.Cluster)
+	metrics := monitor.watchFinder(&finderConfig, loaded.Cluster)
 	finder := service.NewFinder(cluster, finderConfig)
+
 	rpcs := service.NewCoordinatorService(finder, cluster, service.Limits{
 		MaxKeys:        settings.Lookup.MaxKeys,
 		DefaultTimeout: settings.Lookup.DefaultTimeout,
@@ -99,6 +104,7 @@ func newInstance(loaded *config.Loaded, build Build, network Network, seen *obse
 			KeyPartitions: rpcs.KeyPartitions, Health: rpcs.ClusterHealth, Problems: cluster.AddressProblems,
 		})
 	}
+
 	return &instance{
 		CoordinatorService: rpcs,
 
@@ -110,7 +116,7 @@ func newInstance(loaded *config.Loaded, build Build, network Network, seen *obse
 	}, nil
 }
 
-// brokerAuth reads the files for connections to brokers.
+// brokerAuth reads the TLS and SASL files for connections to the brokers.
 func brokerAuth(settings *config.Settings, logger *slog.Logger) (func() *tls.Config, *pool.SASL, error) {
 	secure, err := brokerauth.TLS(settings.Kafka, logger)
 	if err != nil {
@@ -128,8 +134,7 @@ func (i *instance) start() { i.cluster.Start() }
 // reachPoll is the interval between checks whether Kafka is reachable.
 const reachPoll = 50 * time.Millisecond
 
-// logWhenReached logs the first time that a broker accepts and answers requests. It returns
-// then, or when ctx ends.
+// logWhenReached waits until a broker answers requests for the first time, and logs that. It gives up when ctx ends.
 func (i *instance) logWhenReached(ctx context.Context) {
 	poll := time.NewTicker(reachPoll)
 	defer poll.Stop()
@@ -146,7 +151,7 @@ func (i *instance) logWhenReached(ctx context.Context) {
 // closeTimeout limits the time to close an instance if a call or a broker hangs.
 const closeTimeout = 2 * time.Second
 
-// close ends the lookups, and then their connections.
+// close closes the Finder, and then the connections to the brokers. The timeout covers both steps.
 func (i *instance) close(timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()

@@ -28,15 +28,15 @@ func newLogger(w io.Writer, format string, level slog.Level) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// A ServiceLog is the log of a running service, which has one line per call. It writes lines together if they follow each
-// other quickly, and drops lines instead of blocking if nothing reads them.
+// A ServiceLog is the log of a running service, which has one line per call. It combines lines that follow each other
+// quickly into one write. If nothing is reading the log, it drops lines instead of blocking.
 type ServiceLog struct {
 	*slog.Logger
 
 	out *pacedWriter
 }
 
-// NewServiceLog returns a log that stops delaying lines when ctx ends.
+// NewServiceLog returns a ServiceLog that writes to w. Once ctx ends, the log writes each line immediately.
 func NewServiceLog(ctx context.Context, w io.Writer, settings config.Log) (*ServiceLog, error) {
 	paced := newPacedWriter(w, settings.Format)
 	logger, err := NewLogger(paced, settings)
@@ -44,24 +44,24 @@ func NewServiceLog(ctx context.Context, w io.Writer, settings config.Log) (*Serv
 		return nil, err
 	}
 
-	context.AfterFunc(ctx, paced.end) // a second signal ends the process at once
-	return &ServiceLog{slog.New(promptHandler{logger.Handler(), paced}), paced}, nil
+	context.AfterFunc(ctx, paced.end) // a second signal would exit at once, and lose any buffered lines
+	return &ServiceLog{slog.New(flushingHandler{logger.Handler(), paced}), paced}, nil
 }
 
-// End writes the delayed lines, and stops delaying further ones. Call it before the process exits.
+// End writes the buffered lines, and turns buffering off. Call it before the process exits.
 func (l *ServiceLog) End() { l.out.end() }
 
 // Write adds whole lines of plain text to the log.
 func (l *ServiceLog) Write(lines []byte) (int, error) { return l.out.Write(lines) }
 
-// A promptHandler writes warnings and errors immediately, after all earlier lines.
-type promptHandler struct {
+// A flushingHandler flushes the log after each warning or error, so that these lines are never delayed.
+type flushingHandler struct {
 	slog.Handler
 	out *pacedWriter
 }
 
 // Handle implements [slog.Handler].
-func (h promptHandler) Handle(ctx context.Context, r slog.Record) error {
+func (h flushingHandler) Handle(ctx context.Context, r slog.Record) error {
 	err := h.Handler.Handle(ctx, r)
 	if r.Level > slog.LevelInfo {
 		h.out.flush()
@@ -70,11 +70,11 @@ func (h promptHandler) Handle(ctx context.Context, r slog.Record) error {
 }
 
 // WithAttrs implements [slog.Handler].
-func (h promptHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return promptHandler{h.Handler.WithAttrs(attrs), h.out}
+func (h flushingHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return flushingHandler{h.Handler.WithAttrs(attrs), h.out}
 }
 
 // WithGroup implements [slog.Handler].
-func (h promptHandler) WithGroup(name string) slog.Handler {
-	return promptHandler{h.Handler.WithGroup(name), h.out}
+func (h flushingHandler) WithGroup(name string) slog.Handler {
+	return flushingHandler{h.Handler.WithGroup(name), h.out}
 }

@@ -7,14 +7,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// ownNames makes the log lines of a cluster name its settings as the user wrote them.
-type ownNames struct {
+// settingNamesHandler rewrites the setting names in a cluster's log lines to the names that the user wrote, such as
+// clusters.NAME.tls.ca-file instead of kafka.tls.ca-file.
+type settingNamesHandler struct {
 	slog.Handler
 	loaded *config.Loaded
 }
 
 // Handle implements [slog.Handler].
-func (h ownNames) Handle(ctx context.Context, r slog.Record) error {
+func (h settingNamesHandler) Handle(ctx context.Context, r slog.Record) error {
 	named := slog.NewRecord(r.Time, r.Level, h.loaded.WrittenNames(r.Message), r.PC)
 	r.Attrs(func(a slog.Attr) bool {
 		named.AddAttrs(h.attr(a))
@@ -23,9 +24,9 @@ func (h ownNames) Handle(ctx context.Context, r slog.Record) error {
 	return h.Handler.Handle(ctx, named)
 }
 
-func (h ownNames) attr(a slog.Attr) slog.Attr {
+func (h settingNamesHandler) attr(a slog.Attr) slog.Attr {
 	switch a.Key {
-	case "setting": // programs may filter by it, so it stays a path
+	case "setting": // programs may filter on this value, so it never becomes the name of a Kafka client property
 		return slog.String(a.Key, h.loaded.OwnNames(a.Value.String()))
 	case "error":
 		return slog.String(a.Key, h.loaded.WrittenNames(a.Value.String()))
@@ -35,15 +36,15 @@ func (h ownNames) attr(a slog.Attr) slog.Attr {
 }
 
 // WithAttrs implements [slog.Handler].
-func (h ownNames) WithAttrs(attrs []slog.Attr) slog.Handler {
+func (h settingNamesHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	named := make([]slog.Attr, len(attrs))
 	for i, a := range attrs {
 		named[i] = h.attr(a)
 	}
-	return ownNames{h.Handler.WithAttrs(named), h.loaded}
+	return settingNamesHandler{h.Handler.WithAttrs(named), h.loaded}
 }
 
 // WithGroup implements [slog.Handler].
-func (h ownNames) WithGroup(name string) slog.Handler {
-	return ownNames{h.Handler.WithGroup(name), h.loaded}
+func (h settingNamesHandler) WithGroup(name string) slog.Handler {
+	return settingNamesHandler{h.Handler.WithGroup(name), h.loaded}
 }

@@ -53,7 +53,7 @@ func TestPacedWriter(t *testing.T) {
 			{2 * logPace, "g", []string{"g"}},
 		},
 		"no more than so many bytes": {
-			{0, "a" + strings.Repeat("b", mostGathered+1), []string{"a", strings.Repeat("b", mostGathered)}},
+			{0, "a" + strings.Repeat("b", maxBuffered+1), []string{"a", strings.Repeat("b", maxBuffered)}},
 			{logPace, "", []string{"b"}},
 		},
 	} {

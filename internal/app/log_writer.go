@@ -9,37 +9,37 @@ import (
 )
 
 const (
-	// logPace is the maximum delay of a line.
+	// logPace is the longest time that a line stays in the buffer.
 	logPace = 20 * time.Millisecond
-	// mostGathered is the maximum size of delayed lines, in bytes.
-	mostGathered = 64 << 10
+	// maxBuffered is the size in bytes at which the buffer is written without waiting for logPace.
+	maxBuffered = 64 << 10
 	// logStuckAfter is how long one write may block before the log counts as stuck.
 	logStuckAfter = time.Second
 )
 
-// A pacedWriter writes a line immediately, and collects the next ones for logPace or up to
-// mostGathered bytes. One system call per line would be a sixth of the cost of a small call.
+// A pacedWriter writes the first line immediately, and then pauses: it buffers further lines for logPace, or until they
+// reach maxBuffered bytes. Without this, the system call for its log line would be a sixth of the cost of a small call.
 //
 // If a write blocks for logStuckAfter, the writer drops all lines until that write returns, and then logs their number.
 // Otherwise a log collector that has stopped reading would block every call, and the exit too.
 type pacedWriter struct {
 	mu       sync.Mutex
 	w        io.Writer
-	gathered bytes.Buffer
+	buffered bytes.Buffer
 	pause    *time.Timer
 	pausing  bool
 	ended    bool
 
-	stuck   bool
-	dropped int          // lines since the log got stuck
-	own     *slog.Logger // appends to gathered, regardless of log.level
+	stuck      bool
+	dropped    int          // the number of lines dropped since the log got stuck
+	dropLogger *slog.Logger // writes the warning about dropped lines into the buffer, regardless of log.level
 }
 
 func newPacedWriter(w io.Writer, format string) *pacedWriter {
 	p := &pacedWriter{w: w}
-	p.own = newLogger(&p.gathered, format, slog.LevelWarn)
+	p.dropLogger = newLogger(&p.buffered, format, slog.LevelWarn)
 
-	p.pause = time.AfterFunc(logPace, p.paused)
+	p.pause = time.AfterFunc(logPace, p.endPause)
 	p.pause.Stop()
 	return p
 }
@@ -54,9 +54,9 @@ func (p *pacedWriter) Write(line []byte) (int, error) {
 		return len(line), nil
 	}
 
-	p.gathered.Write(line)
+	p.buffered.Write(line)
 	switch {
-	case p.ended, p.gathered.Len() >= mostGathered:
+	case p.ended, p.buffered.Len() >= maxBuffered:
 		p.write()
 	case !p.pausing:
 		p.pausing = true
@@ -67,9 +67,9 @@ func (p *pacedWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// write writes the collected lines, and waits for at most logStuckAfter. The caller holds p.mu.
+// write writes the buffered lines, and waits for at most logStuckAfter. The caller holds p.mu.
 func (p *pacedWriter) write() {
-	lines := p.gathered.Bytes()
+	lines := p.buffered.Bytes()
 	if len(lines) == 0 {
 		return
 	}
@@ -77,14 +77,14 @@ func (p *pacedWriter) write() {
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
-		_, _ = p.w.Write(lines) // as slog does with errors
+		_, _ = p.w.Write(lines) // write errors are ignored, as in slog
 	}()
 
 	select {
 	case <-written:
-		p.gathered.Reset()
+		p.buffered.Reset()
 	case <-time.After(logStuckAfter):
-		p.gathered = bytes.Buffer{} // the blocked write still needs the old bytes
+		p.buffered = bytes.Buffer{} // the blocked write still needs the old bytes
 		p.stuck = true
 		go p.resumeAfter(written)
 	}
@@ -98,7 +98,7 @@ func (p *pacedWriter) resumeAfter(written <-chan struct{}) {
 	defer p.mu.Unlock()
 
 	if p.dropped > 0 {
-		p.own.Warn("dropped log lines, because nothing was reading the log", "lines", p.dropped)
+		p.dropLogger.Warn("dropped log lines, because nothing was reading the log", "lines", p.dropped)
 	}
 
 	p.stuck = false
@@ -106,12 +106,13 @@ func (p *pacedWriter) resumeAfter(written <-chan struct{}) {
 	p.write()
 }
 
-// paused ends a pause. If there are new lines, it starts another one.
-func (p *pacedWriter) paused() {
+// endPause runs when the pause timer fires. If lines were buffered during the pause, it writes them and starts another
+// pause.
+func (p *pacedWriter) endPause() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	p.pausing = p.gathered.Len() > 0 && !p.ended
+	p.pausing = p.buffered.Len() > 0 && !p.ended
 	if p.pausing {
 		p.pause.Reset(logPace)
 	}
@@ -119,7 +120,7 @@ func (p *pacedWriter) paused() {
 	p.write()
 }
 
-// flush writes the collected lines immediately.
+// flush writes the buffered lines immediately.
 func (p *pacedWriter) flush() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -16,8 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// newLogin returns the principal that Kafka gives coordsvc with the default settings of a broker. For
-// OAUTHBEARER and GSSAPI it wraps a function of sasl, so call it before the pool gets sasl. Both arguments may be nil.
+// newLogin describes how coordsvc logs in to Kafka, including the principal that a broker with default configs would
+// assign to it. For OAUTHBEARER and GSSAPI, it wraps a function in sasl, so call it before passing sasl to the pool. Both
+// arguments may be nil.
 func newLogin(secure func() *tls.Config, sasl *pool.SASL) service.Login {
 	login := service.Login{Secured: secure != nil || sasl != nil}
 	switch {
@@ -26,18 +27,21 @@ func newLogin(secure func() *tls.Config, sasl *pool.SASL) service.Login {
 	case sasl.Mechanism == pool.MechanismAWSMSKIAM:
 		login.IAM = true
 	case sasl.Mechanism == pool.MechanismOAuthBearer:
-		login.Principal = followSubject(sasl)
+		login.Principal = trackTokenPrincipal(sasl)
 	case sasl.Mechanism == pool.MechanismGSSAPI:
-		login.Principal = followKerberos(sasl)
+		login.Principal = trackKerberosPrincipal(sasl)
 	default:
 		login.Principal = func() string { return "User:" + sasl.Username }
 	}
 	return login
 }
 
-// plainAttributes are CN, C, L, ST, STREET, O and OU. Java and Go spell the others differently.
+// plainAttributes are the OIDs of CN, C, L, ST, STREET, O and OU. Java and Go format all other attributes of a
+// certificate's subject differently, so coordsvc can't predict a principal that contains one.
 var plainAttributes = []string{"2.5.4.3", "2.5.4.6", "2.5.4.7", "2.5.4.8", "2.5.4.9", "2.5.4.10", "2.5.4.11"}
 
+// principalOfCertificate returns the principal that a broker derives from coordsvc's client certificate, or "" if it
+// can't be predicted.
 func principalOfCertificate(secure func() *tls.Config) string {
 	var certificates []tls.Certificate
 	if secure != nil {
@@ -46,10 +50,12 @@ func principalOfCertificate(secure func() *tls.Config) string {
 	if len(certificates) == 0 {
 		return "User:ANONYMOUS"
 	}
+
 	leaf, err := x509.ParseCertificate(certificates[0].Certificate[0])
-	if err != nil || len(certificates) > 1 { // the broker chooses among several
+	if err != nil || len(certificates) > 1 { // with several certificates, the broker's request decides which is sent
 		return ""
 	}
+
 	var subject pkix.RDNSequence // unlike leaf.Subject, it keeps the order
 	if _, err := asn1.Unmarshal(leaf.RawSubject, &subject); err != nil {
 		return ""
@@ -62,8 +68,9 @@ func principalOfCertificate(secure func() *tls.Config) string {
 	return "User:" + subject.String()
 }
 
-// followSubject returns a function for the subject of the last token.
-func followSubject(sasl *pool.SASL) func() string {
+// trackTokenPrincipal wraps sasl.Credential to see each OAuth token. It returns a function that reports the principal in
+// the latest token.
+func trackTokenPrincipal(sasl *pool.SASL) func() string {
 	var last atomic.Value
 	credential := sasl.Credential
 	sasl.Credential = func(ctx context.Context) (string, error) {
@@ -79,8 +86,9 @@ func followSubject(sasl *pool.SASL) func() string {
 	}
 }
 
-// followKerberos returns a function for the principal of the last login. By default, a broker drops its host and its realm.
-func followKerberos(sasl *pool.SASL) func() string {
+// trackKerberosPrincipal wraps sasl.Kerberos to see each login. It returns a function that reports the principal of the
+// latest login, without the host and the realm, which a broker drops by default.
+func trackKerberosPrincipal(sasl *pool.SASL) func() string {
 	var last atomic.Value
 	begin := sasl.Kerberos
 	sasl.Kerberos = func(ctx context.Context, host string) (*pool.KerberosLogin, error) {
@@ -96,7 +104,7 @@ func followKerberos(sasl *pool.SASL) func() string {
 	}
 }
 
-// principalOfToken returns "" for a token that is not a JWT.
+// principalOfToken returns the principal for the subject of a JWT, or "" if the token is not a JWT or has no subject.
 func principalOfToken(token string) string {
 	var claims struct{ Sub string }
 	parts := strings.Split(token, ".")

@@ -10,20 +10,21 @@ import (
 	"strings"
 )
 
-// heapShare is what the heap may have. The rest is for what Go does not count: stacks
-// of the kernel, sockets' buffers, the program's text.
+// heapShare is the fraction of the container's memory that Go may use. The rest is for memory that Go doesn't count, such
+// as kernel stacks, socket buffers and the program's code.
 const heapShare = 0.9
 
-// outsideHeap is the least rest, in bytes. The program's text does not shrink with the container.
+// outsideHeap is the memory to leave outside Go's limit in a small container, in bytes. A fraction alone would be too
+// little there, because the program's code has a fixed size.
 const outsideHeap = 32 << 20
 
-// heapLimit returns GOMEMLIMIT for a container of so many bytes.
+// heapLimit returns the GOMEMLIMIT for a container with the given memory limit. Both are in bytes.
 func heapLimit(container int64) int64 {
 	return max(container/2, min(int64(float64(container)*heapShare), container-outsideHeap))
 }
 
-// setMemoryLimit makes Go collect more garbage before the kernel kills the container. It returns
-// the new limit, or 0 if GOMEMLIMIT is set or the container has no limit.
+// setMemoryLimit sets Go's memory limit below the container's, so that Go collects garbage before the kernel would kill
+// the process. It returns the new limit, or 0 if GOMEMLIMIT is set or the container has no limit.
 func setMemoryLimit() int64 {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return 0
@@ -37,13 +38,14 @@ func setMemoryLimit() int64 {
 	return limit
 }
 
-// containerLimit returns the lowest limit of the control group of the process and of its parents,
-// in bytes, or 0 if there is none. It reads both versions of control groups.
+// containerLimit returns the lowest memory limit of the process's cgroup and its ancestors, in bytes, or 0 if there is
+// none. It supports cgroup v1 and v2.
 func containerLimit(root fs.FS) int64 {
 	groups, err := fs.ReadFile(root, "proc/self/cgroup")
 	if err != nil {
 		return 0
 	}
+
 	least := int64(math.MaxInt64)
 	for line := range strings.Lines(string(groups)) { // id:controllers:/path, cgroups(7)
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
@@ -52,22 +54,23 @@ func containerLimit(root fs.FS) int64 {
 		}
 		switch {
 		case parts[0] == "0" && parts[1] == "":
-			least = min(least, leastOf(root, "sys/fs/cgroup", parts[2], "memory.max"))
+			least = min(least, lowestLimit(root, "sys/fs/cgroup", parts[2], "memory.max"))
 		case parts[1] == "memory":
-			least = min(least, leastOf(root, "sys/fs/cgroup/memory", parts[2], "memory.limit_in_bytes"))
+			least = min(least, lowestLimit(root, "sys/fs/cgroup/memory", parts[2], "memory.limit_in_bytes"))
 		}
 	}
-	// Version 1 writes "no limit" as a number near the largest, rounded to a page.
+
+	// cgroup v1 reports "no limit" as the largest int64, rounded down to a whole page.
 	if least >= math.MaxInt64>>1 {
 		return 0
 	}
 	return least
 }
 
-// leastOf is the least limit in the files called name, from the group up to mount.
-// In a container the group's path may be that of the host, which is not there: the
-// mount itself is the container's group then.
-func leastOf(root fs.FS, mount, group, name string) int64 {
+// lowestLimit returns the lowest limit in the files with the given name, searching from the cgroup's directory up to
+// mount. Inside a container, group may be a path on the host, which doesn't exist there. The container's own cgroup is
+// then the mount point itself.
+func lowestLimit(root fs.FS, mount, group, name string) int64 {
 	least := int64(math.MaxInt64)
 	for group = path.Clean("/" + group); ; group = path.Dir(group) {
 		text, err := fs.ReadFile(root, path.Join(mount, group, name))

@@ -12,19 +12,18 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// observation has the metrics and traces of a running service. It is nil in commands without
-// ports.
-type observation struct {
+// monitoring holds the metrics and traces of a running service. CLI commands have neither, and use a nil *monitoring.
+type monitoring struct {
 	metrics *telemetry.Metrics
-	tracing *telemetry.Tracing // nil: off
+	tracing *telemetry.Tracing // nil if tracing is off
 }
 
-// observe creates the metrics and traces. The caller must use the returned logger afterwards. If
-// byCluster is true, the metrics name the Kafka cluster.
-func observe(settings *config.Settings, build Build, byCluster bool, logger *slog.Logger) (*observation, *slog.Logger, error) {
+// newMonitoring creates the metrics and traces. The caller must use the returned logger from then on, because it adds
+// trace ids to log lines. If byCluster is true, the metrics of each Kafka cluster get the label "cluster".
+func newMonitoring(settings *config.Settings, build Build, byCluster bool, logger *slog.Logger) (*monitoring, *slog.Logger, error) {
 	telemetry.LogIgnoredVariables(logger)
 
-	o := &observation{metrics: telemetry.NewMetrics(build, byCluster)}
+	o := &monitoring{metrics: telemetry.NewMetrics(build, byCluster)}
 	if settings.Tracing.Endpoint == "" {
 		return o, logger, nil
 	}
@@ -44,7 +43,7 @@ func observe(settings *config.Settings, build Build, byCluster bool, logger *slo
 
 // watchFinder connects the Finder of a cluster to the metrics and traces. It returns the metrics
 // of the cluster.
-func (o *observation) watchFinder(cfg *service.FinderConfig, cluster string) *telemetry.ClusterMetrics {
+func (o *monitoring) watchFinder(cfg *service.FinderConfig, cluster string) *telemetry.ClusterMetrics {
 	if o == nil {
 		return nil
 	}
@@ -56,7 +55,7 @@ func (o *observation) watchFinder(cfg *service.FinderConfig, cluster string) *te
 	return metrics
 }
 
-// certificates returns the certificates for clients and for brokers.
+// certificates returns the TLS certificates that coordsvc presents to its clients and to the brokers.
 func (s *Service) certificates() []telemetry.Certificate {
 	var list []telemetry.Certificate
 	if c, ok := s.Certificate(); ok {
@@ -73,8 +72,8 @@ func (s *Service) certificates() []telemetry.Certificate {
 	return list
 }
 
-// show adds the metrics, the traces and the settings to the server.
-func (o *observation) show(cfg *server.Config, loaded *config.Loaded) error {
+// addToServer adds the metrics, the traces, and the settings for /configz to the server's config.
+func (o *monitoring) addToServer(cfg *server.Config, loaded *config.Loaded) error {
 	var settings bytes.Buffer
 	if err := WriteSettings(&settings, loaded.Entries()); err != nil {
 		return err
@@ -89,8 +88,8 @@ func (o *observation) show(cfg *server.Config, loaded *config.Loaded) error {
 // flushTimeout limits the time to send the last spans.
 const flushTimeout = 3 * time.Second
 
-// close sends the last spans. Call it after the end of all calls and lookups.
-func (o *observation) close(logger *slog.Logger) {
+// close sends the remaining spans. Call it after all calls and lookups have ended.
+func (o *monitoring) close(logger *slog.Logger) {
 	if o.tracing == nil {
 		return
 	}

@@ -18,9 +18,9 @@ func TestAdminPortShowsNoSecret(t *testing.T) {
 		}
 	}
 	loaded, _ := config.Load(config.Sources{Environ: env}) // some secrets ask for other settings: no matter
-	o := &observation{}
+	o := &monitoring{}
 	var cfg server.Config
-	require.NoError(t, o.show(&cfg, loaded))
+	require.NoError(t, o.addToServer(&cfg, loaded))
 	require.NotContains(t, string(cfg.Settings), secret)
 	require.Contains(t, string(cfg.Settings), "127.0.0.1:1")
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// Serve runs the service until ctx ends and the calls in flight have finished. It changes the
-// garbage collection of the whole process.
+// Serve runs the service until ctx ends and the calls in flight have finished. It changes the garbage collector's
+// settings for the whole process.
 func Serve(ctx context.Context, loaded *config.Loaded, build Build, network Network, logger *slog.Logger) error {
 	for _, cluster := range loaded.Clusters() {
 		attributes := []any{"version", build.Version, "brokers", cluster.Kafka.Brokers}
@@ -17,15 +17,18 @@ func Serve(ctx context.Context, loaded *config.Loaded, build Build, network Netw
 		}
 		logger.Info("starting", attributes...)
 	}
+
 	if limit := setMemoryLimit(); limit > 0 {
 		logger.Info("keeping the heap below 90% of the container's memory limit; set GOMEMLIMIT to change this", "bytes", limit)
 	}
+
 	open, err := openOn(loaded, build, network, logger)
 	if err != nil {
 		return err
 	}
 	defer open.Close()
 	defer keepHeapRoom()()
+
 	for _, i := range open.instances {
 		go i.logWhenReached(ctx)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// Build names the version of the program, for brokers, metrics and traces.
+// Build identifies the version of the program, which coordsvc reports to brokers and in metrics and traces.
 type Build = telemetry.Build
 
 // A Network opens connections and ports. The zero value uses real sockets. Tests set the fields to a network in
@@ -34,33 +34,35 @@ func (n Network) lookup() dns.LookupFunc {
 	return n.LookupHost
 }
 
-// Service has all parts of the service. It answers calls during Run.
+// A Service holds the server and all Kafka clusters of coordsvc serve. It answers calls while Run is running.
 type Service struct {
 	*server.Server
 	Clusters *service.Clusters
 
 	instances []*instance // one for each Kafka cluster
-	seen      *observation
+	monitor   *monitoring
 	logger    *slog.Logger
 
 	stopWatches context.CancelFunc // nil before Open
 	watches     sync.WaitGroup
 }
 
-// buildService builds the service, without a connection or a port.
+// buildService builds the service, but doesn't open any connection or port.
 func buildService(loaded *config.Loaded, build Build, network Network, logger *slog.Logger) (*Service, error) {
 	all := loaded.Clusters()
-	seen, logger, err := observe(&loaded.Settings, build, all[len(all)-1].Cluster != "", logger)
+	monitor, logger, err := newMonitoring(&loaded.Settings, build, all[len(all)-1].Cluster != "", logger)
 	if err != nil {
 		return nil, err
 	}
-	built := &Service{Clusters: service.NewClusters(loaded.Limits.MaxCallsInFlight), seen: seen, logger: logger}
+
+	built := &Service{Clusters: service.NewClusters(loaded.Limits.MaxCallsInFlight), monitor: monitor, logger: logger}
 	cfg := serverConfig(&loaded.Settings)
 	cfg.Clusters = built.Clusters
 	cfg.Listen = network.Listen
+
 	var services []*service.CoordinatorService
 	for _, cluster := range all {
-		i, err := newInstance(cluster, build, network, seen, logger)
+		i, err := newInstance(cluster, build, network, monitor, logger)
 		if err != nil {
 			built.Close()
 			return nil, err
@@ -70,15 +72,17 @@ func buildService(loaded *config.Loaded, build Build, network Network, logger *s
 		cfg.Auth.Clusters = append(cfg.Auth.Clusters, i.name)
 		services = append(services, i.CoordinatorService)
 	}
+
 	service.LimitResponses(cfg.Memory(), services...)
-	if err = seen.show(&cfg, loaded); err == nil {
+	if err = monitor.addToServer(&cfg, loaded); err == nil {
 		built.Server, err = server.New(cfg, built.Clusters, built.Clusters.AnyReady, logger)
 	}
 	if err != nil {
 		built.Close()
-		return nil, named(err, loaded)
+		return nil, withOrigin(err, loaded)
 	}
-	seen.metrics.Certificates(built.certificates)
+
+	monitor.metrics.Certificates(built.certificates)
 	return built, nil
 }
 
@@ -87,7 +91,7 @@ func Open(loaded *config.Loaded, build Build, logger *slog.Logger) (*Service, er
 	return openOn(loaded, build, Network{}, logger)
 }
 
-// openOn is Open on the given network.
+// openOn is like Open, but uses the given network.
 func openOn(loaded *config.Loaded, build Build, network Network, logger *slog.Logger) (*Service, error) {
 	for _, warning := range loaded.Warnings {
 		logger.Warn(warning)
@@ -122,7 +126,7 @@ func (s *Service) Close() {
 		closing.Go(func() { i.close(closeTimeout) })
 	}
 	closing.Wait()
-	s.seen.close(s.logger)
+	s.monitor.close(s.logger)
 }
 
 // serverConfig returns the server's part of the settings.
@@ -131,12 +135,14 @@ func serverConfig(settings *config.Settings) server.Config {
 	cfg.GRPCAddress = settings.GRPC.Address
 	cfg.HTTPAddress = settings.HTTP.Address
 	cfg.AdminAddress = settings.Admin.Address
+
 	cfg.MaxTimeout = settings.Lookup.MaxTimeout
 	cfg.MaxCallsInFlight = settings.Limits.MaxCallsInFlight
 	cfg.MaxKeys = settings.Lookup.MaxKeys
 	cfg.MaxMemory = int64(settings.Limits.MaxCallsMemory)
 	cfg.MaxMessageBytes = int(settings.Limits.MaxMessageBytes)
 	cfg.MaxConnectionAge = settings.Limits.MaxConnectionAge
+
 	cfg.TLS = server.TLS{
 		Enabled:      settings.TLS.Enabled,
 		CertFile:     settings.TLS.CertFile,
@@ -154,6 +160,7 @@ func serverConfig(settings *config.Settings) server.Config {
 		},
 		PolicyFile: settings.Auth.PolicyFile,
 	}
+
 	cfg.Reflection = settings.GRPC.Reflection
 	cfg.Docs = settings.HTTP.Docs
 	cfg.Console = settings.HTTP.Console

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// WriteSettings writes the JSON of /configz and of coordsvc config.
+// WriteSettings writes the settings as JSON, for /configz and for the command coordsvc config.
 func WriteSettings(w io.Writer, entries []config.Entry) error {
 	type row struct {
 		Setting string `json:"setting"`
