@@ -7,7 +7,7 @@ import "fmt"
 // [API keys]: https://kafka.apache.org/protocol#protocol_api_keys
 type APIKey int16
 
-// The APIs that the package speaks.
+// These are the APIs that the package supports.
 const (
 	APIKeyMetadata                   APIKey = 3
 	APIKeyOffsetFetch                APIKey = 9
@@ -34,14 +34,13 @@ const (
 // A Version is a version of one API's messages. Each API has its own version numbers.
 type Version int16
 
-// A VersionRange is the versions from Min to Max, both included. It is empty
-// where Max is below Min.
+// A VersionRange is the versions from Min to Max, inclusive. It is empty if Max is below Min.
 type VersionRange struct{ Min, Max Version }
 
 // Contains reports whether v lies in the range.
 func (r VersionRange) Contains(v Version) bool { return r.Min <= v && v <= r.Max }
 
-// String gives "0-6", or "none" for an empty range.
+// String returns a text such as "0-6", or "none" for an empty range.
 func (r VersionRange) String() string {
 	if r.Max < r.Min {
 		return "none"
@@ -49,31 +48,30 @@ func (r VersionRange) String() string {
 	return fmt.Sprintf("%d-%d", r.Min, r.Max)
 }
 
-// noVersions is the range of an API that one side does not know.
+// noVersions is the empty range, for an API that this package or the broker doesn't support.
 var noVersions = VersionRange{Min: 0, Max: -1}
 
-// never stands in the table for messages that have no flexible version.
-const never Version = 1<<15 - 1
+// neverFlexible takes the place of the first flexible version for an API that has none.
+const neverFlexible Version = 1<<15 - 1
 
-// An api is what the package knows of one API as a whole.
+// An api is one row of the table apis.
 type api struct {
 	key      APIKey
 	name     string       // as in the protocol guide
-	versions VersionRange // that the encoders and decoders speak
+	versions VersionRange // the versions that this package can encode and decode
 	flexible Version      // the first flexible version (KIP-482)
 }
 
-// apis is the one table of versions.
+// apis lists every supported API with its versions. No other table of versions exists in this package.
 //
-// Apache Kafka 4.4 goes further only in Metadata: v13 adds a top-level error
-// code to the answer, for clients that wait for REBOOTSTRAP_REQUIRED there.
-// SaslHandshake will not get past v1 (KAFKA-9577).
+// Apache Kafka 4.4 has a newer version of Metadata: v13 adds a top-level error code to the response, for clients that
+// expect REBOOTSTRAP_REQUIRED there. SaslHandshake will never get a version above v1 (KAFKA-9577).
 //
-// OffsetFetch starts at v2, the first version that returns an error code without a
-// topic. Later versions of OffsetFetch, ListTransactions and DescribeConfigs only add
-// fields that we do not need, and every broker still speaks the versions here.
+// OffsetFetch starts at v2, the first version that returns an error code without a topic. Newer versions of OffsetFetch,
+// ListTransactions and DescribeConfigs only add fields that we don't need, and brokers still support the versions listed
+// here.
 //
-// ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. Kafka 4.1 logs an
+// ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We don't send v0, because Kafka 4.1 would log an
 // error for each partition that it has loaded since its metadata last changed.
 var apis = [...]api{
 	{APIKeyMetadata, "Metadata", VersionRange{0, 12}, 9},
@@ -81,7 +79,7 @@ var apis = [...]api{
 	{APIKeyFindCoordinator, "FindCoordinator", VersionRange{0, 6}, 3},
 	{APIKeyDescribeGroups, "DescribeGroups", VersionRange{0, 6}, 5},
 	{APIKeyListGroups, "ListGroups", VersionRange{0, 5}, 3},
-	{APIKeySaslHandshake, "SaslHandshake", VersionRange{0, 1}, never},
+	{APIKeySaslHandshake, "SaslHandshake", VersionRange{0, 1}, neverFlexible},
 	{APIKeyAPIVersions, "ApiVersions", VersionRange{0, 5}, 3},
 	{APIKeyDescribeACLs, "DescribeAcls", VersionRange{0, 3}, 2},
 	{APIKeyDescribeConfigs, "DescribeConfigs", VersionRange{0, 4}, 4},
@@ -98,7 +96,7 @@ var apis = [...]api{
 	{APIKeyStreamsGroupDescribe, "StreamsGroupDescribe", VersionRange{0, 1}, 0},
 }
 
-// api is the row of the table, or nil for an API that the package does not speak.
+// api returns the key's row in the table apis, or nil if the package doesn't support the API.
 func (k APIKey) api() *api {
 	for i := range apis {
 		if apis[i].key == k {
@@ -108,8 +106,8 @@ func (k APIKey) api() *api {
 	return nil
 }
 
-// String gives the name of the protocol guide, such as "FindCoordinator", or
-// "API 42" for one that the package does not speak.
+// String returns the API's name in the protocol guide, such as "FindCoordinator". For an API that the package doesn't
+// support, it returns a text such as "API 42".
 func (k APIKey) String() string {
 	if a := k.api(); a != nil {
 		return a.name
@@ -131,9 +129,9 @@ func (k APIKey) flexible(v Version) bool {
 	return a != nil && v >= a.flexible
 }
 
-// Supported returns the versions of an API that this package encodes and
-// decodes; an empty range for an API that it does not speak. Use [Negotiate] to choose the version
-// to send, and note that some brokers drop the connection on ApiVersions above v3.
+// Supported returns the versions of an API that this package encodes and decodes, or an empty range if it doesn't
+// support the API. Use [Negotiate] to choose the version to send, and note that some brokers drop the connection if they
+// get an ApiVersions request above v3.
 func Supported(key APIKey) VersionRange {
 	if a := key.api(); a != nil {
 		return a.versions
@@ -141,9 +139,8 @@ func Supported(key APIKey) VersionRange {
 	return noVersions
 }
 
-// Negotiate returns the highest version that lies in both ranges. Where there is
-// none, or where a range is empty or has a negative bound, the error is
-// [ErrNoCommonVersion]: there is no fallback, because a broker closes the connection if it gets a
+// Negotiate returns the highest version that lies in both ranges. It returns [ErrNoCommonVersion] if there is none, or
+// if a range is empty or has a negative bound. There is no fallback, because a broker closes the connection if it gets a
 // version that it doesn't support.
 func Negotiate(ours, theirs VersionRange) (Version, error) {
 	highest, lowest := min(ours.Max, theirs.Max), max(ours.Min, theirs.Min)

@@ -2,10 +2,9 @@ package kafkawire
 
 import "fmt"
 
-// An APIVersionsRequest (key 18, v0 to v5) asks which APIs a broker speaks, in
-// which versions. It is the first request on a connection, and the only one whose
-// version a broker need not know: it then answers UNSUPPORTED_VERSION instead of
-// closing (Kafka 0.10 and later; older ones close, or never answer).
+// An APIVersionsRequest (key 18, v0 to v5) asks which APIs and versions a broker supports. It is the first request on a
+// connection, and the only request that is safe to send in a version that the broker doesn't know. From Kafka 0.10 on,
+// the broker then responds with UNSUPPORTED_VERSION. Older brokers close the connection, or never respond.
 //
 //	ClientSoftwareName     string           v3 and later
 //	ClientSoftwareVersion  string           v3 and later
@@ -13,13 +12,13 @@ import "fmt"
 //	NodeId                 int32            v5; -1 is none
 //	tagged fields                           v3 and later
 //
-// Request header v1 for v0 to v2, v2 for v3 and later. coordsvc sends v3 by default and v4 at most,
-// because some brokers reset the connection if they get a version above v3.
+// The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later. coordsvc sends v3 by default and
+// v4 at most, because some brokers reset the connection if they get a version above v3.
 //
 // Source: ApiVersionsRequest.json; KIP-35 (v0), KIP-511 (v3), KIP-1242 (v5).
 type APIVersionsRequest struct {
 	// ClientSoftwareName and ClientSoftwareVersion show up in the broker's
-	// metrics. A broker refuses both with INVALID_REQUEST unless they match
+	// metrics. A broker responds with INVALID_REQUEST unless both match
 	// [a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?
 	ClientSoftwareName    string
 	ClientSoftwareVersion string
@@ -46,13 +45,13 @@ func (m *APIVersionsRequest) fields(c *codec) {
 	}
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *APIVersionsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ApiVersionsRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request]. Below v5 NodeID is [NoNode].
+// Decode implements [Request]. It fills m from src, a body in version v. Below v5, NodeID is [NoNode].
 func (m *APIVersionsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ApiVersionsRequest", m.APIKey(), v)
 	d := APIVersionsRequest{NodeID: NoNode}

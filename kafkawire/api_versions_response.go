@@ -11,12 +11,12 @@ package kafkawire
 //	ThrottleTimeMs  int32  v1 and later
 //	tagged fields          v3 and later: the broker's features, which are skipped
 //
-// Response header v0 in every version.
+// The response always uses header v0.
 //
-// A response with UNSUPPORTED_VERSION always has the layout of v0. It lists no API (Kafka up to
-// 2.3), only ApiVersions itself (2.4 and later, KIP-511) or all (Redpanda). If the rest of such an
-// answer is malformed (librdkafka's mock), it is read as holding no API. v1 and v2 are read without
-// their throttle time too: some brokers leave it out.
+// A response with UNSUPPORTED_VERSION always has the layout of v0. It lists no API (Kafka up to 2.3), only ApiVersions
+// itself (2.4 and later, KIP-511), or all APIs (Redpanda). If the bytes after that error code are malformed, as with
+// librdkafka's mock broker, Decode returns an empty list of APIs. Decode also accepts v1 and v2 without the throttle
+// time, because some brokers leave it out.
 //
 // Source: ApiVersionsResponse.json; KIP-35 (v0), KIP-511 (v3), KAFKA-17011 (v4),
 // KIP-1242 (v5).
@@ -36,7 +36,7 @@ type APIVersionRange struct {
 // minAPIVersionRange is the smallest size of an element of ApiKeys, in bytes.
 const minAPIVersionRange = 2 + 2 + 2
 
-// Range returns the versions of an API; ok is false where the answer has none.
+// Range returns the versions that the broker supports for an API. ok is false if the response doesn't list the API.
 func (m *APIVersionsResponse) Range(key APIKey) (versions VersionRange, ok bool) {
 	for _, a := range m.APIs {
 		if a.Key == key {
@@ -67,14 +67,13 @@ func (m *APIVersionsResponse) fields(c *codec) {
 	}
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Response]. It appends the body in version v to dst.
 func (m *APIVersionsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ApiVersionsResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request]. A null list is read as
-// empty.
+// Decode implements [Response]. It fills m from src, a body in version v. A null list is read as empty.
 func (m *APIVersionsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ApiVersionsResponse", m.APIKey(), v)
 	var d APIVersionsResponse

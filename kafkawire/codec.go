@@ -3,13 +3,13 @@ package kafkawire
 // A codec either encodes or decodes one message. Each message lists its fields once, in the order of Kafka's
 // schema, in a method named fields. That method serves both directions, so they cannot disagree.
 //
-// A decoder walks over the fields once. An encoder walks over them twice: first to check them, so that a
-// refused message writes nothing, and then to write them. Several goroutines may encode the same message,
-// so fields may only change the message while decoding is set.
+// A codec that decodes (a decoder) walks over the fields once. A codec that encodes (an encoder) walks over them twice:
+// first to check them, so that an invalid message writes nothing, and then to write them. Several goroutines may encode
+// the same message, so a fields method may change the message only if c.decoding is true.
 type codec struct {
 	version  Version
 	decoding bool
-	writing  bool // is set during the second walk of an encoder
+	writing  bool // true during an encoder's second walk, which writes the bytes
 
 	r     reader
 	check checker
@@ -17,19 +17,19 @@ type codec struct {
 }
 
 func encoder(dst []byte, message string, key APIKey, v Version) codec {
-	c := codec{version: v, w: writeBody(dst, key, v), check: checker{message: message, version: v}}
-	c.check.spoken(key)
+	c := codec{version: v, w: newBodyWriter(dst, key, v), check: checker{message: message, version: v}}
+	c.check.requireSupported(key)
 	return c
 }
 
 func decoder(src []byte, message string, key APIKey, v Version) codec {
 	c := codec{version: v, decoding: true, r: reader{src: src, message: message, version: v}}
-	c.r.body(key)
+	c.r.startBody(key)
 	return c
 }
 
-// encode checks the fields and then writes them. Like all callbacks of the codec, fields has to capture the
-// codec, because passing it as an argument would move it to the heap.
+// encode calls fields twice: once to check the message, and once to write it. Like all callbacks of the codec, fields
+// must capture the codec, because passing the codec as an argument would move it to the heap.
 func (c *codec) encode(fields func()) ([]byte, error) {
 	fields()
 	if c.check.err != nil {
@@ -41,26 +41,27 @@ func (c *codec) encode(fields func()) ([]byte, error) {
 	return c.w.dst, nil
 }
 
-// end reads the tagged fields of the message, and returns the first error of the decoder.
+// end finishes decoding. It skips the message's tagged fields, checks that no bytes are left, and returns the first
+// error.
 func (c *codec) end() error {
 	c.r.tags()
 	return c.r.end()
 }
 
-// checking reports whether this is the first walk of an encoder.
+// checking reports whether an encoder is in its first walk, in which it only validates the fields.
 func (c *codec) checking() bool { return !c.decoding && !c.writing }
 
-// fallBackToV0 gives the rest of the message the layout of v0, which must not be flexible.
+// fallBackToV0 switches the rest of the message to the layout of v0. Use it only for an API whose v0 is not flexible.
 func (c *codec) fallBackToV0() {
 	c.version = 0
 	c.r.flexible = false
 	c.w.flexible = false
 }
 
-// refuse makes an encoder fail. A decoder ignores it.
+// refuse makes encoding fail with err. It has no effect on decoding.
 func (c *codec) refuse(field string, err error) { c.check.refuse(field, err) }
 
-// nullableStruct handles a struct that may be null. An encoder writes the struct if it is present.
+// nullableStruct encodes or decodes a struct that may be null. An encoder writes the struct if it is present.
 func (c *codec) nullableStruct(field string, present bool, fields func()) {
 	marker := int8(null)
 	if present {
@@ -73,7 +74,7 @@ func (c *codec) nullableStruct(field string, present bool, fields func()) {
 	}
 }
 
-// tags ends a struct.
+// tags encodes or decodes the tagged fields that end every struct in a flexible version.
 func (c *codec) tags() {
 	if c.decoding {
 		c.r.tags()

@@ -2,10 +2,12 @@ package kafkawire
 
 import "fmt"
 
-// In this file, size is the smallest number of bytes that an element of the array takes. A decoder refuses a
-// length that cannot fit the bytes left, so it never allocates by a length that a hostile peer has made up.
+// In this file, size is the smallest number of bytes that an element of the array can take. A decoder rejects an array
+// whose elements can't fit in the remaining bytes, so a hostile peer can't cause a huge allocation with a made-up
+// length.
 
-// length handles the length of an array and returns it. An encoder writes n.
+// length encodes or decodes the length of an array. A decoder returns the length that it read, and an encoder writes and
+// returns n.
 func (c *codec) length(field string, size, n int) int {
 	if c.decoding {
 		return c.r.array(field, size)
@@ -16,7 +18,8 @@ func (c *codec) length(field string, size, n int) int {
 	return n
 }
 
-// structs handles an array of structs. It calls fields for each struct, and then handles its tagged fields.
+// structs encodes or decodes an array of structs. For each struct, it calls fields and then takes care of the tagged
+// fields.
 func structs[T any](c *codec, field string, size int, list *[]T, fields func(*T)) {
 	n := c.length(field, size, len(*list))
 	if c.decoding && n > 0 {
@@ -45,8 +48,8 @@ func elements[T any](c *codec, field string, list []T, fields func(*T)) {
 	c.r.leave()
 }
 
-// summedStructs handles an array of structs that the message does not keep as a list. A decoder calls fields
-// for each struct that it finds, and an encoder calls it n times.
+// summedStructs encodes or decodes an array of structs that the Go message doesn't keep as a list, but at most as
+// totals. A decoder calls fields for each struct that it finds, and an encoder calls fields n times.
 func (c *codec) summedStructs(field string, size, n int, fields func()) {
 	for left := c.length(field, size, n); left > 0 && c.r.err == nil; left-- {
 		fields()
@@ -57,19 +60,19 @@ func (c *codec) summedStructs(field string, size, n int, fields func()) {
 const (
 	// minTopic is the smallest size of a topic that has only a name and partitions, in bytes.
 	minTopic = 1 + 1 + 1
-	// maxTopics is far above any cluster's number of topics.
+	// maxTopics limits the topics in a decoded array. It is far above the number of topics in any real cluster.
 	maxTopics = 1_000_000
 )
 
-// topics handles an array of topics that have only a name and partitions. Such a topic can take 3 bytes in a
-// message and 40 in memory, so the length has a limit of its own.
+// topics encodes or decodes an array of topics that have only a name and partitions. A topic can take as little as 3
+// bytes on the wire but takes 40 in memory, so the array is limited to maxTopics.
 func topics[T any](c *codec, list *[]T, fields func(*T)) {
 	c.atMost("Topics", minTopic, maxTopics, "%d topics; no cluster has more than %d")
 	structs(c, "Topics", minTopic, list, fields)
 }
 
-// atMost makes a decoder refuse the next array if it is longer than limit. The format of the error gets the
-// length and the limit.
+// atMost makes a decoder reject the next array if it has more than limit elements. format is the error message, with one
+// verb for the array's length and one for the limit.
 func (c *codec) atMost(field string, size, limit int, format string) {
 	if !c.decoding {
 		return
@@ -79,7 +82,7 @@ func (c *codec) atMost(field string, size, limit int, format string) {
 	}
 }
 
-// oneStruct handles an array that must have exactly one struct.
+// oneStruct encodes or decodes an array that must have exactly one struct.
 func (c *codec) oneStruct(field string, fields func()) {
 	start := c.r.off
 	if n := c.length(field, 1, 1); n != 1 {
@@ -88,7 +91,7 @@ func (c *codec) oneStruct(field string, fields func()) {
 	c.onlyElement(field, fields)
 }
 
-// optionalStruct handles an array that has at most one struct. An encoder writes the struct if it is present.
+// optionalStruct encodes or decodes an array that has at most one struct. An encoder writes the struct if it is present.
 func (c *codec) optionalStruct(field string, present bool, fields func()) {
 	start := c.r.off
 	n := c.length(field, 1, oneIf(present))
@@ -114,7 +117,7 @@ func (c *codec) onlyElement(field string, fields func()) {
 	c.r.leave()
 }
 
-// emptyArray handles an array that must be empty, because the request selected no element.
+// emptyArray encodes or decodes an array that must be empty, because the request selected no element.
 func (c *codec) emptyArray(field string) {
 	start := c.r.off
 	if n := c.length(field, 1, 0); n > 0 {
@@ -122,7 +125,7 @@ func (c *codec) emptyArray(field string) {
 	}
 }
 
-// nullArray handles an array that must be null. In a request, null selects all elements.
+// nullArray encodes or decodes an array that must be null. In a request, null selects all elements.
 func (c *codec) nullArray(field string) {
 	if c.decoding {
 		start := c.r.off
@@ -134,8 +137,8 @@ func (c *codec) nullArray(field string) {
 	}
 }
 
-// isNull handles the next array if it is null, and keeps in p whether it is. If it returns false, the caller
-// must go on with the array.
+// isNull reports whether the next array is null, and if so, reads or writes the null. A decoder stores the answer in *p,
+// and an encoder takes it from there. If isNull returns false, the caller must encode or decode the array itself.
 func (c *codec) isNull(field string, size int, p *bool) bool {
 	if c.decoding {
 		*p = c.r.peekArray(field, size) == null
@@ -146,5 +149,6 @@ func (c *codec) isNull(field string, size int, p *bool) bool {
 	return *p
 }
 
-// skipNull is like isNull, for an array that a decoder accepts as null but an encoder never writes as null.
+// skipNull consumes the next array if it is null, and reports whether it did. An encoder always gets false, so use
+// skipNull for an array that may be null in received messages, but that we never write as null.
 func (c *codec) skipNull(field string, size int) bool { return c.isNull(field, size, new(bool)) }

@@ -2,9 +2,10 @@ package kafkawire
 
 import "encoding/binary"
 
-// The methods for wider numbers read the bytes themselves, which saves a call for each field of a large response.
+// int16, int32, int64 and uuid decode the bytes directly instead of calling a method of the reader for that type. This
+// saves a function call for each field of a large response.
 
-// bool reads any byte but 0 as true, as Kafka does.
+// bool encodes or decodes a boolean. As in Kafka, any byte other than 0 is true.
 func (c *codec) bool(field string, p *bool) {
 	if c.decoding {
 		*p = c.r.int8(field) != 0

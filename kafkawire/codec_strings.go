@@ -20,7 +20,7 @@ func (c *codec) nullableString(field string, p *string) {
 	c.lenientString(field, p)
 }
 
-// optionalString keeps null and "" apart.
+// optionalString encodes or decodes a nullable string where null and "" differ. Null is a nil pointer.
 func (c *codec) optionalString(field string, p **string) {
 	switch {
 	case c.decoding:
@@ -34,8 +34,8 @@ func (c *codec) optionalString(field string, p **string) {
 	}
 }
 
-// omittedString stands for a string that is left out, usually because the version lacks it. An encoder still
-// refuses the string if it is too long.
+// omittedString is called for a string that is not written, usually because the version lacks the field. An encoder
+// still fails if the string is too long.
 func (c *codec) omittedString(field, s string) { c.check.string(field, s) }
 
 func (c *codec) strings(field string, p *[]string) {
@@ -57,7 +57,7 @@ func (c *codec) bytes(field string, p *[]byte) {
 	}
 }
 
-// The lenient methods read null as empty, but never write null.
+// The lenient methods below decode null as an empty value, but never write null.
 
 func (c *codec) lenientString(field string, p *string) {
 	if c.decoding {

@@ -1,7 +1,7 @@
 package kafkawire
 
-// The methods in this file are for fields that a message does not keep. A decoder skips such a field without
-// allocating. An encoder writes the given value, or else a zero, empty or null one.
+// The methods in this file are for wire fields that the Go message doesn't keep. A decoder skips the field without
+// allocating. An encoder writes the value parameter or, if the method has none, a zero, empty or null value.
 
 func (c *codec) unusedBool(field string, value bool)   { c.bool(field, &value) }
 func (c *codec) unusedInt8(field string, value int8)   { c.int8(field, &value) }

@@ -7,7 +7,7 @@ package kafkawire
 //	IncludeAuthorizedOperations  bool      written as false, not read
 //	tagged fields
 //
-// Request header v2.
+// The request always uses header v2.
 //
 // Source: ConsumerGroupDescribeRequest.json; KIP-848, KIP-1099 (v1).
 type ConsumerGroupDescribeRequest struct {
@@ -22,13 +22,13 @@ func (m *ConsumerGroupDescribeRequest) fields(c *codec) {
 	c.unusedBool("IncludeAuthorizedOperations", false)
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *ConsumerGroupDescribeRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ConsumerGroupDescribeRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *ConsumerGroupDescribeRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ConsumerGroupDescribeRequest", m.APIKey(), v)
 	var d ConsumerGroupDescribeRequest

@@ -1,12 +1,12 @@
 package kafkawire
 
-// A ConsumerGroupDescribeResponse (key 69, v0 and v1) has each group of the request.
+// A ConsumerGroupDescribeResponse (key 69, v0 and v1) describes each requested group.
 //
 //	ThrottleTimeMs  int32
-//	Groups          []Group  laid out in the method named fields
+//	Groups          []Group  see the fields method below for the layout
 //	tagged fields
 //
-// Response header v1.
+// The response always uses header v1.
 //
 // Source: ConsumerGroupDescribeResponse.json; KIP-848, KIP-1099 (v1).
 type ConsumerGroupDescribeResponse struct {
@@ -19,8 +19,9 @@ type ConsumerGroupDescribeResponse struct {
 func (*ConsumerGroupDescribeResponse) APIKey() APIKey { return APIKeyConsumerGroupDescribe }
 
 func (m *ConsumerGroupDescribeResponse) fields(c *codec) {
-	var s summer
+	var s assignmentSums
 	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+
 	s.groups(c, &m.Groups, func(g *DescribedGroup) {
 		c.errorCode(&g.ErrorCode)
 		c.unusedNullableString("ErrorMessage")
@@ -29,6 +30,7 @@ func (m *ConsumerGroupDescribeResponse) fields(c *codec) {
 		c.unusedInt32("GroupEpoch", 0)
 		c.int32("AssignmentEpoch", &s.Epoch)
 		c.string("AssignorName", &g.Assignor)
+
 		s.members(c, g, func(member *GroupMember) {
 			c.string("MemberId", &member.MemberID)
 			c.nullableString("InstanceId", &member.InstanceID)
@@ -44,18 +46,19 @@ func (m *ConsumerGroupDescribeResponse) fields(c *codec) {
 				c.unusedInt8("MemberType", -1)
 			}
 		})
+
 		c.unusedInt32("AuthorizedOperations", operationsNotAsked)
 	})
 }
 
-// Encode appends the body; see [Request]. It omits fields that the version lacks, and
-// writes as empty the fields that [DescribedGroup] lacks.
+// Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks, and
+// writes empty values for the wire fields that [DescribedGroup] doesn't keep.
 func (m *ConsumerGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ConsumerGroupDescribeResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ConsumerGroupDescribeResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ConsumerGroupDescribeResponse", m.APIKey(), v)
 	var d ConsumerGroupDescribeResponse

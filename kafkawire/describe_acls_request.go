@@ -1,8 +1,7 @@
 package kafkawire
 
-// A DescribeACLsRequest (key 29, v0 to v3) shows whether the broker has an authorizer.
-// It selects a group with an empty name, which no ACL can name, so the response lists
-// no ACL.
+// A DescribeACLsRequest (key 29, v0 to v3) is sent only to find out whether the broker has an authorizer. Its filter
+// selects the group with an empty name. No ACL can name that group, so the response lists no ACLs.
 //
 //	ResourceTypeFilter  int8             written as GROUP, not read
 //	ResourceNameFilter  nullable string  written as "", not read
@@ -13,17 +12,17 @@ package kafkawire
 //	PermissionType      int8             written as ANY, not read
 //	tagged fields                        v2 and later
 //
-// Request header v1 for v0 and v1, v2 for v2 and v3.
+// The request uses header v1 in versions 0 and 1, and header v2 in versions 2 and 3.
 //
 // Source: DescribeAclsRequest.json; KIP-140, KIP-290 (v1); Kafka's enums ResourceType,
 // PatternType, AclOperation and AclPermissionType.
 type DescribeACLsRequest struct{}
 
-// Numbers of Kafka's enums that [DescribeACLsRequest] sends.
+// These are the values of Kafka's ACL enums that [DescribeACLsRequest] sends.
 const (
 	aclResourceGroup  = 3
 	aclPatternLiteral = 3
-	aclAny            = 1 // operations and permission types
+	aclAny            = 1 // ANY, both as an operation and as a permission type
 )
 
 // APIKey returns [APIKeyDescribeACLs].
@@ -41,13 +40,13 @@ func (m *DescribeACLsRequest) fields(c *codec) {
 	c.unusedInt8("PermissionType", aclAny)
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *DescribeACLsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeACLsRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeACLsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeACLsRequest", m.APIKey(), v)
 	var d DescribeACLsRequest

@@ -8,7 +8,7 @@ package kafkawire
 //	Resources       []Resource       must be empty: see [DescribeACLsRequest]
 //	tagged fields                    v2 and later
 //
-// Response header v0 for v0 and v1, v1 for v2 and v3.
+// The response uses header v0 in versions 0 and 1, and header v1 in versions 2 and 3.
 //
 // Source: DescribeAclsResponse.json; KIP-140.
 type DescribeACLsResponse struct {
@@ -17,7 +17,7 @@ type DescribeACLsResponse struct {
 	// ErrorCode is SECURITY_DISABLED if the broker has no authorizer. NONE and
 	// CLUSTER_AUTHORIZATION_FAILED both mean that it has one.
 	ErrorCode    ErrorCode
-	ErrorMessage string // null and "" are one: "" is written as null
+	ErrorMessage string // null is read as "", and "" is written as null
 }
 
 // APIKey returns [APIKeyDescribeACLs].
@@ -30,13 +30,13 @@ func (m *DescribeACLsResponse) fields(c *codec) {
 	c.emptyArray("Resources")
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Response]. It appends the body in version v to dst.
 func (m *DescribeACLsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeACLsResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeACLsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeACLsResponse", m.APIKey(), v)
 	var d DescribeACLsResponse

@@ -1,19 +1,19 @@
 package kafkawire
 
-// A DescribeClusterRequest (key 60, v0 to v2) lists the brokers of the cluster. Unlike
-// Metadata, v2 can list fenced brokers, too: those that are registered, but do not run.
+// A DescribeClusterRequest (key 60, v0 to v2) lists the brokers of the cluster. Unlike Metadata, v2 can also list fenced
+// brokers, which are registered but not running.
 //
 //	IncludeClusterAuthorizedOperations  bool  written as false, not read
 //	EndpointType                        int8  v1 and later; written as brokers, not read
 //	IncludeFencedBrokers                bool  v2; written as true, not read
 //	tagged fields
 //
-// Request header v2.
+// The request always uses header v2.
 //
 // Source: DescribeClusterRequest.json; KIP-700, KIP-919 (v1), KIP-1073 (v2).
 type DescribeClusterRequest struct{}
 
-// endpointBrokers is the number of Kafka's endpoint type for brokers.
+// endpointBrokers is the value of EndpointType that selects brokers rather than controllers.
 const endpointBrokers = 1
 
 // APIKey returns [APIKeyDescribeCluster].
@@ -29,13 +29,13 @@ func (m *DescribeClusterRequest) fields(c *codec) {
 	}
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *DescribeClusterRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeClusterRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeClusterRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeClusterRequest", m.APIKey(), v)
 	var d DescribeClusterRequest

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A DescribeClusterResponse (key 60, v0 to v2) has the brokers of the cluster.
+// A DescribeClusterResponse (key 60, v0 to v2) lists the brokers of the cluster.
 //
 //	ThrottleTimeMs               int32
 //	ErrorCode                    int16
@@ -18,14 +18,14 @@ package kafkawire
 //	ClusterAuthorizedOperations  int32            written as not asked for, not read
 //	tagged fields
 //
-// Response header v1.
+// The response always uses header v1.
 //
 // Source: DescribeClusterResponse.json; KIP-700, KIP-919 (v1), KIP-1073 (v2).
 type DescribeClusterResponse struct {
 	// ThrottleMillis is the time for which the broker holds back further requests.
 	ThrottleMillis int32
 	ErrorCode      ErrorCode
-	ErrorMessage   string // null and "" are one: "" is written as null
+	ErrorMessage   string // null is read as "", and "" is written as null
 	ClusterID      string
 	Brokers        []ClusterBroker
 }
@@ -33,8 +33,7 @@ type DescribeClusterResponse struct {
 // A ClusterBroker is one broker in a [DescribeClusterResponse].
 type ClusterBroker struct {
 	MetadataBroker
-	// Fenced means that the broker is registered, but does not run. Below v2 the response
-	// has no fenced broker.
+	// Fenced means that the broker is registered, but not running. Below v2, the response doesn't list fenced brokers.
 	Fenced bool
 }
 
@@ -65,13 +64,13 @@ func (m *DescribeClusterResponse) fields(c *codec) {
 	c.unusedInt32("ClusterAuthorizedOperations", operationsNotAsked)
 }
 
-// Encode appends the body; see [Request]. It omits fields that the version lacks.
+// Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks.
 func (m *DescribeClusterResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeClusterResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeClusterResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeClusterResponse", m.APIKey(), v)
 	var d DescribeClusterResponse

@@ -1,16 +1,15 @@
 package kafkawire
 
-// A ConfigResourceType is the type of a resource that has settings. Source: Kafka's
-// class ConfigResource.
+// A ConfigResourceType says whether configs belong to a topic or to a broker. Source: Kafka's class ConfigResource.
 type ConfigResourceType int8
 
-// The resources whose settings coordsvc reads.
+// These are the resource types whose configs coordsvc reads.
 const (
 	ConfigResourceTopic  ConfigResourceType = 2
 	ConfigResourceBroker ConfigResourceType = 4
 )
 
-// A DescribeConfigsRequest (key 32, v0 to v4) reads settings of topics and brokers.
+// A DescribeConfigsRequest (key 32, v0 to v4) reads topic configs and broker configs.
 //
 //	Resources             []Resource
 //	  ResourceType        int8
@@ -21,25 +20,25 @@ const (
 //	IncludeDocumentation  bool        v3 and later; written as false, not read
 //	tagged fields                     v4 and later
 //
-// Request header v1 for v0 to v3, v2 for v4.
+// The request uses header v1 in versions 0 to 3, and header v2 in version 4.
 //
-// Only the broker itself returns the settings of a broker.
+// To read a broker's configs, send the request to that broker.
 //
 // Source: DescribeConfigsRequest.json; KIP-133, KIP-226 (v1), KIP-569 (v3).
 type DescribeConfigsRequest struct {
 	Resources []ConfigResource
 }
 
-// A ConfigResource selects settings of one topic or broker.
+// A ConfigResource selects configs of one topic or broker.
 type ConfigResource struct {
 	Type ConfigResourceType
-	Name string // of the topic, or the node id of the broker
-	// Settings are the names of the settings to read.
+	Name string // the topic's name, or the broker's node id
+	// Settings are the names of the configs to read.
 	Settings []string
 }
 
-// minConfigResource is the smallest size of a resource in any version, in bytes: that
-// of v4, with an empty name, no setting and no tagged field.
+// minConfigResource is the smallest size of a resource in any version, in bytes. That is a resource in v4 with an empty
+// name, no config names and no tagged fields.
 const minConfigResource = 1 + 1 + 1 + 1
 
 // APIKey returns [APIKeyDescribeConfigs].
@@ -59,14 +58,13 @@ func (m *DescribeConfigsRequest) fields(c *codec) {
 	}
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *DescribeConfigsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeConfigsRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request]. It reads a null list of settings
-// as an empty one.
+// Decode implements [Request]. It fills m from src, a body in version v. A null list of config names is read as empty.
 func (m *DescribeConfigsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeConfigsRequest", m.APIKey(), v)
 	var d DescribeConfigsRequest

@@ -1,7 +1,6 @@
 package kafkawire
 
-// A DescribeConfigsResponse (key 32, v0 to v4) has the settings of each resource of the
-// request.
+// A DescribeConfigsResponse (key 32, v0 to v4) contains the configs of each requested resource.
 //
 //	ThrottleTimeMs   int32
 //	Results          []Result
@@ -14,7 +13,7 @@ package kafkawire
 //	    Value        nullable string
 //	    ReadOnly     bool             written as false, not read
 //	    IsDefault    bool             v0
-//	    ConfigSource int8             v1 and later; read and written only as Inherited
+//	    ConfigSource int8             v1 and later; kept only as ConfigSetting.Inherited
 //	    IsSensitive  bool             written as false, not read
 //	    Synonyms     []Synonym        v1 and later; must be empty
 //	    ConfigType   int8             v3 and later; written as unknown, not read
@@ -23,7 +22,7 @@ package kafkawire
 //	  tagged fields                   v4 and later
 //	tagged fields                     v4 and later
 //
-// Response header v0 for v0 to v3, v1 for v4.
+// The response uses header v0 in versions 0 to 3, and header v1 in version 4.
 //
 // Source: DescribeConfigsResponse.json; KIP-133, KIP-226 (v1), KIP-569 (v3).
 type DescribeConfigsResponse struct {
@@ -32,32 +31,33 @@ type DescribeConfigsResponse struct {
 	Resources      []DescribedConfigs
 }
 
-// DescribedConfigs are the settings of one resource, or why there are none.
+// DescribedConfigs holds the configs of one topic or broker, or the error that the broker returned for it.
 type DescribedConfigs struct {
 	ErrorCode    ErrorCode
 	Type         ConfigResourceType
-	ErrorMessage string // null and "" are one: "" is written as null
+	ErrorMessage string // null is read as "", and "" is written as null
 	Name         string
 	Settings     []ConfigSetting
 }
 
-// A ConfigSetting is one setting of a topic or broker.
+// A ConfigSetting is one topic config or broker config.
 type ConfigSetting struct {
 	Name  string
-	Value string // "" also for a null value, such as that of a secret
-	// Inherited reports that the value is a default of the broker that responded, or of the cluster.
-	// In v0, newer brokers report this only for the built-in defaults of Kafka.
+	Value string // "" if the value is null, as it is for a secret
+	// Inherited reports that the value is a default, which comes from the responding broker or from the cluster. In v0,
+	// newer brokers set it only for Kafka's built-in defaults.
 	Inherited bool
 }
 
-// The smallest sizes in any version, in bytes: of a resource without a setting, and of
-// a setting with empty texts.
+// These are the smallest sizes in any version, in bytes: of a resource without configs, and of a config with an empty
+// name and value.
 const (
 	minDescribedConfigs = 2 + 1 + 1 + 1 + 1 + 1
 	minConfigSetting    = 2 + 2 + 1 + 1 + 1
 )
 
-// The numbers of sources. From configSourceBroker to configSourceDefault, a topic inherits the value.
+// These are values of the field ConfigSource. Every source from configSourceBroker to configSourceDefault means that a
+// topic inherits the value instead of setting it itself.
 const (
 	configSourceUnknown = -1
 	configSourceBroker  = 2
@@ -97,8 +97,7 @@ func (s *ConfigSetting) fields(c *codec) {
 	}
 }
 
-// source maps Inherited to the field ConfigSource, and back.
-// sourceField handles ConfigSource, of which only Inherited is kept.
+// sourceField encodes or decodes the wire field ConfigSource, which the struct keeps only as the boolean Inherited.
 func (s *ConfigSetting) sourceField(c *codec) {
 	source := int8(configSourceUnknown)
 	if s.Inherited {
@@ -110,13 +109,13 @@ func (s *ConfigSetting) sourceField(c *codec) {
 	}
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Response]. It appends the body in version v to dst.
 func (m *DescribeConfigsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeConfigsResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeConfigsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeConfigsResponse", m.APIKey(), v)
 	var d DescribeConfigsResponse

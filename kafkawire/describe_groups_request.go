@@ -7,7 +7,7 @@ package kafkawire
 //	IncludeAuthorizedOperations  bool      v3 and later; written as false, not read
 //	tagged fields                          v5 and later
 //
-// Request header v1 for v0 to v4, v2 for v5 and later.
+// The request uses header v1 in versions 0 to 4, and header v2 in versions 5 and later.
 //
 // Source: DescribeGroupsRequest.json; KIP-430 (v3), KIP-345 (v4), KIP-1043 (v6).
 type DescribeGroupsRequest struct {
@@ -24,13 +24,13 @@ func (m *DescribeGroupsRequest) fields(c *codec) {
 	}
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *DescribeGroupsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeGroupsRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeGroupsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeGroupsRequest", m.APIKey(), v)
 	var d DescribeGroupsRequest

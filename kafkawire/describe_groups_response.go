@@ -1,12 +1,12 @@
 package kafkawire
 
-// A DescribeGroupsResponse (key 15, v0 to v6) has each group of the request.
+// A DescribeGroupsResponse (key 15, v0 to v6) describes each requested group.
 //
 //	ThrottleTimeMs  int32    v1 and later
-//	Groups          []Group  laid out in the method named fields
+//	Groups          []Group  see the fields method below for the layout
 //	tagged fields            v5 and later
 //
-// Response header v0 for v0 to v4, v1 for v5 and later.
+// The response uses header v0 in versions 0 to 4, and header v1 in versions 5 and later.
 //
 // Source: DescribeGroupsResponse.json; KIP-430 (v3), KIP-345 (v4), KIP-1043 (v6).
 type DescribeGroupsResponse struct {
@@ -19,10 +19,11 @@ type DescribeGroupsResponse struct {
 func (*DescribeGroupsResponse) APIKey() APIKey { return APIKeyDescribeGroups }
 
 func (m *DescribeGroupsResponse) fields(c *codec) {
-	var s summer
+	var s assignmentSums
 	if c.version >= 1 {
 		c.int32("ThrottleTimeMs", &m.ThrottleMillis)
 	}
+
 	s.groups(c, &m.Groups, func(g *DescribedGroup) {
 		c.errorCode(&g.ErrorCode)
 		if c.version >= 6 {
@@ -33,6 +34,7 @@ func (m *DescribeGroupsResponse) fields(c *codec) {
 		c.string("ProtocolType", &g.ProtocolType)
 		s.unreadable = g.ProtocolType != "consumer"
 		c.string("ProtocolData", &g.Assignor)
+
 		s.members(c, g, func(member *GroupMember) {
 			c.string("MemberId", &member.MemberID)
 			if c.version >= 4 {
@@ -43,20 +45,21 @@ func (m *DescribeGroupsResponse) fields(c *codec) {
 			s.classicSubscription(c, "MemberMetadata")
 			s.classicAssignment(c, "MemberAssignment")
 		})
+
 		if c.version >= 3 {
 			c.unusedInt32("AuthorizedOperations", operationsNotAsked)
 		}
 	})
 }
 
-// Encode appends the body; see [Request]. It omits fields that the version lacks, and
-// writes as empty the fields that [DescribedGroup] lacks.
+// Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks, and
+// writes empty values for the wire fields that [DescribedGroup] doesn't keep.
 func (m *DescribeGroupsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeGroupsResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeGroupsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeGroupsResponse", m.APIKey(), v)
 	var d DescribeGroupsResponse

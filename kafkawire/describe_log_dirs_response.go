@@ -1,7 +1,6 @@
 package kafkawire
 
-// A DescribeLogDirsResponse (key 35, v0 to v5) has the log directories of one broker, with the
-// partitions in each.
+// A DescribeLogDirsResponse (key 35, v0 to v5) lists the log directories of one broker, with the partitions in each.
 //
 //	ThrottleTimeMs        int32
 //	ErrorCode             int16        v3 and later
@@ -23,7 +22,7 @@ package kafkawire
 //	  tagged fields                    v2 and later
 //	tagged fields                      v2 and later
 //
-// Response header v0 for v0 and v1, v1 for v2 and later.
+// The response uses header v0 in versions 0 and 1, and header v1 in versions 2 and later.
 //
 // Source: DescribeLogDirsResponse.json; KIP-113, KIP-784 (v3), KIP-827 (v4), KIP-1066 (v5).
 type DescribeLogDirsResponse struct {
@@ -43,14 +42,14 @@ type LogDir struct {
 	Topics    []LogDirTopic
 }
 
-// A LogDirTopic has the partitions of one topic in a [LogDir]. While a partition moves between
-// two directories of a broker, both list it.
+// A LogDirTopic lists the partitions of one topic in a [LogDir]. While a partition moves between two directories of a
+// broker, both directories list it.
 type LogDirTopic struct {
 	Name       string
 	Partitions []int32
 }
 
-// The smallest sizes of the elements in any version, in bytes.
+// These are the smallest sizes of a log directory and of a partition in any version, in bytes.
 const (
 	minLogDir          = 2 + 1 + 1 + 1
 	minLogDirPartition = 4 + 8 + 8 + 1
@@ -91,13 +90,13 @@ func (t *LogDirTopic) fields(c *codec) {
 	})
 }
 
-// Encode appends the body; see [Request]. It omits fields that the version lacks.
+// Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks.
 func (m *DescribeLogDirsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeLogDirsResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeLogDirsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeLogDirsResponse", m.APIKey(), v)
 	var d DescribeLogDirsResponse

@@ -1,7 +1,7 @@
 package kafkawire
 
-// A DescribeQuorumRequest (key 55, v0 to v2) returns the state of the KRaft quorum. A broker
-// forwards it to the active controller. Brokers that use ZooKeeper do not offer the API.
+// A DescribeQuorumRequest (key 55, v0 to v2) asks for the state of the KRaft controller quorum. A broker forwards the
+// request to the active controller. Brokers that use ZooKeeper don't offer this API.
 //
 //	Topics              []Topic      exactly one
 //	  TopicName         string       written as __cluster_metadata, not read
@@ -11,12 +11,12 @@ package kafkawire
 //	  tagged fields
 //	tagged fields
 //
-// Request header v2.
+// The request always uses header v2.
 //
 // Source: DescribeQuorumRequest.json; KIP-595, KIP-836 (v1), KIP-853 (v2).
 type DescribeQuorumRequest struct{}
 
-// The quorum replicates this partition.
+// These name the partition of the metadata log, which the controller quorum replicates.
 const (
 	quorumTopic     = "__cluster_metadata"
 	quorumPartition = 0
@@ -32,13 +32,13 @@ func (m *DescribeQuorumRequest) fields(c *codec) {
 	})
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *DescribeQuorumRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeQuorumRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeQuorumRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeQuorumRequest", m.APIKey(), v)
 	var d DescribeQuorumRequest

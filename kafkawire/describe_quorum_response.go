@@ -1,7 +1,7 @@
 package kafkawire
 
-// A DescribeQuorumResponse (key 55, v0 to v2) has the leader of the KRaft quorum, and the
-// progress of each node that replicates the metadata log.
+// A DescribeQuorumResponse (key 55, v0 to v2) reports the leader of the KRaft controller quorum, and the progress of
+// each node that replicates the metadata log.
 //
 //	ErrorCode                    int16
 //	ErrorMessage                 nullable string  v2
@@ -34,7 +34,7 @@ package kafkawire
 //	  tagged fields
 //	tagged fields
 //
-// Response header v1.
+// The response always uses header v1.
 //
 // Source: DescribeQuorumResponse.json; KIP-595, KIP-836 (v1), KIP-853 (v2).
 type DescribeQuorumResponse struct {
@@ -43,7 +43,7 @@ type DescribeQuorumResponse struct {
 	ErrorMessage string // "" below v2; "" is written as null
 	// Partition is nil if the response has no topic or no partition, as after a top-level error.
 	Partition *QuorumPartition
-	// Nodes has the addresses of the voters. It is nil below v2.
+	// Nodes lists the addresses of the voters. It is nil below v2.
 	Nodes []QuorumNode
 }
 
@@ -54,14 +54,14 @@ type QuorumPartition struct {
 	Leader        int32  // a node id; [NoNode] if the leader is unknown
 	LeaderEpoch   int32
 	HighWatermark int64
-	// Voters elect the leader. The list includes the leader, and voters that do not run.
+	// Voters elect the leader. The list includes the leader, and voters that are down.
 	Voters []QuorumReplica
 	// Observers replicate the log, but do not vote.
 	Observers []QuorumReplica
 }
 
-// A QuorumReplica is the progress of one voter or observer. Its times are Unix milliseconds
-// on the leader's clock. They are -1 if the leader does not know them, and below v1.
+// A QuorumReplica is the progress of one voter or observer. Its times are Unix milliseconds on the leader's clock. A
+// time is -1 if the leader doesn't know it, and always in v0.
 type QuorumReplica struct {
 	NodeID       int32
 	LogEndOffset int64 // -1 if unknown
@@ -83,7 +83,7 @@ type QuorumListener struct {
 	Port       uint16
 }
 
-// The smallest sizes of the elements in any version, in bytes.
+// These are the smallest sizes of a replica, a node and a listener in any version, in bytes.
 const (
 	minQuorumReplica  = 4 + 8 + 1
 	minQuorumNode     = 4 + 1 + 1
@@ -154,13 +154,13 @@ func (n *QuorumNode) fields(c *codec) {
 	})
 }
 
-// Encode appends the body; see [Request]. It omits fields that the version lacks.
+// Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks.
 func (m *DescribeQuorumResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeQuorumResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeQuorumResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeQuorumResponse", m.APIKey(), v)
 	var d DescribeQuorumResponse

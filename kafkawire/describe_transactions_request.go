@@ -1,13 +1,12 @@
 package kafkawire
 
-// A DescribeTransactionsRequest (key 65, v0) asks the coordinator for the state of
-// transactional ids. Like [OffsetFetchRequest] for groups, it shows whether a broker
-// serves a transactional id.
+// A DescribeTransactionsRequest (key 65, v0) asks the coordinator for the state of transactional ids. The response also
+// shows whether the broker is a working coordinator for each id, as [OffsetFetchRequest] does for groups.
 //
 //	TransactionalIds  []string
 //	tagged fields
 //
-// Request header v2.
+// The request always uses header v2.
 //
 // Source: DescribeTransactionsRequest.json; KIP-664.
 type DescribeTransactionsRequest struct {
@@ -21,13 +20,13 @@ func (m *DescribeTransactionsRequest) fields(c *codec) {
 	c.strings("TransactionalIds", &m.TransactionalIDs)
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *DescribeTransactionsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeTransactionsRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *DescribeTransactionsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeTransactionsRequest", m.APIKey(), v)
 	var d DescribeTransactionsRequest

@@ -1,7 +1,6 @@
 package kafkawire
 
-// A DescribeTransactionsResponse (key 65, v0) has the state of each transactional id of
-// the request.
+// A DescribeTransactionsResponse (key 65, v0) contains the state of each requested transactional id.
 //
 //	ThrottleTimeMs            int32
 //	TransactionStates         []Transaction
@@ -19,7 +18,7 @@ package kafkawire
 //	  tagged fields
 //	tagged fields
 //
-// Response header v1.
+// The response always uses header v1.
 //
 // Source: DescribeTransactionsResponse.json; KIP-664.
 type DescribeTransactionsResponse struct {
@@ -39,8 +38,8 @@ type DescribedTransaction struct {
 	StartMillis int64
 	// TimeoutMillis is the transaction.timeout.ms of the producer.
 	TimeoutMillis int32
-	// Topics are those of the open transaction that the client may describe. While the transaction ends, they are
-	// the topics that still lack its marker.
+	// Topics lists the topics in the open transaction that the client is allowed to describe. While the transaction is
+	// committing or aborting, it lists only the topics that still lack the transaction marker.
 	Topics List[string]
 }
 
@@ -70,13 +69,13 @@ func (m *DescribeTransactionsResponse) fields(c *codec) {
 	})
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Response]. It appends the body in version v to dst.
 func (m *DescribeTransactionsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeTransactionsResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *DescribeTransactionsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "DescribeTransactionsResponse", m.APIKey(), v)
 	var d DescribeTransactionsResponse

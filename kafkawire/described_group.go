@@ -8,38 +8,40 @@ type DescribedGroup struct {
 	ErrorCode ErrorCode
 	ID        string
 	State     string // such as "Stable"
-	// ProtocolType is as in [ListedGroup]. Only DescribeGroups has it.
+	// ProtocolType is "consumer", "connect" or the like, as in [ListedGroup]. Only DescribeGroups reports it.
 	ProtocolType string
 	Members      []GroupMember
 	// Assignment is nil if the group has no members. For a classic group, it is also nil unless the members
 	// are consumers and the group is stable.
 	Assignment *GroupAssignment
-	// Assignor is the name of the assignor in use, such as "range". A classic group has it only while it is stable, and
-	// StreamsGroupDescribe only from v1 on.
+	// Assignor is the name of the assignor in use, such as "range". Kafka reports it for a classic group only while the
+	// group is stable, and for a streams group only from v1 of StreamsGroupDescribe on.
 	Assignor string
 }
 
 // A GroupMember is one member of a [DescribedGroup].
 type GroupMember struct {
 	MemberID string
-	// InstanceID is the group.instance.id of a static member, or "". ShareGroupDescribe
-	// lacks it, and so does DescribeGroups below v4.
+	// InstanceID is the group.instance.id of a static member, or "". ShareGroupDescribe doesn't report it, and neither
+	// does DescribeGroups below v4.
 	InstanceID string
 	ClientID   string
 	ClientHost string // such as "/10.0.0.7"
 }
 
-// The smallest sizes in any of the four responses, in bytes: those of DescribeGroups v5.
+// These are the smallest sizes, in bytes, of a group and of a member in any of the four responses that describe groups.
+// Both occur in DescribeGroups v5.
 const (
 	minDescribedGroup = 2 + 1 + 1 + 1 + 1 + 1 + 4 + 1
 	minGroupMember    = 1 + 1 + 1 + 1 + 1 + 1 + 1
 )
 
-// groups handles the array Groups of the four responses. During each call of fields, s has the assignment of
-// that group.
-func (s *summer) groups(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
-	// One copy of the whole message would include the members' metadata and assignments, which can be large.
-	c.r.sparse = true
+// groups encodes or decodes the array Groups of any of the four responses that describe groups. It calls fields once for
+// each group, and s holds that group's assignment during the call.
+func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
+	// Copy each string separately, because a copy of the whole message would also keep the members' metadata and
+	// assignments, which can be large.
+	c.r.copyEachString = true
 	structs(c, "Groups", minDescribedGroup, list, func(g *DescribedGroup) {
 		if c.checking() {
 			g.check(&c.check)
@@ -52,8 +54,9 @@ func (s *summer) groups(c *codec, list *[]DescribedGroup, fields func(*Described
 	})
 }
 
-// members handles the array Members of a group. During each call of fields, s.member has the sums of that member.
-func (s *summer) members(c *codec, g *DescribedGroup, fields func(*GroupMember)) {
+// members encodes or decodes the array Members of a group. It calls fields once for each member, and s.member holds that
+// member's epoch and partition counts during the call.
+func (s *assignmentSums) members(c *codec, g *DescribedGroup, fields func(*GroupMember)) {
 	i := 0
 	sharedStructs(c, "Members", minGroupMember, &g.Members, &s.memberLists, func(member *GroupMember) {
 		if c.decoding && i == 0 {
@@ -68,7 +71,8 @@ func (s *summer) members(c *codec, g *DescribedGroup, fields func(*GroupMember))
 	})
 }
 
-// check makes all four responses refuse the same strings, although each response omits some of them.
+// check rejects a group with a string that is too long. It checks every string, even if the response at hand doesn't
+// write it, so that all four group responses reject the same groups.
 func (g *DescribedGroup) check(c *checker) {
 	c.string("GroupId", g.ID)
 	c.string("GroupState", g.State)

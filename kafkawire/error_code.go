@@ -39,7 +39,7 @@ const (
 	ErrRebootstrapRequired                ErrorCode = 129
 )
 
-// entry finds the code's row; ok is false for a code that is not in the table.
+// entry returns the code's row in errorCodes. ok is false if the table has no such code.
 func (c ErrorCode) entry() (row errorCode, ok bool) {
 	i := int(c) - int(errorCodes[0].code)
 	if i < 0 || i >= len(errorCodes) {
@@ -54,8 +54,8 @@ func (c ErrorCode) Known() bool {
 	return ok
 }
 
-// Name returns Kafka's name for the code, such as "COORDINATOR_NOT_AVAILABLE"; "NONE" for 0 and
-// "KAFKA_<code>" for a code that is not known.
+// Name returns Kafka's name for the code, such as "COORDINATOR_NOT_AVAILABLE", or "NONE" for 0. For an unknown code, it
+// returns "KAFKA_<code>".
 func (c ErrorCode) Name() string {
 	if row, ok := c.entry(); ok {
 		return row.name
@@ -88,9 +88,9 @@ type errorCode struct {
 	meaning   string
 }
 
-// errorCodes is in the order of the codes, with none left out. Source: the enum
-// org.apache.kafka.common.protocol.Errors of Apache Kafka 4.4.0, whose names and
-// flags testdata/error_codes.tsv repeats; the meanings are the project's own.
+// errorCodes must be sorted by code and skip no number, because entry uses the code as an index. The names and the
+// retriable flags come from the enum org.apache.kafka.common.protocol.Errors of Apache Kafka 4.4.0, and
+// testdata/error_codes.tsv repeats them. The meanings are in our own words.
 var errorCodes = [...]errorCode{
 	{-1, "UNKNOWN_SERVER_ERROR", false, "the broker had an unexpected error; its log has the cause"},
 	{0, "NONE", false, "no error"},

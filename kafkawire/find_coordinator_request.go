@@ -2,8 +2,8 @@ package kafkawire
 
 import "fmt"
 
-// MaxKeyLength is the longest key, in bytes, that Kafka reads, in every version.
-// A broker closes the connection on a longer one.
+// MaxKeyLength is the longest key, in bytes, that Kafka accepts in any version. A broker closes the connection if it
+// gets a longer key.
 const MaxKeyLength = maxStringLength
 
 // FirstBatched is the first version of FindCoordinator with many keys in a request (KIP-699, Kafka 3.0).
@@ -18,27 +18,28 @@ const FirstBatched Version = 4
 //	CoordinatorKeys  []string  v4 and later
 //	tagged fields              v3 and later
 //
-// Request header v1 for v0 to v2, v2 for v3 and later. Three versions change only the behavior, and
-// not the fields: from v2 on, the broker responds before it throttles, v5 may return
+// The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later. Three versions change only the
+// behavior, and not the fields: from v2 on, the broker responds before it throttles, v5 may return
 // TRANSACTION_ABORTABLE, and v6 allows the key type SHARE.
 //
 // Source: FindCoordinatorRequest.json; KIP-699 (v4), KIP-890 (v5), KIP-932 (v6).
 type FindCoordinatorRequest struct {
 	KeyType KeyType
-	// Keys must have exactly one element below v4, and can have any number from v4 on. A key may
-	// repeat. At most [MaxKeyLength] bytes each, passed on as they are: brokers read them as UTF-8.
+	// Keys must have exactly one element below v4, and can have any number from v4 on. Duplicates are allowed. Each key
+	// can have up to [MaxKeyLength] bytes. Encode writes the bytes unchanged, and brokers read them as UTF-8.
 	Keys []string
 }
 
 // APIKey returns [APIKeyFindCoordinator].
 func (*FindCoordinatorRequest) APIKey() APIKey { return APIKeyFindCoordinator }
 
-// This request has no method named fields, and uses the checker, the writer and the reader directly. Every lookup
-// encodes it, and the codec would need 60 % more instructions for one key and 35 % more for 500 keys.
+// Unlike other messages, this request doesn't use a codec and a fields method, but calls the checker, the writer and the
+// reader directly. Every lookup encodes it, and the codec would need 60% more instructions for one key and 35% more for
+// 500 keys.
 
 func (m *FindCoordinatorRequest) check(v Version) error {
 	c := checker{message: "FindCoordinatorRequest", version: v}
-	c.spoken(APIKeyFindCoordinator)
+	c.requireSupported(APIKeyFindCoordinator)
 	first, known := m.KeyType.MinVersion()
 	switch {
 	case !known:
@@ -57,12 +58,12 @@ func (m *FindCoordinatorRequest) check(v Version) error {
 	return c.err
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *FindCoordinatorRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	if err := m.check(v); err != nil {
 		return dst, err
 	}
-	w := writeBody(dst, APIKeyFindCoordinator, v)
+	w := newBodyWriter(dst, APIKeyFindCoordinator, v)
 	if v < FirstBatched {
 		w.string(m.Keys[0])
 	}
@@ -79,11 +80,11 @@ func (m *FindCoordinatorRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	return w.dst, nil
 }
 
-// Decode fills the message from a body; see [Request]. A key type that Kafka does
-// not know is kept, for a test broker to refuse.
+// Decode implements [Request]. It fills m from src, a body in version v. It accepts an unknown key type, so that a test
+// broker can respond with an error.
 func (m *FindCoordinatorRequest) Decode(src []byte, v Version) error {
 	r := reader{src: src, message: "FindCoordinatorRequest", version: v}
-	r.body(APIKeyFindCoordinator)
+	r.startBody(APIKeyFindCoordinator)
 	var d FindCoordinatorRequest
 	if v < FirstBatched {
 		d.Keys = []string{r.string("Key")}

@@ -28,49 +28,49 @@ const NoNode int32 = -1
 //	  tagged fields
 //	tagged fields                    v3 and later
 //
-// Response header v0 for v0 to v2, v1 for v3 and later. Below v4 the one answer
-// becomes one row with no key.
+// The response uses header v0 in versions 0 to 2, and header v1 in versions 3 and later. Below v4, the response has a
+// single coordinator, which Decode stores as one element of Coordinators with an empty Key.
 //
 // Source: FindCoordinatorResponse.json; KIP-699 (v4).
 type FindCoordinatorResponse struct {
 	// ThrottleMillis is the time for which the broker holds back further requests.
 	ThrottleMillis int32
-	// Coordinators has exactly one row below v4. From v4 on it should have one row per
-	// key, in the order of the request, but match them by key all the same. All strings
-	// are parts of one copy of the response: clone a string to keep it for long.
+	// Coordinators has exactly one element below v4. From v4 on, brokers should send one element per key in the order of
+	// the request, but don't rely on the order: match them by key. All strings share one copy of the response, so clone
+	// a string if you keep it for long.
 	Coordinators []Coordinator
 }
 
 // A Coordinator is the answer for one key.
 type Coordinator struct {
-	// Key of the request; "" below v4.
+	// Key is the key from the request, or "" below v4.
 	Key string
-	// NodeID, Host and Port of the broker, as reached over the listener that the
-	// request came by. [NoNode], "" and -1 where there is an error.
+	// NodeID, Host and Port identify the coordinator. The address belongs to the listener on which the request arrived.
+	// After an error, they are [NoNode], "" and -1.
 	NodeID int32
-	// Host may be null on the wire, against the schema: librdkafka's mock broker
-	// does so on errors. It is read as "".
+	// Host is "" if it was null on the wire. The schema forbids null, but librdkafka's mock broker sends it with errors.
 	Host      string
 	Port      int32
 	ErrorCode ErrorCode
-	// ErrorMessage is rarely worth showing to a user. On success, brokers send "NONE" (v1 to v3), ""
-	// or null, and on most errors of v4 and later "". Null is read as "", and "" is written as "".
+	// ErrorMessage is rarely worth showing to a user. On success, brokers send "NONE" (v1 to v3), "" or null. From v4
+	// on, they also send "" with most errors. Null is read as "", and "" is written as "".
 	ErrorMessage string
 }
 
-// minCoordinator is the fewest bytes a row takes: three empty strings, three
-// numbers, no tagged fields.
+// minCoordinator is the smallest size of an element of Coordinators, in bytes: three empty strings, three numbers and no
+// tagged fields.
 const minCoordinator = 1 + 4 + 1 + 4 + 2 + 1 + 1
 
 // APIKey returns [APIKeyFindCoordinator].
 func (*FindCoordinatorResponse) APIKey() APIKey { return APIKeyFindCoordinator }
 
-// This response has no method named fields, and uses the checker, the writer and the reader directly. Every lookup
-// decodes it, and the codec would take about 10 % longer for a response with one coordinator.
+// Unlike other messages, this response doesn't use a codec and a fields method, but calls the checker, the writer and
+// the reader directly. Every lookup decodes it, and the codec would take about 10% longer for a response with one
+// coordinator.
 
 func (m *FindCoordinatorResponse) check(v Version) error {
 	c := checker{message: "FindCoordinatorResponse", version: v}
-	c.spoken(APIKeyFindCoordinator)
+	c.requireSupported(APIKeyFindCoordinator)
 	if v < FirstBatched && len(m.Coordinators) != 1 {
 		c.refuse("", fmt.Errorf("%w: %d coordinators, but below v%d an answer carries exactly one", ErrKeyCount, len(m.Coordinators), FirstBatched))
 	}
@@ -83,13 +83,13 @@ func (m *FindCoordinatorResponse) check(v Version) error {
 	return c.err
 }
 
-// Encode appends the body; see [Request]. What a version has no room for is left
-// out: the key below v4, the message and the throttle time in v0.
+// Encode implements [Response]. It appends the body in version v to dst. It omits the fields that the version lacks: the
+// key below v4, and the error message and the throttle time in v0.
 func (m *FindCoordinatorResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	if err := m.check(v); err != nil {
 		return dst, err
 	}
-	w := writeBody(dst, APIKeyFindCoordinator, v)
+	w := newBodyWriter(dst, APIKeyFindCoordinator, v)
 	if v >= 1 {
 		w.int32(m.ThrottleMillis)
 	}
@@ -125,19 +125,19 @@ func (row *Coordinator) encodeRow(w *writer) {
 	w.tags()
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *FindCoordinatorResponse) Decode(src []byte, v Version) error {
 	return m.decode(src, v, math.MaxInt)
 }
 
-// DecodeFor is Decode for the response to a request with so many keys. It rejects a response with
-// more than 2*keys+1 rows. A correct response has one row per key. The limit exists because a
-// decoded row takes several times its bytes, so a hostile broker could fill the memory with rows.
+// DecodeFor is like Decode, but takes the number of keys in the request, and rejects a response with more than 2*keys+1
+// coordinators. A correct response has one per key. The limit exists because a decoded coordinator takes several times
+// its wire size, so a hostile broker could otherwise exhaust the memory.
 func (m *FindCoordinatorResponse) DecodeFor(src []byte, v Version, keys int) error {
 	return m.decode(src, v, 2*keys+1)
 }
 
-// DecodeSharing is DecodeFor, or Decode if keys is nil. Below v4 it sets Key to keys[0].
+// DecodeSharing calls DecodeFor, or Decode if keys is nil. Below v4, it also sets the coordinator's Key to keys[0].
 //
 // Deprecated: use DecodeFor. Strings are not shared any more.
 func (m *FindCoordinatorResponse) DecodeSharing(src []byte, v Version, keys []string, _ *Hosts) error {
@@ -158,7 +158,7 @@ type Hosts struct{}
 
 func (m *FindCoordinatorResponse) decode(src []byte, v Version, maxRows int) error {
 	r := reader{src: src, message: "FindCoordinatorResponse", version: v}
-	r.body(APIKeyFindCoordinator)
+	r.startBody(APIKeyFindCoordinator)
 	var d FindCoordinatorResponse
 	if v >= 1 {
 		d.ThrottleMillis = r.int32("ThrottleTimeMs")

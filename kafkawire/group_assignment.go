@@ -5,35 +5,38 @@ import (
 	"slices"
 )
 
-// A GroupAssignment sums up what the members of a [DescribedGroup] subscribe to, and what they have got. The lists
-// themselves grow with members times topics, so a decoder does not keep them. An encoder makes up lists with these sums.
+// A GroupAssignment summarizes what the members of a [DescribedGroup] subscribe to, and what is assigned to them. The
+// full lists grow with the number of members times the number of topics, so Decode keeps only this summary. Encode makes
+// up lists that match the summary.
 type GroupAssignment struct {
 	// Epoch is the epoch of the target assignment. A classic group has none.
 	Epoch int32
 	// Members has one element for each member of the group, in the same order.
 	Members []MemberAssignment
-	// Topics has up to 100 topics that members subscribe to or have partitions of. For a streams group, it has the
-	// source topics. MoreTopics reports that there are others.
+	// Topics lists up to 100 topics that members subscribe to or are assigned partitions of. For a streams group, it
+	// lists the source topics. MoreTopics reports that the group has more topics than that.
 	Topics     []GroupTopic
 	MoreTopics bool
-	// Pattern is the first regular expression that a member subscribes to. Only ConsumerGroupDescribe has it.
+	// Pattern is the first regular expression that a member subscribes to. Only ConsumerGroupDescribe reports it.
 	Pattern string
-	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics. An encoder
-	// then lets the first member subscribe to the first topic, and the other members to the rest.
+	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics. If it is
+	// set, Encode subscribes the first member to the first topic, and the other members to the remaining topics.
 	SubscriptionsDiffer bool
-	// Stray is the first case of a member of a classic group that has partitions of a topic to which it doesn't
-	// subscribe, or nil. An encoder ignores it.
+	// Stray names the first member of a classic group that is assigned partitions of a topic to which it doesn't
+	// subscribe. It is nil if there is no such member. Encode ignores it.
 	Stray *StrayAssignment
-	// Owned has an entry for each of the Topics to which a member of a classic group subscribes. The entry lists the
-	// partitions that such a member has, sorted and each once. An encoder ignores it, and hands out consecutive partitions.
+	// Owned lists, for each topic in Topics that members of a classic group subscribe to, the partitions that are
+	// assigned to those subscribers. Each list is sorted and has no duplicates. Encode ignores Owned, and assigns
+	// consecutive partitions instead.
 	Owned map[string][]int32
-	// InternalTopics has up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports that
-	// there are others.
+	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
+	// that the group has more than that.
 	InternalTopics     []string
 	MoreInternalTopics bool
 }
 
-// A StrayAssignment names a member by its index in the group, and a topic that it didn't ask for.
+// A StrayAssignment names a member, by its index in the group, and a topic that is assigned to the member although it
+// doesn't subscribe to it.
 type StrayAssignment struct {
 	Member int
 	Topic  string
@@ -43,9 +46,11 @@ type StrayAssignment struct {
 type MemberAssignment struct {
 	// Epoch is [EpochLeft], or the epoch of the last assignment that the member has accepted.
 	Epoch int32
-	// Partitions lacks, in some releases, those that the coordinator has told the member to give up.
+	// Partitions is the number of partitions that the member owns now. Some Kafka versions don't count the partitions
+	// that the coordinator has told the member to give up.
 	Partitions int32
-	// Target is what the member has after the rebalance. Classic groups and share groups have no target.
+	// Target is the number of partitions that the member will own after the rebalance. Classic groups and share groups
+	// have no target.
 	Target int32
 }
 
@@ -55,32 +60,34 @@ const EpochLeft = -2
 // A GroupTopic is a topic of a [GroupAssignment].
 type GroupTopic struct {
 	Name string
-	// Partitions is one more than the highest partition that a member has or will get. It is 0 in a streams group.
+	// Partitions is one more than the highest partition number that any member owns or will get. It is 0 in a streams
+	// group.
 	Partitions int32
 }
 
 const maxGroupTopics = 100
 
-// A summer holds the GroupAssignment of one group after the other. While decoding, its methods add up the lists
-// that they read. While encoding, they make up lists with these sums.
-type summer struct {
+// An assignmentSums holds the GroupAssignment of the group that is being encoded or decoded, and is reused for the next
+// group. While decoding, its methods add up the members' subscriptions and assignments. While encoding, they make up
+// lists that match those totals.
+type assignmentSums struct {
 	GroupAssignment
 
-	member      MemberAssignment // has the sums of the current member
-	index       int              // of the current member
-	subscribed  topicSet         // of the current member
-	first       topicSet         // the subscription of the first member
-	unreadable  bool             // a member of a classic group lacks a valid subscription or assignment
-	handedOut   int32            // the partitions that an encoder has given to the members of a classic group
-	positions   map[string]int   // in Topics
-	memberLists blocks[GroupMember]
+	member          MemberAssignment // the current member's epoch and partition counts
+	index           int              // the current member's position in the group
+	subscribed      topicSet         // the topics that the current member subscribes to
+	firstSubscribed topicSet         // the topics that the first member subscribes to
+	unreadable      bool             // a member of a classic group lacks a valid subscription or assignment
+	handedOut       int32            // how many partitions an encoder has given to a classic group's members so far
+	positions       map[string]int   // maps a topic's name to its index in Topics
+	memberLists     blocks[GroupMember]
 }
 
-// A topicSet has some of the topics of a group, by their positions in Topics.
+// A topicSet is a subset of a group's topics. Element i is true if the set contains Topics[i].
 type topicSet [maxGroupTopics]bool
 
-// start begins a group with the assignment a, which is nil while decoding.
-func (s *summer) start(a *GroupAssignment) {
+// start resets s for the next group. a is the assignment to encode, and is nil while decoding.
+func (s *assignmentSums) start(a *GroupAssignment) {
 	s.GroupAssignment = GroupAssignment{}
 	if a != nil {
 		s.GroupAssignment = *a
@@ -90,9 +97,9 @@ func (s *summer) start(a *GroupAssignment) {
 	clear(s.positions)
 }
 
-// startMember begins member i. If the assignment has too few members, an encoder writes the remaining ones
-// without a subscription or partitions.
-func (s *summer) startMember(i int) {
+// startMember resets s for member i. If the assignment has fewer members than the group, an encoder writes the remaining
+// members without a subscription or partitions.
+func (s *assignmentSums) startMember(i int) {
 	s.index = i
 	s.subscribed = topicSet{}
 	if i < len(s.Members) {
@@ -103,20 +110,21 @@ func (s *summer) startMember(i int) {
 	s.member = MemberAssignment{}
 }
 
-// result returns the decoded assignment, or nil if the response does not show it.
-func (s *summer) result() *GroupAssignment {
+// result returns the decoded assignment. It returns nil if the group has no members, or if a member's subscription or
+// assignment could not be read.
+func (s *assignmentSums) result() *GroupAssignment {
 	if len(s.Members) == 0 || s.unreadable {
 		return nil
 	}
 
 	for name, list := range s.Owned {
-		s.Owned[name] = sortedOnce(list)
+		s.Owned[name] = sortedUnique(list)
 	}
 	return new(s.GroupAssignment)
 }
 
 // topic adds a topic if it is new, and returns its position in Topics. It returns -1 if the list is full.
-func (s *summer) topic(name []byte) int {
+func (s *assignmentSums) topic(name []byte) int {
 	if n, known := s.positions[string(name)]; known {
 		return n
 	}
@@ -134,7 +142,7 @@ func (s *summer) topic(name []byte) int {
 }
 
 // internalTopic adds a name to InternalTopics if it is new.
-func (s *summer) internalTopic(name []byte) {
+func (s *assignmentSums) internalTopic(name []byte) {
 	switch {
 	case slices.ContainsFunc(s.InternalTopics, func(known string) bool { return known == string(name) }):
 	case len(s.InternalTopics) == maxGroupTopics:
@@ -144,16 +152,17 @@ func (s *summer) internalTopic(name []byte) {
 	}
 }
 
-// firstTopic returns the topic to which an encoder gives all partitions.
-func (s *summer) firstTopic() string {
+// firstTopic returns the name of the group's first topic, or "". An encoder attributes all assigned partitions to that
+// topic.
+func (s *assignmentSums) firstTopic() string {
 	if len(s.Topics) == 0 {
 		return ""
 	}
 	return s.Topics[0].Name
 }
 
-// topicNames handles an array of topic names.
-func (s *summer) topicNames(c *codec, field string) {
+// topicNames encodes or decodes an array of subscribed topic names. A decoder adds them to s.Topics and s.subscribed.
+func (s *assignmentSums) topicNames(c *codec, field string) {
 	topics := s.Topics
 	if split := min(1, len(topics)); s.SubscriptionsDiffer && s.index == 0 {
 		topics = topics[:split]
@@ -169,8 +178,8 @@ func (s *summer) topicNames(c *codec, field string) {
 	}
 }
 
-// pattern handles the regular expression that a member subscribes to. A decoder keeps only the first one.
-func (s *summer) pattern(c *codec, field string) {
+// pattern encodes or decodes the regular expression that a member subscribes to. A decoder keeps only the first one.
+func (s *assignmentSums) pattern(c *codec, field string) {
 	if c.decoding && s.Pattern != "" {
 		c.unusedNullableString(field)
 		return
@@ -178,8 +187,9 @@ func (s *summer) pattern(c *codec, field string) {
 	c.nullableString(field, &s.Pattern)
 }
 
-// assignment handles the struct Assignment of a consumer group or a share group, which has count partitions.
-func (s *summer) assignment(c *codec, count *int32) {
+// assignment encodes or decodes the struct Assignment of a member of a consumer group or a share group. A decoder adds
+// the number of partitions to *count, and an encoder writes that many partitions.
+func (s *assignmentSums) assignment(c *codec, count *int32) {
 	c.summedStructs("TopicPartitions", minTopic, oneIf(*count > 0), func() {
 		c.unusedUUID("TopicId")
 		s.topicPartitions(c, count)
@@ -187,9 +197,10 @@ func (s *summer) assignment(c *codec, count *int32) {
 	c.tags()
 }
 
-// topicPartitions handles the name and the partitions of one topic in an assignment. A decoder returns the position of
-// the topic if the list has any partition. Otherwise the result is -1.
-func (s *summer) topicPartitions(c *codec, count *int32) int {
+// topicPartitions encodes or decodes the name and the partitions of one topic in an assignment. A decoder returns the
+// topic's index in s.Topics, or -1 if the topic has no assigned partitions or s.Topics is full. An encoder always
+// returns -1.
+func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	n := -1
 	if c.decoding {
 		n = s.topic(c.r.stringView("TopicName"))
@@ -213,8 +224,9 @@ func (s *summer) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions handles an array of partitions, and returns one more than the highest of them. A decoder adds
-// their number to count, and the partitions to kept unless it is nil. An encoder writes count partitions from first on.
+// countPartitions encodes or decodes an array of partition numbers, and returns the highest number plus one. A decoder
+// adds the array's length to *count, and appends the numbers to *kept unless kept is nil. An encoder writes *count
+// consecutive numbers, starting at first.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {
@@ -231,17 +243,18 @@ func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end in
 	return end
 }
 
-// appendCompactly removes the duplicates before it lets a list grow, because thousands of members may share partitions.
+// appendCompactly appends a partition to list. It removes duplicates before it lets the list grow, because thousands of
+// members may be assigned the same partitions.
 func appendCompactly(list []int32, partition int32) []int32 {
 	if len(list) == cap(list) {
-		list = sortedOnce(list)
+		list = sortedUnique(list)
 		list = slices.Grow(list, len(list))
 	}
 
 	return append(list, partition)
 }
 
-func sortedOnce(list []int32) []int32 {
+func sortedUnique(list []int32) []int32 {
 	slices.Sort(list)
 	return slices.Compact(list)
 }

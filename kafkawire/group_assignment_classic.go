@@ -1,27 +1,28 @@
 package kafkawire
 
-// In a classic group, the subscription and the assignment of a member are messages of the consumer protocol,
-// which DescribeGroups carries as bytes. A client has written them, so an error does not spoil the response.
+// In a classic group, a member's subscription and assignment are messages of the consumer protocol, which DescribeGroups
+// carries as opaque bytes. Clients write these bytes, and may get them wrong. So if they can't be decoded, only the
+// group's Assignment is lost, and the rest of the response is still returned.
 
-// classicSubscription handles a ConsumerProtocolSubscription.
-func (s *summer) classicSubscription(c *codec, field string) {
+// classicSubscription encodes or decodes a ConsumerProtocolSubscription.
+func (s *assignmentSums) classicSubscription(c *codec, field string) {
 	inner := c.embedded(field)
 	if c.decoding && inner.r.left() == 0 {
 		s.unreadable = true
 	}
 	s.consumerMessage(c, &inner, func() { s.topicNames(&inner, "Topics") })
 	if s.index == 0 {
-		s.first = s.subscribed
+		s.firstSubscribed = s.subscribed
 	}
-	s.SubscriptionsDiffer = s.SubscriptionsDiffer || s.subscribed != s.first
+	s.SubscriptionsDiffer = s.SubscriptionsDiffer || s.subscribed != s.firstSubscribed
 
-	if c.decoding && (s.index == 0 || s.subscribed != s.first) {
+	if c.decoding && (s.index == 0 || s.subscribed != s.firstSubscribed) {
 		s.addSubscribed()
 	}
 }
 
-// addSubscribed gives each topic of the current member an entry in Owned.
-func (s *summer) addSubscribed() {
+// addSubscribed makes sure that s.Owned has an entry for each topic that the current member subscribes to.
+func (s *assignmentSums) addSubscribed() {
 	for n, topic := range s.Topics {
 		if _, known := s.Owned[topic.Name]; known || !s.subscribed[n] {
 			continue
@@ -34,9 +35,9 @@ func (s *summer) addSubscribed() {
 	}
 }
 
-// classicAssignment handles a ConsumerProtocolAssignment. It is empty if the leader of the group has left the
-// member out.
-func (s *summer) classicAssignment(c *codec, field string) {
+// classicAssignment encodes or decodes a ConsumerProtocolAssignment. The field is empty if the group's leader left the
+// member out of the assignment.
+func (s *assignmentSums) classicAssignment(c *codec, field string) {
 	inner := c.embedded(field)
 	count := &s.member.Partitions
 	s.consumerMessage(c, &inner, func() {
@@ -50,8 +51,8 @@ func (s *summer) classicAssignment(c *codec, field string) {
 	s.handedOut += *count
 }
 
-// embedded returns a codec for the message in a field of bytes. A decoder reads the field here, whereas an encoder
-// must write it once the message is complete.
+// embedded returns a codec for a message that is nested in a bytes field. When decoding, it reads that field. When
+// encoding, the caller writes the field after the nested message is complete.
 func (c *codec) embedded(field string) codec {
 	inner := codec{decoding: c.decoding, writing: c.writing}
 	if c.decoding {
@@ -60,9 +61,10 @@ func (c *codec) embedded(field string) codec {
 	return inner
 }
 
-// consumerMessage handles a message that is embedded in c: a version, the given fields, and user data. A decoder
-// stops before the user data, because only the start of the message is the same in all its versions.
-func (s *summer) consumerMessage(c, inner *codec, fields func()) {
+// consumerMessage encodes or decodes a message of the consumer protocol, using the codec inner that c.embedded returned.
+// The message consists of a version, the given fields, and user data. A decoder stops before the user data, because only
+// the start of the message is the same in all its versions.
+func (s *assignmentSums) consumerMessage(c, inner *codec, fields func()) {
 	switch {
 	case c.decoding && !s.unreadable && inner.r.left() > 0:
 		inner.unusedInt16("Version")

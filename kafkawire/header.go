@@ -6,7 +6,7 @@ import (
 	"math"
 )
 
-// A RequestHeader stands before the body of every request.
+// A RequestHeader precedes the body of every request.
 //
 //	request_api_key      int16
 //	request_api_version  int16
@@ -14,55 +14,51 @@ import (
 //	client_id            nullable string, with an int16 length in both versions
 //	tagged fields        v2
 //
-// v2 goes with the flexible versions of a message, v1 with the others. Source:
-// RequestHeader.json; KIP-482 for v2. (v0, without a client id, was only ever
-// used for ControlledShutdown.)
+// The flexible versions of a message use header v2, and the other versions use header v1. Header v0, which has no client
+// id, was only ever used for ControlledShutdown. Source: RequestHeader.json; KIP-482 for v2.
 type RequestHeader struct {
-	// Version of the body that follows.
+	// Version is the API version of the body that follows.
 	Version Version
 	// CorrelationID comes back in the response.
 	CorrelationID int32
-	// ClientID shows up in the broker's logs, metrics and quotas. A null one is
-	// decoded as "".
+	// ClientID shows up in the broker's logs, metrics and quotas. Null is decoded as "".
 	ClientID string
 }
 
 // A Request is the body of a request.
 //
-// Encode appends the body in version v to dst. On error it returns dst as it was
-// given, with nothing written.
+// Encode appends the body in version v to dst. On error, it returns dst unchanged.
 //
-// Decode fills the message from src, which must hold exactly the body in version
-// v, and replaces whatever it held; on error it is left empty. The message shares no memory with
-// src.
+// Decode replaces the contents of the message with those of src, which must hold exactly one body in version v. On
+// error, the message is left empty. The message shares no memory with src.
 type Request interface {
 	APIKey() APIKey
 	Encode(dst []byte, v Version) ([]byte, error)
 	Decode(src []byte, v Version) error
 }
 
-// A Response is the body of a response. Its methods are those of [Request].
+// A Response is the body of a response. Its methods work like those of [Request].
 type Response interface {
 	APIKey() APIKey
 	Encode(dst []byte, v Version) ([]byte, error)
 	Decode(src []byte, v Version) error
 }
 
-// sizeLength is how many bytes the size before each frame takes.
+// sizeLength is the length, in bytes, of the size prefix that starts each frame.
 const sizeLength = 4
 
-// AppendRequest appends the whole frame of a request: size, header, body. On
-// error it returns dst as it was given. It allocates nothing where dst has room.
+// AppendRequest appends the whole frame of a request to dst: size, header and body. On error, it returns dst unchanged.
+// It allocates nothing if dst has enough room.
 func AppendRequest(dst []byte, h RequestHeader, r Request) ([]byte, error) {
 	key := r.APIKey()
 	c := checker{message: "RequestHeader", version: h.Version}
-	c.spoken(key)
+	c.requireSupported(key)
 	c.string("ClientId", h.ClientID)
 	if c.err != nil {
 		return dst, c.err
 	}
 	w := writer{dst: dst}
-	w.int32(0) // the size, set when it is known
+	w.int32(0) // a placeholder for the size, which appendBody fills in
 	w.int16(int16(key))
 	w.int16(int16(h.Version))
 	w.int32(h.CorrelationID)
@@ -72,8 +68,8 @@ func AppendRequest(dst []byte, h RequestHeader, r Request) ([]byte, error) {
 	return appendBody(dst, w.dst, r, h.Version)
 }
 
-// AppendResponse appends the whole frame of a response: size, header, body. On
-// error it returns dst as it was given.
+// AppendResponse appends the whole frame of a response to dst: size, header and body. On error, it returns dst
+// unchanged.
 //
 // Response header v0 has only the correlation id (int32). The flexible versions of a message use
 // header v1, which adds tagged fields. ApiVersions always uses header v0, because the client reads
@@ -82,12 +78,12 @@ func AppendRequest(dst []byte, h RequestHeader, r Request) ([]byte, error) {
 func AppendResponse(dst []byte, correlationID int32, v Version, r Response) ([]byte, error) {
 	key := r.APIKey()
 	c := checker{message: "ResponseHeader", version: v}
-	c.spoken(key)
+	c.requireSupported(key)
 	if c.err != nil {
 		return dst, c.err
 	}
 	w := writer{dst: dst, flexible: flexibleResponseHeader(key, v)}
-	w.int32(0) // the size, set when it is known
+	w.int32(0) // a placeholder for the size, which appendBody fills in
 	w.int32(correlationID)
 	w.tags()
 	return appendBody(dst, w.dst, r, v)
@@ -97,8 +93,8 @@ func flexibleResponseHeader(key APIKey, v Version) bool {
 	return key != APIKeyAPIVersions && key.flexible(v)
 }
 
-// appendBody ends a frame that starts at the end of dst and is filled up to its
-// header in frame.
+// appendBody completes a frame: it appends the body, and fills in the size prefix. dst is the caller's original buffer,
+// and frame is dst plus the size placeholder and the header. On error, appendBody returns dst.
 func appendBody(dst, frame []byte, r Request, v Version) ([]byte, error) {
 	frame, err := r.Encode(frame, v)
 	if err != nil {
@@ -119,12 +115,12 @@ func frameSize(n int) (uint32, error) {
 	return uint32(n), nil
 }
 
-// DecodeRequestHeader splits a frame, given without its size, into the header and
-// the body, which is a part of the frame. The version is not checked against
-// [Supported]: a broker answers ApiVersions in versions that it does not know.
-// For an API key that the package does not speak the error is [ErrUnknownAPI],
-// and key and header are right but body is nil: where the header ends depends on
-// the API.
+// DecodeRequestHeader splits a frame, given without its size prefix, into the header and the body. The body shares the
+// frame's memory. The version is not checked against [Supported], because a broker must answer ApiVersions even in a
+// version that it doesn't know.
+//
+// If the package doesn't support the API key, the error is [ErrUnknownAPI]. key and h are still valid then, but body is
+// nil, because the end of the header depends on the API.
 func DecodeRequestHeader(frame []byte) (key APIKey, h RequestHeader, body []byte, err error) {
 	r := reader{src: frame, message: "RequestHeader", version: 1}
 	key = APIKey(r.int16("request_api_key"))
@@ -146,9 +142,8 @@ func DecodeRequestHeader(frame []byte) (key APIKey, h RequestHeader, body []byte
 	return key, h, frame[r.off:], nil
 }
 
-// DecodeResponseHeader splits a frame, given without its size, into the
-// correlation id and the body, which is a part of the frame. Key and version are
-// those of the request: the response does not repeat them.
+// DecodeResponseHeader splits a frame, given without its size prefix, into the correlation id and the body. The body
+// shares the frame's memory. Pass the key and the version of the request, because the response doesn't repeat them.
 func DecodeResponseHeader(frame []byte, key APIKey, v Version) (correlationID int32, body []byte, err error) {
 	r := reader{src: frame, message: "ResponseHeader", version: -1, flexible: flexibleResponseHeader(key, v)}
 	correlationID = r.int32("correlation_id")

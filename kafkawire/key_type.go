@@ -7,17 +7,17 @@ import "fmt"
 type KeyType int8
 
 const (
-	// KeyTypeGroup is right for groups of every protocol: classic, consumer,
-	// share and streams groups all have the same coordinator.
+	// KeyTypeGroup is for group ids. Classic, consumer, share and streams groups all use this type, because they all
+	// have the same kind of coordinator.
 	KeyTypeGroup KeyType = 0
-	// KeyTypeTransaction is for transactional ids. From v1 on (Kafka 0.11).
+	// KeyTypeTransaction is for transactional ids. It needs FindCoordinator v1 (Kafka 0.11) or later.
 	KeyTypeTransaction KeyType = 1
-	// KeyTypeShare is for share partitions, not share groups: the key is that of
-	// a [SharePartition]. From v6 on (Kafka 3.9, but usable only from 4.1 on).
+	// KeyTypeShare is for share partitions, not share groups, so the key has the form of a [SharePartition]. It needs
+	// FindCoordinator v6, which came with Kafka 3.9, but is usable only from Kafka 4.1 on.
 	KeyTypeShare KeyType = 2
 )
 
-// String gives "GROUP", "TRANSACTION", "SHARE", or "KEY_TYPE_9".
+// String returns "GROUP", "TRANSACTION" or "SHARE". For an unknown type, it returns a text such as "KEY_TYPE_9".
 func (t KeyType) String() string {
 	switch t {
 	case KeyTypeGroup:
@@ -30,8 +30,8 @@ func (t KeyType) String() string {
 	return fmt.Sprintf("KEY_TYPE_%d", int8(t))
 }
 
-// MinVersion returns the first version of FindCoordinator that can ask for the type;
-// ok is false for a type that no version knows.
+// MinVersion returns the first version of FindCoordinator that can ask for this key type. ok is false if the type is
+// unknown.
 func (t KeyType) MinVersion() (v Version, ok bool) {
 	switch t {
 	case KeyTypeGroup:

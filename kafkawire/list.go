@@ -1,7 +1,8 @@
 package kafkawire
 
-// A List is an array in a message that programs may compare with ==, which a slice would forbid. The zero value is
-// empty. Other lists are equal only if one is a copy of the other.
+// A List wraps a slice so that the message that contains it can be compared with ==, which a slice field would prevent.
+// The zero value is the empty list. Two non-empty lists are equal only if one is a copy of the other, and not just
+// because their elements are equal.
 type List[T any] struct{ items *[]T }
 
 // ListOf returns a list that shares the memory of items.
@@ -20,7 +21,8 @@ func (l List[T]) Items() []T {
 	return *l.items
 }
 
-// keep stores the items that a decoder has read. An encoder must not change its message.
+// keep stores items in l if c is decoding. It does nothing while encoding, because an encoder must not change its
+// message.
 func (l *List[T]) keep(c *codec, items []T) {
 	if c.decoding {
 		*l = ListOf(items)

@@ -8,12 +8,12 @@ import "fmt"
 //	TypesFilter    []string  v5 and later
 //	tagged fields            v3 and later
 //
-// Request header v1 for v0 to v2, v2 for v3 and later.
+// The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later.
 //
 // Source: ListGroupsRequest.json; KIP-518 (v4), KIP-848 (v5).
 type ListGroupsRequest struct {
-	// States and Types select groups, such as "Stable" and "share". Empty selects all.
-	// Brokers ignore the case.
+	// States and Types filter the groups by state, such as "Stable", and by type, such as "share". An empty filter
+	// selects all groups. Brokers ignore the letter case.
 	States []string
 	Types  []string
 }
@@ -36,13 +36,13 @@ func (m *ListGroupsRequest) fields(c *codec) {
 	}
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *ListGroupsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ListGroupsRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *ListGroupsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListGroupsRequest", m.APIKey(), v)
 	var d ListGroupsRequest

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A ListGroupsResponse (key 16, v0 to v5) has the groups that one broker coordinates.
+// A ListGroupsResponse (key 16, v0 to v5) lists the groups that one broker coordinates.
 //
 //	ThrottleTimeMs  int32     v1 and later
 //	ErrorCode       int16
@@ -12,7 +12,7 @@ package kafkawire
 //	  tagged fields           v3 and later
 //	tagged fields             v3 and later
 //
-// Response header v0 for v0 to v2, v1 for v3 and later.
+// The response uses header v0 in versions 0 to 2, and header v1 in versions 3 and later.
 //
 // The list can be incomplete without an error. From Kafka 2.1 on, a broker omits the
 // groups that the caller may not describe. It also omits groups that it has not begun
@@ -22,8 +22,8 @@ package kafkawire
 type ListGroupsResponse struct {
 	// ThrottleMillis is the time for which the broker holds back further requests.
 	ThrottleMillis int32
-	// ErrorCode is COORDINATOR_LOAD_IN_PROGRESS while the broker loads groups. Groups
-	// then has those loaded so far, or none.
+	// ErrorCode is COORDINATOR_LOAD_IN_PROGRESS while the broker is loading groups. Groups then lists the groups that
+	// are loaded so far, or is empty.
 	ErrorCode ErrorCode
 	Groups    []ListedGroup
 }
@@ -38,12 +38,12 @@ type ListedGroup struct {
 	Type         string // such as "classic"; "" below v5
 }
 
-// minListedGroup is the smallest size of a group in any version, in bytes: that of v3,
-// with two empty strings and no tagged field.
+// minListedGroup is the smallest size of a group in any version, in bytes. That is a group in v3 with two empty strings
+// and no tagged fields.
 const minListedGroup = 1 + 1 + 1
 
-// maxListedGroups is far above the number of groups of any broker. It bounds the memory
-// of a decoded list, because a group takes 20 times the memory of its smallest form.
+// maxListedGroups is far above the number of groups on any real broker. It limits the memory of a decoded list, because
+// a decoded group takes 20 times as many bytes as the smallest group on the wire.
 const maxListedGroups = 1_000_000
 
 // APIKey returns [APIKeyListGroups].
@@ -71,13 +71,13 @@ func (m *ListGroupsResponse) fields(c *codec) {
 	})
 }
 
-// Encode appends the body; see [Request]. It omits fields that the version lacks.
+// Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks.
 func (m *ListGroupsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ListGroupsResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ListGroupsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListGroupsResponse", m.APIKey(), v)
 	var d ListGroupsResponse

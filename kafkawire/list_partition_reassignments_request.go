@@ -8,7 +8,7 @@ package kafkawire
 //	Topics     nullable []Topic  always null, which selects all topics
 //	tagged fields
 //
-// Request header v2.
+// The request always uses header v2.
 //
 // Source: ListPartitionReassignmentsRequest.json; KIP-455.
 type ListPartitionReassignmentsRequest struct {
@@ -24,13 +24,13 @@ func (m *ListPartitionReassignmentsRequest) fields(c *codec) {
 	c.nullArray("Topics")
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *ListPartitionReassignmentsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ListPartitionReassignmentsRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *ListPartitionReassignmentsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListPartitionReassignmentsRequest", m.APIKey(), v)
 	var d ListPartitionReassignmentsRequest

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A ListPartitionReassignmentsResponse (key 46, v0) has the partitions whose replicas are moving.
+// A ListPartitionReassignmentsResponse (key 46, v0) lists the partitions whose replicas are moving.
 //
 //	ThrottleTimeMs        int32
 //	ErrorCode             int16
@@ -16,14 +16,14 @@ package kafkawire
 //	  tagged fields
 //	tagged fields
 //
-// Response header v1.
+// The response always uses header v1.
 //
 // Source: ListPartitionReassignmentsResponse.json; KIP-455.
 type ListPartitionReassignmentsResponse struct {
 	// ThrottleMillis is the time for which the broker holds back further requests.
 	ThrottleMillis int32
 	ErrorCode      ErrorCode
-	ErrorMessage   string // null and "" are one: "" is written as null
+	ErrorMessage   string // null is read as "", and "" is written as null
 	Topics         []ReassignedTopic
 }
 
@@ -63,13 +63,13 @@ func (m *ListPartitionReassignmentsResponse) fields(c *codec) {
 	})
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Response]. It appends the body in version v to dst.
 func (m *ListPartitionReassignmentsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ListPartitionReassignmentsResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ListPartitionReassignmentsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListPartitionReassignmentsResponse", m.APIKey(), v)
 	var d ListPartitionReassignmentsResponse

@@ -7,7 +7,7 @@ package kafkawire
 //	ProducerIdFilters  []int64   written as empty
 //	tagged fields
 //
-// Request header v2.
+// The request always uses header v2.
 //
 // Source: ListTransactionsRequest.json; KIP-664.
 type ListTransactionsRequest struct{}
@@ -20,13 +20,13 @@ func (m *ListTransactionsRequest) fields(c *codec) {
 	c.emptyArray("ProducerIdFilters")
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *ListTransactionsRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ListTransactionsRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request]. It refuses filters.
+// Decode implements [Request]. It fills m from src, a body in version v. It fails if the request has a filter.
 func (m *ListTransactionsRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListTransactionsRequest", m.APIKey(), v)
 	var d ListTransactionsRequest

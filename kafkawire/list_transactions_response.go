@@ -1,7 +1,6 @@
 package kafkawire
 
-// A ListTransactionsResponse (key 66, v0) has the transactional ids that one broker
-// coordinates.
+// A ListTransactionsResponse (key 66, v0) lists the transactional ids that one broker coordinates.
 //
 //	ThrottleTimeMs       int32
 //	ErrorCode            int16
@@ -13,7 +12,7 @@ package kafkawire
 //	  tagged fields
 //	tagged fields
 //
-// Response header v1.
+// The response always uses header v1.
 //
 // A broker omits the transactional ids that the caller may not describe, without an
 // error.
@@ -50,13 +49,13 @@ func (m *ListTransactionsResponse) fields(c *codec) {
 	})
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Response]. It appends the body in version v to dst.
 func (m *ListTransactionsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ListTransactionsResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ListTransactionsResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ListTransactionsResponse", m.APIKey(), v)
 	var d ListTransactionsResponse

@@ -72,7 +72,7 @@ func eachVersion(t *testing.T, test func(t *testing.T, m message, v Version)) {
 	for _, m := range messages {
 		versions := Supported(m.key)
 		for v := versions.Min; v <= versions.Max; v++ {
-			t.Run(located(m.name, v, ""), func(t *testing.T) { test(t, m, v) })
+			t.Run(describeLocation(m.name, v, ""), func(t *testing.T) { test(t, m, v) })
 		}
 	}
 }

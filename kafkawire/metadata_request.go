@@ -2,8 +2,7 @@ package kafkawire
 
 import "fmt"
 
-// A MetadataRequest (key 3, v0 to v12) asks for the brokers of the cluster, and
-// for topics: some, all or none.
+// A MetadataRequest (key 3, v0 to v12) asks for the brokers of the cluster, and for some, all or none of its topics.
 //
 //	Topics                              []Topic          nullable from v1 on
 //	  TopicId                           uuid             v10 and later; written as zero, not read
@@ -14,22 +13,21 @@ import "fmt"
 //	IncludeTopicAuthorizedOperations    bool             v8 and later; written as false, not read
 //	tagged fields                                        v9 and later
 //
-// Request header v1 for v0 to v8, v2 for v9 and later. Topics are asked for by
-// name only; a request by topic id (v12) is not decoded.
+// The request uses header v1 in versions 0 to 8, and header v2 in versions 9 and later. This package selects topics only
+// by name, and can't decode a request that selects them by topic id (v12).
 //
 // Source: MetadataRequest.json; KIP-4 (v1, v4), KIP-516 (v10).
 type MetadataRequest struct {
 	// Topics names the topics to describe. An empty list asks only for the brokers, which needs v1 or
 	// later.
 	Topics []string
-	// AllTopics asks for every topic, and Topics must be empty then.
+	// AllTopics asks for every topic. If it is set, Topics must be empty.
 	AllTopics bool
-	// AllowAutoTopicCreation lets the broker create those of Topics that it does
-	// not have. Versions below v4 can't forbid that, so Encode rejects a request that names topics
-	// without this field.
+	// AllowAutoTopicCreation lets the broker create any topic in Topics that doesn't exist. Versions below v4 can't
+	// forbid that, so in those versions Encode rejects a request that names topics unless this field is true.
 	AllowAutoTopicCreation bool
-	// ClusterOperations requests the caller's permissions on the cluster. Versions
-	// other than v8 to v10 cannot return them, and leave the field out.
+	// ClusterOperations asks for the caller's permissions on the cluster. Only v8 to v10 can return them, so Encode
+	// omits the field in other versions.
 	ClusterOperations bool
 }
 
@@ -64,7 +62,8 @@ func (m *MetadataRequest) check(c *codec) {
 	}
 }
 
-// topicsField handles Topics. To select all topics, v0 has an empty array and later versions have null.
+// topicsField encodes or decodes the array Topics. To select all topics, v0 uses an empty array, and later versions use
+// null.
 func (m *MetadataRequest) topicsField(c *codec) {
 	size := c.r.minString()
 	if c.version >= 9 {
@@ -87,13 +86,13 @@ func (m *MetadataRequest) topicsField(c *codec) {
 	}
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *MetadataRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "MetadataRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *MetadataRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "MetadataRequest", m.APIKey(), v)
 	d := MetadataRequest{AllowAutoTopicCreation: true}

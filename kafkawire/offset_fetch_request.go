@@ -1,7 +1,7 @@
 package kafkawire
 
-// An OffsetFetchRequest (key 9, v2 to v8) reads the offsets of a group. If it selects no topic,
-// the response only shows whether the broker serves the group. The group need not exist.
+// An OffsetFetchRequest (key 9, v2 to v8) reads the committed offsets of a group. If it selects no topic, the response
+// only shows whether the broker is a working coordinator for the group. The group need not exist.
 //
 //	GroupId         string    v2 to v7
 //	Topics          []Topic   v2 to v7; null selects all
@@ -15,13 +15,13 @@ package kafkawire
 //	RequireStable   bool      v7 and later
 //	tagged fields             v6 and later
 //
-// Request header v1 for v2 to v5, v2 for v6 and later.
+// The request uses header v1 in versions 2 to 5, and header v2 in versions 6 and later.
 //
 // Source: OffsetFetchRequest.json; KIP-447 (v7), KIP-709 (v8).
 type OffsetFetchRequest struct {
 	GroupID string
 	Topics  List[OffsetFetchTopic]
-	// AllTopics selects each partition that has a committed offset, instead of Topics.
+	// AllTopics selects every partition that has a committed offset. If it is set, Topics is not sent.
 	AllTopics bool
 	// RequireStable asks for UNSTABLE_OFFSET_COMMIT in place of an offset that an open transaction may change.
 	RequireStable bool
@@ -52,7 +52,7 @@ func (m *OffsetFetchRequest) fields(c *codec) {
 	}
 }
 
-// groupFields lists the fields that v8 moved into the array Groups.
+// groupFields encodes or decodes the fields that v8 moved into the array Groups.
 func (m *OffsetFetchRequest) groupFields(c *codec) {
 	c.string("GroupId", &m.GroupID)
 	if c.isNull("Topics", minTopic, &m.AllTopics) {
@@ -69,13 +69,13 @@ func (m *OffsetFetchRequest) groupFields(c *codec) {
 	m.Topics.keep(c, list)
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *OffsetFetchRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "OffsetFetchRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *OffsetFetchRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "OffsetFetchRequest", m.APIKey(), v)
 	var d OffsetFetchRequest

@@ -1,7 +1,7 @@
 package kafkawire
 
-// An OffsetFetchResponse (key 9, v2 to v8) reports whether the broker serves the group
-// of an [OffsetFetchRequest], and has the offsets that the request selects.
+// An OffsetFetchResponse (key 9, v2 to v8) contains the offsets that an [OffsetFetchRequest] selected. Its error code
+// shows whether the broker is a working coordinator for the group.
 //
 //	ThrottleTimeMs  int32     v3 and later
 //	Topics          []Topic   v2 to v7
@@ -22,7 +22,7 @@ package kafkawire
 //	ErrorCode       int16     v2 to v7
 //	tagged fields             v6 and later
 //
-// Response header v0 for v2 to v5, v1 for v6 and later.
+// The response uses header v0 in versions 2 to 5, and header v1 in versions 6 and later.
 //
 // Source: OffsetFetchResponse.json; KIP-709 (v8).
 type OffsetFetchResponse struct {
@@ -49,8 +49,8 @@ type FetchedOffset struct {
 	Offset    int64 // -1 if there is none
 }
 
-// ErrUnstableOffsetCommit is the code of a partition whose offset an open transaction may change. Only a request
-// with RequireStable gets it.
+// ErrUnstableOffsetCommit is the error code of a partition whose offset an open transaction may still change. Brokers
+// return it only if the request sets RequireStable.
 const ErrUnstableOffsetCommit ErrorCode = 88
 
 // minFetchedOffset is the smallest size of a partition, in bytes.
@@ -74,7 +74,7 @@ func (m *OffsetFetchResponse) fields(c *codec) {
 	}
 }
 
-// groupFields lists the fields that v8 moved into the array Groups.
+// groupFields encodes or decodes the fields that v8 moved into the array Groups.
 func (m *OffsetFetchResponse) groupFields(c *codec) {
 	var offsets blocks[FetchedOffset]
 	list := m.Topics.Items()
@@ -94,13 +94,13 @@ func (m *OffsetFetchResponse) groupFields(c *codec) {
 	c.errorCode(&m.ErrorCode)
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Response]. It appends the body in version v to dst.
 func (m *OffsetFetchResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "OffsetFetchResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *OffsetFetchResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "OffsetFetchResponse", m.APIKey(), v)
 	var d OffsetFetchResponse

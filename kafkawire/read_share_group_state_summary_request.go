@@ -1,9 +1,8 @@
 package kafkawire
 
-// A ReadShareGroupStateSummaryRequest (key 87, v1) asks a share coordinator for the state of a
-// share group in partitions of one topic. It shows whether a broker serves a [SharePartition].
-// It needs CLUSTER_ACTION on the cluster. If the topic or a partition does not exist, the
-// broker logs an error.
+// A ReadShareGroupStateSummaryRequest (key 87, v1) asks a share coordinator for the state of a share group in some
+// partitions of one topic. The response shows whether the broker is a working coordinator for each [SharePartition]. The
+// client needs CLUSTER_ACTION on the cluster. If the topic or a partition doesn't exist, the broker logs an error.
 //
 //	GroupId        string
 //	Topics         []Topic      always one
@@ -15,7 +14,7 @@ package kafkawire
 //	  tagged fields
 //	tagged fields
 //
-// Request header v2.
+// The request always uses header v2.
 //
 // Source: ReadShareGroupStateSummaryRequest.json; KIP-932.
 type ReadShareGroupStateSummaryRequest struct {
@@ -38,13 +37,13 @@ func (m *ReadShareGroupStateSummaryRequest) fields(c *codec) {
 	})
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *ReadShareGroupStateSummaryRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ReadShareGroupStateSummaryRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *ReadShareGroupStateSummaryRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ReadShareGroupStateSummaryRequest", m.APIKey(), v)
 	var d ReadShareGroupStateSummaryRequest

@@ -1,7 +1,6 @@
 package kafkawire
 
-// A ReadShareGroupStateSummaryResponse (key 87, v1) has a code for each partition of the
-// request, in any order.
+// A ReadShareGroupStateSummaryResponse (key 87, v1) contains an error code for each requested partition, in any order.
 //
 //	Results                    []Result     always one
 //	  TopicId                  uuid
@@ -10,14 +9,14 @@ package kafkawire
 //	    ErrorCode              int16
 //	    ErrorMessage           string       written as null, not read
 //	    StateEpoch             int32        written as 0, not read
-//	    LeaderEpoch            int32        the same
-//	    StartOffset            int64        the same
-//	    DeliveryCompleteCount  int32        the same
+//	    LeaderEpoch            int32        written as 0, not read
+//	    StartOffset            int64        written as 0, not read
+//	    DeliveryCompleteCount  int32        written as 0, not read
 //	    tagged fields
 //	  tagged fields
 //	tagged fields
 //
-// Response header v1.
+// The response always uses header v1.
 //
 // Source: ReadShareGroupStateSummaryResponse.json; KIP-932 and KIP-1226.
 type ReadShareGroupStateSummaryResponse struct {
@@ -28,7 +27,7 @@ type ReadShareGroupStateSummaryResponse struct {
 // A ShareStateSummary is one partition in a [ReadShareGroupStateSummaryResponse].
 type ShareStateSummary struct {
 	Partition int32
-	// ErrorCode is NONE if the broker serves the share partition, even if it has no state.
+	// ErrorCode is NONE if the broker serves the share partition, even if no state is stored for it.
 	ErrorCode ErrorCode
 }
 
@@ -53,13 +52,13 @@ func (m *ReadShareGroupStateSummaryResponse) fields(c *codec) {
 	})
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Response]. It appends the body in version v to dst.
 func (m *ReadShareGroupStateSummaryResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ReadShareGroupStateSummaryResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ReadShareGroupStateSummaryResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ReadShareGroupStateSummaryResponse", m.APIKey(), v)
 	var d ReadShareGroupStateSummaryResponse

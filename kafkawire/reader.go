@@ -7,22 +7,20 @@ import (
 	"strings"
 )
 
-// maxStringLength is the longest string, in bytes, that Kafka reads or writes in
-// any version: the compact strings of flexible versions could be longer, but its
-// generated code refuses that.
+// maxStringLength is the longest string, in bytes, that Kafka reads or writes in any version. The compact strings of
+// flexible versions could be longer, but Kafka's generated code rejects that.
 const maxStringLength = math.MaxInt16
 
-// A reader walks over the bytes of one message. The first thing that is wrong is
-// kept in err, and from then on nothing is left to read: every further call
-// returns a zero value at once, so that callers check once, at the end.
+// A reader decodes the bytes of one message. It keeps the first error in err, and from then on behaves as if no bytes
+// were left. Every later read returns a zero value, so callers only need to check for an error once, at the end.
 type reader struct {
-	src      []byte
-	text     string // a copy of src, made for the first string; all strings are parts of it
-	off      int
-	flexible bool
-	sparse   bool // most of src is not kept, so strings are copied into kept, and text stays empty
-	kept     strings.Builder
-	numbers  blocks[int32] // holds all lists of numbers
+	src            []byte
+	text           string // a copy of src, made when the first string is read; decoded strings are slices of it
+	off            int
+	flexible       bool
+	copyEachString bool // copy each string into kept instead of using text, because most of src is discarded
+	kept           strings.Builder
+	numbers        blocks[int32] // allocates all decoded []int32 lists
 
 	message string
 	version Version
@@ -31,14 +29,15 @@ type reader struct {
 	err     error
 }
 
-// An element is one place in an array of structs.
+// An element names one position in an array of structs, for error messages.
 type element struct {
 	array string
 	index int
 }
 
-// body prepares for the body of a message. Every decoder begins with it.
-func (r *reader) body(key APIKey) {
+// startBody prepares r to read a message body of the given API, and fails if the version is not supported. Every decoder
+// calls it first.
+func (r *reader) startBody(key APIKey) {
 	a := key.api()
 	r.flexible = r.version >= a.flexible
 	if !a.versions.Contains(r.version) {
@@ -48,7 +47,7 @@ func (r *reader) body(key APIKey) {
 
 func (r *reader) left() int { return len(r.src) - r.off }
 
-// fail keeps the first error and leaves nothing to read.
+// fail records err unless there already is an error, and cuts off the unread bytes so that all later reads fail too.
 func (r *reader) fail(field string, err error) {
 	if r.err != nil {
 		return
@@ -110,7 +109,7 @@ func (r *reader) int32(field string) int32 {
 	return int32(binary.BigEndian.Uint32(r.next(4)))
 }
 
-// uvarint reads at most five bytes, which hold 32 bits and no more.
+// uvarint reads an unsigned varint. It fails if the varint is longer than five bytes or doesn't fit in 32 bits.
 func (r *reader) uvarint(field string) uint32 {
 	if r.off < len(r.src) && r.src[r.off] < 0x80 {
 		r.off++
@@ -140,14 +139,16 @@ func (r *reader) longUvarint(field string) uint32 {
 	return 0
 }
 
-// null is what the lengths of null strings, bytes and arrays are read as.
+// null is the length that stands for a null string, byte array or array.
 const null = -1
 
-// compactLength reads the n+1 of flexible versions; 0 is null.
+// compactLength reads a length in a flexible version, where the wire holds the length plus one. So a 0 on the wire is
+// returned as null.
 func (r *reader) compactLength(field string) int64 { return int64(r.uvarint(field)) - 1 }
 
-// shortLength is the fast path for nearly all lengths in flexible versions. It reads the length only if that takes
-// a single byte, and so many elements of the given size fit the bytes left.
+// shortLength is the fast path for nearly all lengths in flexible versions. It reads a length that takes a single byte,
+// provided that this many elements of size bytes each fit in the remaining bytes. Otherwise it reads nothing, and ok is
+// false.
 func (r *reader) shortLength(size int) (n int, ok bool) {
 	if !r.flexible || r.off >= len(r.src) {
 		return 0, false
@@ -160,9 +161,9 @@ func (r *reader) shortLength(size int) (n int, ok bool) {
 	return n, true
 }
 
-// span checks a length against what may be and what is left, and returns it.
-// start is where the length itself stood, for the error.
-func (r *reader) span(field string, start int, n, limit int64) int {
+// checkLength returns the length n if it is null, or exceeds neither limit nor the remaining bytes. Otherwise it fails
+// and returns 0. start is the offset at which the length was read, for the error.
+func (r *reader) checkLength(field string, start int, n, limit int64) int {
 	switch {
 	case n < null || n > limit:
 		r.failAt(start, field, fmt.Errorf("%w %d", ErrInvalidLength, n))
@@ -174,19 +175,19 @@ func (r *reader) span(field string, start int, n, limit int64) int {
 	return 0
 }
 
-// stringLength reads the length of a string, which is null or fits the bytes left.
+// stringLength reads the length of a string. The result is either null, or fits in the remaining bytes.
 func (r *reader) stringLength(field string) int {
 	if n, ok := r.shortLength(1); ok {
 		return n
 	}
 	start := r.off
 	if !r.flexible {
-		return r.span(field, start, int64(r.int16(field)), maxStringLength)
+		return r.checkLength(field, start, int64(r.int16(field)), maxStringLength)
 	}
-	return r.span(field, start, r.compactLength(field), maxStringLength)
+	return r.checkLength(field, start, r.compactLength(field), maxStringLength)
 }
 
-// notNull refuses the length n if it is null, and returns 0 in its place.
+// notNull returns the length n. If n is null, it fails and returns 0.
 func (r *reader) notNull(field string, n int) int {
 	if n == null {
 		r.fail(field, ErrNull)
@@ -195,7 +196,8 @@ func (r *reader) notNull(field string, n int) int {
 	return n
 }
 
-// next returns the next n bytes without a copy, and nil for null. The caller knows that n bytes are left.
+// next returns the next n bytes without copying them, or nil if n is null. The caller must have checked that n bytes are
+// left.
 func (r *reader) next(n int) []byte {
 	if n == null {
 		return nil
@@ -209,12 +211,13 @@ func (r *reader) stringView(field string) []byte {
 	return r.next(r.notNull(field, r.stringLength(field)))
 }
 
-// substring returns the next n bytes, as a part of the one copy of the message unless sparse is set.
+// substring returns the next n bytes as a string. The string is a slice of r.text, the shared copy of the whole message,
+// unless r.copyEachString is set.
 func (r *reader) substring(n int) string {
 	if n <= 0 {
 		return ""
 	}
-	if r.sparse {
+	if r.copyEachString {
 		return r.keep(r.next(n))
 	}
 	if r.text == "" {
@@ -239,13 +242,13 @@ func (r *reader) string(field string) string {
 	return r.substring(r.notNull(field, r.stringLength(field)))
 }
 
-// bytesLength reads the length of a byte array, which is null or fits the bytes left.
+// bytesLength reads the length of a byte array. The result is either null, or fits in the remaining bytes.
 func (r *reader) bytesLength(field string) int {
 	start := r.off
 	if !r.flexible {
-		return r.span(field, start, int64(r.int32(field)), math.MaxInt32)
+		return r.checkLength(field, start, int64(r.int32(field)), math.MaxInt32)
 	}
-	return r.span(field, start, r.compactLength(field), math.MaxInt32)
+	return r.checkLength(field, start, r.compactLength(field), math.MaxInt32)
 }
 
 func (r *reader) copied(n int) []byte {
@@ -255,9 +258,9 @@ func (r *reader) copied(n int) []byte {
 	return append([]byte(nil), r.next(n)...)
 }
 
-// nullableArray reads how many elements an array has, or null. An element takes
-// at least size bytes: a count that cannot fit what is left is refused here, so
-// that callers may allocate by it.
+// nullableArray reads the number of elements in an array, or null. Each element takes at least size bytes. nullableArray
+// fails if that many elements can't fit in the remaining bytes, so callers can safely allocate a slice of the returned
+// length.
 func (r *reader) nullableArray(field string, size int) int {
 	if n, ok := r.shortLength(size); ok {
 		return n
@@ -273,10 +276,10 @@ func (r *reader) nullableArray(field string, size int) int {
 		r.failAt(start, field, fmt.Errorf("%w: %d elements of at least %d bytes, %d bytes left", ErrTruncated, n, size, r.left()))
 		return 0
 	}
-	return r.span(field, start, n, math.MaxInt32)
+	return r.checkLength(field, start, n, math.MaxInt32)
 }
 
-// array is nullableArray where null is not allowed.
+// array is like nullableArray, but fails if the array is null.
 func (r *reader) array(field string, size int) int {
 	return r.notNull(field, r.nullableArray(field, size))
 }
@@ -289,8 +292,8 @@ func (r *reader) peekArray(field string, size int) int {
 	return n
 }
 
-// enter and leave bracket the elements of an array of structs, at sets which one
-// is being read. It only serves the field names in errors.
+// enter begins an array of structs. Call at for each element, and leave at the end. The three methods only track the
+// position, so that an error can name a field such as "Topics[2].Name".
 func (r *reader) enter(array string) {
 	r.path[r.depth] = element{array: array}
 	r.depth++
@@ -300,7 +303,7 @@ func (r *reader) at(index int) { r.path[r.depth-1].index = index }
 
 func (r *reader) leave() { r.depth-- }
 
-// int32s reads an array of numbers; none is nil.
+// int32s reads an array of int32 values. It returns nil for an empty array.
 func (r *reader) int32s(field string) []int32 {
 	list := r.numbers.array(r, field, 4)
 	src := r.next(4 * len(list))
@@ -310,7 +313,7 @@ func (r *reader) int32s(field string) []int32 {
 	return list
 }
 
-// strings reads n strings; none is nil.
+// strings reads n strings. It returns nil if n is 0 or null.
 func (r *reader) strings(field string, n int) []string {
 	if n <= 0 {
 		return nil
@@ -322,7 +325,7 @@ func (r *reader) strings(field string, n int) []string {
 	return list
 }
 
-// minString is the fewest bytes a string takes: its length.
+// minString returns the smallest size of a string in bytes, which is the size of its length prefix.
 func (r *reader) minString() int {
 	if r.flexible {
 		return 1
@@ -330,8 +333,8 @@ func (r *reader) minString() int {
 	return 2
 }
 
-// tags skips the tagged fields that end every struct of a flexible version:
-// none of those known today says anything that the project needs.
+// tags skips the tagged fields that end every struct in a flexible version. coordsvc needs none of the tagged fields
+// that Kafka defines today.
 func (r *reader) tags() {
 	if !r.flexible {
 		return
@@ -344,12 +347,12 @@ func (r *reader) tags() {
 		r.uvarint("tag")
 		start := r.off
 		size := int64(r.uvarint("tagged field"))
-		r.off += r.span("tagged field", start, size, math.MaxInt32)
+		r.off += r.checkLength("tagged field", start, size, math.MaxInt32)
 	}
 }
 
-// decoded stores what was read where all of it was right, and nothing otherwise:
-// a message half filled from bad bytes is not worth having.
+// decoded stores message in *dst if err is nil, and otherwise resets *dst, so that callers never see a half-decoded
+// message. It returns err.
 func decoded[T any](dst *T, message T, err error) error {
 	if err != nil {
 		var zero T

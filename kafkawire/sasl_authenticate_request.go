@@ -6,8 +6,8 @@ package kafkawire
 //	AuthBytes      bytes
 //	tagged fields         v2
 //
-// Request header v1 for v0 and v1, v2 for v2. A broker reads at most 512 KiB
-// until the connection is authenticated.
+// The request uses header v1 in versions 0 and 1, and header v2 in version 2. A broker reads at most 512 KiB until the
+// connection is authenticated.
 //
 // Source: SaslAuthenticateRequest.json; KIP-152 (v0), KIP-368 (v1).
 type SaslAuthenticateRequest struct {
@@ -21,13 +21,13 @@ func (m *SaslAuthenticateRequest) fields(c *codec) {
 	c.bytes("AuthBytes", &m.AuthBytes)
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *SaslAuthenticateRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "SaslAuthenticateRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *SaslAuthenticateRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "SaslAuthenticateRequest", m.APIKey(), v)
 	var d SaslAuthenticateRequest

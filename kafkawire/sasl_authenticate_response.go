@@ -9,7 +9,7 @@ package kafkawire
 //	SessionLifetimeMs  int64            v1 and later
 //	tagged fields                       v2
 //
-// Response header v0 for v0 and v1, v1 for v2.
+// The response uses header v0 in versions 0 and 1, and header v1 in version 2.
 //
 // Source: SaslAuthenticateResponse.json; KIP-152 (v0), KIP-368 (v1).
 type SaslAuthenticateResponse struct {
@@ -35,14 +35,14 @@ func (m *SaslAuthenticateResponse) fields(c *codec) {
 	}
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Response]. It appends the body in version v to dst.
 func (m *SaslAuthenticateResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "SaslAuthenticateResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request]. Null bytes are read as
-// none, so that the error code beside them is not lost.
+// Decode implements [Response]. It fills m from src, a body in version v. It accepts null for AuthBytes, so that the
+// caller still gets the error code.
 func (m *SaslAuthenticateResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "SaslAuthenticateResponse", m.APIKey(), v)
 	var d SaslAuthenticateResponse

@@ -4,9 +4,9 @@ package kafkawire
 //
 //	Mechanism  string
 //
-// Request header v1. After v0 the mechanism's own bytes follow without Kafka
-// framing; after v1 they travel in SaslAuthenticate (KIP-152). A broker takes
-// exactly one successful ApiVersions before it.
+// The request always uses header v1. After a v0 handshake, the mechanism's own bytes follow without Kafka framing. After
+// a v1 handshake, they travel in SaslAuthenticate (KIP-152). A broker accepts only one successful ApiVersions request
+// before the handshake.
 //
 // Source: SaslHandshakeRequest.json; KIP-43 (v0), KIP-152 (v1).
 type SaslHandshakeRequest struct {
@@ -20,13 +20,13 @@ func (m *SaslHandshakeRequest) fields(c *codec) {
 	c.string("Mechanism", &m.Mechanism)
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *SaslHandshakeRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "SaslHandshakeRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *SaslHandshakeRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "SaslHandshakeRequest", m.APIKey(), v)
 	var d SaslHandshakeRequest

@@ -1,12 +1,12 @@
 package kafkawire
 
-// A SaslHandshakeResponse (key 17, v0 and v1) accepts the mechanism, or names
-// those that the listener offers.
+// A SaslHandshakeResponse (key 17, v0 and v1) accepts the requested mechanism, or lists the mechanisms that the listener
+// offers.
 //
 //	ErrorCode   int16
 //	Mechanisms  []string
 //
-// Response header v0.
+// The response always uses header v0.
 //
 // Source: SaslHandshakeResponse.json; KIP-43 (v0), KIP-152 (v1).
 type SaslHandshakeResponse struct {
@@ -22,14 +22,14 @@ func (m *SaslHandshakeResponse) fields(c *codec) {
 	c.lenientStrings("Mechanisms", &m.Mechanisms)
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Response]. It appends the body in version v to dst.
 func (m *SaslHandshakeResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "SaslHandshakeResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request]. A null list is read as
-// empty, so that the error code beside it is not lost.
+// Decode implements [Response]. It fills m from src, a body in version v. It accepts null for Mechanisms, so that the
+// caller still gets the error code.
 func (m *SaslHandshakeResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "SaslHandshakeResponse", m.APIKey(), v)
 	var d SaslHandshakeResponse

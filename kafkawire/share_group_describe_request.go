@@ -7,7 +7,7 @@ package kafkawire
 //	IncludeAuthorizedOperations  bool      written as false, not read
 //	tagged fields
 //
-// Request header v2.
+// The request always uses header v2.
 //
 // Source: ShareGroupDescribeRequest.json; KIP-932. Only Kafka 4.0 has v0.
 type ShareGroupDescribeRequest struct {
@@ -22,13 +22,13 @@ func (m *ShareGroupDescribeRequest) fields(c *codec) {
 	c.unusedBool("IncludeAuthorizedOperations", false)
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *ShareGroupDescribeRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ShareGroupDescribeRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *ShareGroupDescribeRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "ShareGroupDescribeRequest", m.APIKey(), v)
 	var d ShareGroupDescribeRequest

@@ -1,12 +1,12 @@
 package kafkawire
 
-// A ShareGroupDescribeResponse (key 77, v0 and v1) has each group of the request.
+// A ShareGroupDescribeResponse (key 77, v0 and v1) describes each requested group.
 //
 //	ThrottleTimeMs  int32
-//	Groups          []Group  laid out in the method named fields
+//	Groups          []Group  see the fields method below for the layout
 //	tagged fields
 //
-// Response header v1.
+// The response always uses header v1.
 //
 // Source: ShareGroupDescribeResponse.json; KIP-932. Only Kafka 4.0 has v0.
 type ShareGroupDescribeResponse struct {
@@ -19,8 +19,9 @@ type ShareGroupDescribeResponse struct {
 func (*ShareGroupDescribeResponse) APIKey() APIKey { return APIKeyShareGroupDescribe }
 
 func (m *ShareGroupDescribeResponse) fields(c *codec) {
-	var s summer
+	var s assignmentSums
 	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+
 	s.groups(c, &m.Groups, func(g *DescribedGroup) {
 		c.errorCode(&g.ErrorCode)
 		c.unusedNullableString("ErrorMessage")
@@ -29,6 +30,7 @@ func (m *ShareGroupDescribeResponse) fields(c *codec) {
 		c.unusedInt32("GroupEpoch", 0)
 		c.int32("AssignmentEpoch", &s.Epoch)
 		c.string("AssignorName", &g.Assignor)
+
 		s.members(c, g, func(member *GroupMember) {
 			c.string("MemberId", &member.MemberID)
 			c.unusedNullableString("RackId")
@@ -38,18 +40,19 @@ func (m *ShareGroupDescribeResponse) fields(c *codec) {
 			s.topicNames(c, "SubscribedTopicNames")
 			s.assignment(c, &s.member.Partitions)
 		})
+
 		c.unusedInt32("AuthorizedOperations", operationsNotAsked)
 	})
 }
 
-// Encode appends the body; see [Request]. It omits fields that the version lacks, and
-// writes as empty the fields that [DescribedGroup] lacks.
+// Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks, and
+// writes empty values for the wire fields that [DescribedGroup] doesn't keep.
 func (m *ShareGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ShareGroupDescribeResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *ShareGroupDescribeResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "ShareGroupDescribeResponse", m.APIKey(), v)
 	var d ShareGroupDescribeResponse

@@ -8,14 +8,13 @@ import (
 	"strings"
 )
 
-// ErrSharePartitionKey says that a key of type SHARE does not have the form
+// ErrSharePartitionKey means that a key of type SHARE does not have the form
 // groupId:topicId:partition.
 var ErrSharePartitionKey = errors.New("not a share partition")
 
-// A SharePartition is what keys of type SHARE stand for: one partition of a topic
-// as read by one share group. Written groupId:topicId:partition, with the topic id
-// in Kafka's form of a UUID: 22 characters of URL-safe base64, not padded. Source:
-// KIP-932; FindCoordinatorRequest.json.
+// A SharePartition is one partition of a topic as read by one share group, which is what a key of type SHARE names. The
+// key has the form groupId:topicId:partition, with the topic id in Kafka's UUID format: 22 characters of URL-safe base64
+// without padding. Source: KIP-932; FindCoordinatorRequest.json.
 type SharePartition struct {
 	GroupID   string
 	TopicID   [16]byte
@@ -50,7 +49,7 @@ func ParseSharePartition(key string) (SharePartition, error) {
 	return SharePartition{GroupID: group, TopicID: topicID, Partition: int32(n)}, nil
 }
 
-// String gives the key.
+// String returns the share partition as a key of type SHARE.
 func (p SharePartition) String() string {
 	return p.GroupID + ":" + base64.RawURLEncoding.EncodeToString(p.TopicID[:]) + ":" + strconv.Itoa(int(p.Partition))
 }
@@ -67,7 +66,7 @@ func parseTopicID(s string) (id [16]byte, ok bool) {
 	if len(s) != topicIDLength {
 		return id, false
 	}
-	// Line breaks would be skipped: the number of bytes gives them away.
+	// The base64 decoder skips line breaks, so also check that it produced all 16 bytes.
 	n, err := base64.RawURLEncoding.Decode(id[:], []byte(s))
 	return id, err == nil && n == len(id)
 }
@@ -76,7 +75,7 @@ func badSharePartition(key, why string) error {
 	return fmt.Errorf("key %q %s: %w, which is groupId:topicId:partition", shorten(key), why, ErrSharePartitionKey)
 }
 
-// shorten keeps what a person needs of a key that may have 32,767 bytes.
+// shorten truncates s for an error message, because a key can have up to 32,767 bytes.
 func shorten(s string) string {
 	const most = 100
 	if len(s) <= most {

@@ -8,7 +8,7 @@ package kafkawire
 //	IncludeTopologyDescription   bool      v1 and later; written as false, not read
 //	tagged fields
 //
-// Request header v2.
+// The request always uses header v2.
 //
 // Source: StreamsGroupDescribeRequest.json; KIP-1071, KIP-1331 (v1).
 type StreamsGroupDescribeRequest struct {
@@ -26,13 +26,13 @@ func (m *StreamsGroupDescribeRequest) fields(c *codec) {
 	}
 }
 
-// Encode appends the body; see [Request].
+// Encode implements [Request]. It appends the body in version v to dst.
 func (m *StreamsGroupDescribeRequest) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "StreamsGroupDescribeRequest", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Request]. It fills m from src, a body in version v.
 func (m *StreamsGroupDescribeRequest) Decode(src []byte, v Version) error {
 	c := decoder(src, "StreamsGroupDescribeRequest", m.APIKey(), v)
 	var d StreamsGroupDescribeRequest

@@ -1,12 +1,12 @@
 package kafkawire
 
-// A StreamsGroupDescribeResponse (key 89, v0 and v1) has each group of the request.
+// A StreamsGroupDescribeResponse (key 89, v0 and v1) describes each requested group.
 //
 //	ThrottleTimeMs  int32
-//	Groups          []Group  laid out in the method named fields
+//	Groups          []Group  see the fields method below for the layout
 //	tagged fields
 //
-// Response header v1.
+// The response always uses header v1.
 //
 // Source: StreamsGroupDescribeResponse.json; KIP-1071, KIP-1331 and KIP-1357 (v1).
 type StreamsGroupDescribeResponse struct {
@@ -19,7 +19,7 @@ type StreamsGroupDescribeResponse struct {
 func (*StreamsGroupDescribeResponse) APIKey() APIKey { return APIKeyStreamsGroupDescribe }
 
 func (m *StreamsGroupDescribeResponse) fields(c *codec) {
-	var s summer
+	var s assignmentSums
 	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
 	s.groups(c, &m.Groups, func(g *DescribedGroup) {
 		c.errorCode(&g.ErrorCode)
@@ -39,14 +39,14 @@ func (m *StreamsGroupDescribeResponse) fields(c *codec) {
 	})
 }
 
-// Encode appends the body; see [Request]. It omits fields that the version lacks, and
-// writes as empty the fields that [DescribedGroup] lacks.
+// Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks, and
+// writes empty values for the wire fields that [DescribedGroup] doesn't keep.
 func (m *StreamsGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "StreamsGroupDescribeResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })
 }
 
-// Decode fills the message from a body; see [Request].
+// Decode implements [Response]. It fills m from src, a body in version v.
 func (m *StreamsGroupDescribeResponse) Decode(src []byte, v Version) error {
 	c := decoder(src, "StreamsGroupDescribeResponse", m.APIKey(), v)
 	var d StreamsGroupDescribeResponse
@@ -54,8 +54,9 @@ func (m *StreamsGroupDescribeResponse) Decode(src []byte, v Version) error {
 	return decoded(m, d, c.end())
 }
 
-// streamsTopology keeps only the names of the topics. An encoder puts them all into one subtopology.
-func streamsTopology(c *codec, s *summer) {
+// streamsTopology encodes or decodes the topology of a streams group. A decoder keeps only the topic names, and an
+// encoder puts all topics into one subtopology.
+func streamsTopology(c *codec, s *assignmentSums) {
 	c.unusedInt32("Epoch", 0)
 	if c.skipNull("Subtopologies", 1) {
 		return
@@ -69,7 +70,7 @@ func streamsTopology(c *codec, s *summer) {
 	})
 }
 
-func streamsMember(c *codec, s *summer, member *GroupMember) {
+func streamsMember(c *codec, s *assignmentSums, member *GroupMember) {
 	c.string("MemberId", &member.MemberID)
 	c.int32("MemberEpoch", &s.member.Epoch)
 	c.nullableString("InstanceId", &member.InstanceID)
@@ -90,8 +91,9 @@ func streamsMember(c *codec, s *summer, member *GroupMember) {
 	c.unusedBool("IsClassic", false)
 }
 
-// streamsAssignment handles the struct Assignment, of which it keeps the number of active tasks in count.
-func streamsAssignment(c *codec, s *summer, count *int32) {
+// streamsAssignment encodes or decodes the struct Assignment of a member. Only the number of active tasks is kept, in
+// *count.
+func streamsAssignment(c *codec, s *assignmentSums, count *int32) {
 	c.summedStructs("ActiveTasks", minTopic, oneIf(*count > 0), func() {
 		c.unusedString("SubtopologyId", s.firstTopic())
 		countPartitions(c, count, 0, nil)
@@ -101,8 +103,9 @@ func streamsAssignment(c *codec, s *summer, count *int32) {
 	c.tags()
 }
 
-// streamsTopics handles an array of internal topics. An encoder writes the given names.
-func streamsTopics(c *codec, s *summer, field string, names []string) {
+// streamsTopics encodes or decodes an array of repartition or changelog topics. A decoder adds their names to
+// s.InternalTopics, and an encoder writes the given names.
+func streamsTopics(c *codec, s *assignmentSums, field string, names []string) {
 	c.summedStructs(field, 1, len(names), func() {
 		if c.decoding {
 			s.internalTopic(c.r.stringView("Name"))

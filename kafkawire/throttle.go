@@ -3,13 +3,15 @@ package kafkawire
 // A ThrottledResponse carries the throttle time of a quota (KIP-219).
 type ThrottledResponse interface {
 	Response
-	// Throttle returns for how many milliseconds after this response the broker reads no request from the
-	// connection. It returns 0 for the versions before KIP-219: there, the broker has delayed the response instead.
+	// Throttle returns how many milliseconds the broker will wait after this response before it reads another request
+	// from the connection. It returns 0 for versions before KIP-219, in which the broker has already delayed the
+	// response instead.
 	Throttle(v Version) (millis int32)
 }
 
-// since returns the throttle time if v is at least first, the first version after KIP-219.
-func (v Version) since(first Version, millis int32) int32 {
+// throttleFrom returns millis if v is at least first, and otherwise 0. first is the API's first version with the
+// behavior of KIP-219.
+func (v Version) throttleFrom(first Version, millis int32) int32 {
 	if v < first {
 		return 0
 	}
@@ -17,25 +19,29 @@ func (v Version) since(first Version, millis int32) int32 {
 }
 
 // Throttle implements [ThrottledResponse].
-func (m *APIVersionsResponse) Throttle(v Version) int32 { return v.since(2, m.ThrottleMillis) }
+func (m *APIVersionsResponse) Throttle(v Version) int32 { return v.throttleFrom(2, m.ThrottleMillis) }
 
 // Throttle implements [ThrottledResponse].
-func (m *MetadataResponse) Throttle(v Version) int32 { return v.since(6, m.ThrottleMillis) }
+func (m *MetadataResponse) Throttle(v Version) int32 { return v.throttleFrom(6, m.ThrottleMillis) }
 
 // Throttle implements [ThrottledResponse].
-func (m *FindCoordinatorResponse) Throttle(v Version) int32 { return v.since(2, m.ThrottleMillis) }
+func (m *FindCoordinatorResponse) Throttle(v Version) int32 {
+	return v.throttleFrom(2, m.ThrottleMillis)
+}
 
 // Throttle implements [ThrottledResponse].
-func (m *ListGroupsResponse) Throttle(v Version) int32 { return v.since(2, m.ThrottleMillis) }
+func (m *ListGroupsResponse) Throttle(v Version) int32 { return v.throttleFrom(2, m.ThrottleMillis) }
 
 // Throttle implements [ThrottledResponse].
-func (m *OffsetFetchResponse) Throttle(v Version) int32 { return v.since(4, m.ThrottleMillis) }
+func (m *OffsetFetchResponse) Throttle(v Version) int32 { return v.throttleFrom(4, m.ThrottleMillis) }
 
 // Throttle implements [ThrottledResponse].
-func (m *DescribeConfigsResponse) Throttle(v Version) int32 { return v.since(2, m.ThrottleMillis) }
+func (m *DescribeConfigsResponse) Throttle(v Version) int32 {
+	return v.throttleFrom(2, m.ThrottleMillis)
+}
 
 // Throttle implements [ThrottledResponse].
-func (m *DescribeACLsResponse) Throttle(v Version) int32 { return v.since(1, m.ThrottleMillis) }
+func (m *DescribeACLsResponse) Throttle(v Version) int32 { return v.throttleFrom(1, m.ThrottleMillis) }
 
 // Throttle implements [ThrottledResponse].
 func (m *ListTransactionsResponse) Throttle(Version) int32 { return m.ThrottleMillis }
@@ -47,13 +53,17 @@ func (m *DescribeTransactionsResponse) Throttle(Version) int32 { return m.Thrott
 func (m *DescribeClusterResponse) Throttle(Version) int32 { return m.ThrottleMillis }
 
 // Throttle implements [ThrottledResponse].
-func (m *DescribeLogDirsResponse) Throttle(v Version) int32 { return v.since(1, m.ThrottleMillis) }
+func (m *DescribeLogDirsResponse) Throttle(v Version) int32 {
+	return v.throttleFrom(1, m.ThrottleMillis)
+}
 
 // Throttle implements [ThrottledResponse].
 func (m *ListPartitionReassignmentsResponse) Throttle(Version) int32 { return m.ThrottleMillis }
 
 // Throttle implements [ThrottledResponse].
-func (m *DescribeGroupsResponse) Throttle(v Version) int32 { return v.since(2, m.ThrottleMillis) }
+func (m *DescribeGroupsResponse) Throttle(v Version) int32 {
+	return v.throttleFrom(2, m.ThrottleMillis)
+}
 
 // Throttle implements [ThrottledResponse].
 func (m *ConsumerGroupDescribeResponse) Throttle(Version) int32 { return m.ThrottleMillis }

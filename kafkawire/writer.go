@@ -5,16 +5,15 @@ import (
 	"fmt"
 )
 
-// A checker gathers what speaks against encoding a message, before the first
-// byte is written. Like the reader it keeps the first objection.
+// A checker validates a message before the first byte of it is written. It keeps only the first error.
 type checker struct {
 	message string
 	version Version
 	err     error
 }
 
-// spoken refuses a version that the package does not speak. Every check begins with it.
-func (c *checker) spoken(key APIKey) {
+// requireSupported fails if the package doesn't support c.version of the API. Every check calls it first.
+func (c *checker) requireSupported(key APIKey) {
 	if !key.speaks(c.version) {
 		c.refuse("", fmt.Errorf("%w: %v is written in versions %v", ErrVersion, key, Supported(key)))
 	}
@@ -32,13 +31,13 @@ func (c *checker) string(field, s string) {
 	}
 }
 
-// A writer appends the fields of a message that was checked: it cannot fail.
+// A writer appends the fields of a message to dst. It can't fail, because a checker has already validated the message.
 type writer struct {
 	dst      []byte
 	flexible bool
 }
 
-func writeBody(dst []byte, key APIKey, v Version) writer {
+func newBodyWriter(dst []byte, key APIKey, v Version) writer {
 	return writer{dst: dst, flexible: key.flexible(v)}
 }
 
@@ -68,7 +67,6 @@ func (w *writer) string(s string) {
 	w.dst = append(w.dst, s...)
 }
 
-// nullString writes the string that is not there.
 func (w *writer) nullString() {
 	if w.flexible {
 		w.uvarint(0)
@@ -82,7 +80,7 @@ func (w *writer) bytes(b []byte) {
 	w.dst = append(w.dst, b...)
 }
 
-// array writes the length of an array, or of a byte array, which is the same.
+// array writes the length of an array or of a byte array. Both have the same format.
 func (w *writer) array(n int) {
 	if w.flexible {
 		w.uvarint(n + 1)
@@ -100,7 +98,7 @@ func (w *writer) int32s(list []int32) {
 	}
 }
 
-// tags ends a struct: no tagged field is ever sent.
+// tags ends a struct. In a flexible version, it writes an empty list of tagged fields, because coordsvc never sends any.
 func (w *writer) tags() {
 	if w.flexible {
 		w.dst = append(w.dst, 0)
