@@ -21,19 +21,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// streams has the standard streams of the process.
+// streams holds the standard streams of the process.
 type streams struct {
 	in       io.Reader
 	out, err io.Writer
 }
 
-// invocation has the arguments and the environment of a command.
+// An invocation holds everything that a command gets from its process, so that tests can supply their own.
 type invocation struct {
 	streams
-	ctx     context.Context // has the lifetime of the command
+	ctx     context.Context // is canceled by Ctrl-C or another signal to stop
 	program string
 	environ []string
-	network app.Network       // for the questions and for serve
+	network app.Network       // the network that the client commands and serve use
 	app     *kong.Application // the commands and their flags
 }
 
@@ -83,43 +83,47 @@ type command interface {
 // run runs the program and returns its exit code. args begins with the program's name.
 func run(ctx context.Context, args []string, std streams, environ []string, network app.Network) int {
 	inv := &invocation{streams: std, ctx: ctx, program: args[0], environ: environ, network: network}
-	printed := false // by --help or --version
+	printed := false // set when kong has printed the output of --help or --version
 	c := newCLI(args[1:]...)
 	parser, err := kong.New(c,
 		kong.Name("coordsvc"),
 		kong.Description(description),
 		kong.Writers(std.out, std.err),
 		kong.Exit(func(int) { printed = true }),
-		kong.KindMapper(reflect.String, kong.MapperFunc(text)),
-		kong.KindMapper(reflect.Int32, kong.MapperFunc(decimalNumber)),
-		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(duration)),
+		kong.KindMapper(reflect.String, kong.MapperFunc(decodeText)),
+		kong.KindMapper(reflect.Int32, kong.MapperFunc(decodeDecimal)),
+		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(decodeDuration)),
 		kong.Help(printHelp),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
 	)
 	if err != nil {
 		panic("coordsvc: the command line is malformed: " + err.Error())
 	}
+
 	inv.app = parser.Model
 	for i, arg := range args {
 		if !utf8.ValidString(arg) {
 			return inv.fail(failf(exitUsage, "argument %d, %q, is not UTF-8: Kafka's ids are UTF-8 text", i, arg))
 		}
 	}
+
 	words := args[1:]
 	if slices.Equal(words, []string{"help", "settings"}) {
 		printSettingsHelp(std.out, parser.Model)
 		return exitOK
 	}
+
 	if len(words) > 0 && words[0] == "help" {
 		words = append(slices.Clone(words[1:]), "--help")
 	}
-	words, err = joinBooleans(parser.Model, translate(parser.Model, words))
+	words, err = joinBooleans(parser.Model, replaceFamiliarWords(parser.Model, words))
 	if err != nil {
 		return inv.fail(err)
 	}
 	if len(words) == 0 {
 		return inv.fail(failf(exitUsage, "a command is missing; try coordsvc demo, or see coordsvc --help"))
 	}
+
 	parsed, err := parser.Parse(argumentsLast(parser.Model, words))
 	if printed {
 		return exitOK
@@ -127,6 +131,7 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 	if err != nil {
 		return inv.fail(usageError(err, words))
 	}
+
 	chosen, ok := parsed.Selected().Target.Addr().Interface().(command)
 	if !ok {
 		panic("coordsvc: " + parsed.Command() + " is no command")
@@ -137,39 +142,42 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 	return exitOK
 }
 
-// newCLI returns the commands. kong reads the flags of all commands at each start, and the settings are most of that
-// work. So if the first word is a command with settings, the other commands do not get theirs.
+// newCLI returns the command definitions for kong. kong parses the flag definitions of all commands at every start, and
+// the flags for settings are most of that work. So if the first word names a command that has settings, only that
+// command gets its flags for settings.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){
 		"serve": func() { c.Serve.settingsFlags = newSettingsFlags() },
 		"demo": func() {
 			c.Demo.settingsFlags = newSettingsFlags("pool", "lookup", "grpc", "http", "admin", "limits", "log", "shutdown")
-			c.Demo.ignore = []string{"kafka"} // the settings of a real cluster do not fit the built-in one
+			c.Demo.ignore = []string{"kafka"} // a real cluster's settings don't apply to the built-in cluster
 		},
-		"lookup":      func() { c.Lookup.lookupSettings = newLookupSettings() },
-		"explain":     func() { c.Explain.lookupSettings = newLookupSettings() },
-		"watch":       func() { c.Watch.lookupSettings = newLookupSettings() },
-		"brokers":     func() { c.Brokers.lookupSettings = newLookupSettings() },
-		"clusters":    func() { c.Clusters.lookupSettings = newLookupSettings() },
-		"partitions":  func() { c.Partitions.lookupSettings = newLookupSettings() },
-		"keys":        func() { c.Keys.lookupSettings = newLookupSettings() },
-		"ok-to-stop":  func() { c.OkToStop.lookupSettings = newLookupSettings() },
-		"is-whole":    func() { c.IsWhole.lookupSettings = newLookupSettings() },
+		"lookup":      func() { c.Lookup.clientFlags = newClientFlags() },
+		"explain":     func() { c.Explain.clientFlags = newClientFlags() },
+		"watch":       func() { c.Watch.clientFlags = newClientFlags() },
+		"brokers":     func() { c.Brokers.clientFlags = newClientFlags() },
+		"clusters":    func() { c.Clusters.clientFlags = newClientFlags() },
+		"partitions":  func() { c.Partitions.clientFlags = newClientFlags() },
+		"keys":        func() { c.Keys.clientFlags = newClientFlags() },
+		"ok-to-stop":  func() { c.OkToStop.clientFlags = newClientFlags() },
+		"is-whole":    func() { c.IsWhole.clientFlags = newClientFlags() },
 		"healthcheck": func() { c.Healthcheck.settingsFlags = newSettingsFlags("admin") },
 		"config":      func() { c.Config.settingsFlags = newSettingsFlags() },
 	}
+
 	if len(words) > 0 && addSettings[words[0]] != nil {
 		addSettings[words[0]]()
 		return c
 	}
+
 	for _, add := range addSettings {
 		add()
 	}
 	return c
 }
 
-// usageError translates an error of kong, and adds the command for help.
+// usageError rewords a parse error from kong, and adds the --help command to run.
 func usageError(err error, words []string) error {
 	help, message := "coordsvc --help", err.Error()
 	var parse *kong.ParseError
@@ -180,29 +188,32 @@ func usageError(err error, words []string) error {
 			message = withoutCommand(parse.Context.Model, message)
 		}
 	}
-	if word, ok := strings.CutPrefix(message, "unknown flag "); ok && guesses[word] != "" {
-		message += ": " + guesses[word]
+
+	if word, ok := strings.CutPrefix(message, "unknown flag "); ok && kafkaToolHints[word] != "" {
+		message += ": " + kafkaToolHints[word]
 	}
 	for i := 1; i < len(words); i++ {
 		if emptyFlag.MatchString(words[i-1]) && strings.HasPrefix(message, "unexpected argument "+words[i]) {
-			message = words[i-1] + " has a space before its value; remove the space" // the value may be a secret
+			// Replace kong's message, because it shows the value, which may be a secret.
+			message = words[i-1] + " has a space before its value; remove the space"
 		}
 	}
 	if m := noValue.FindStringSubmatch(message); m != nil {
 		message = m[1] + " needs a value"
-		if next := m[2]; next != "EOL" && next != "--" { // the user did not type these
+		if next := m[2]; next != "EOL" && next != "--" { // kong adds EOL, and argumentsLast adds "--"
 			message += ", and " + next + " comes next"
 		}
 	}
+
 	return failf(exitUsage, "%s (see %s)", message, help)
 }
 
-// withoutCommand returns a message for a first word that is not a command.
+// withoutCommand rewords kong's error message for a command line that doesn't begin with a valid command.
 func withoutCommand(app *kong.Application, message string) string {
 	if word, ok := strings.CutPrefix(message, "unexpected argument "); ok {
 		name, _, _ := strings.Cut(word, ",")
-		if guesses[name] != "" {
-			word = name + ": " + guesses[name]
+		if kafkaToolHints[name] != "" {
+			word = name + ": " + kafkaToolHints[name]
 		}
 		return "there is no command " + word
 	}
@@ -215,19 +226,20 @@ func withoutCommand(app *kong.Application, message string) string {
 	return message
 }
 
-// noValue matches kong's message for a flag without a value, which names kong's own tokens.
+// noValue matches kong's message for a flag without a value. usageError replaces that message, because it mentions
+// kong's internal tokens.
 var noValue = regexp.MustCompile(`^(--\S+): expected \S+ value but got "([^"]*)" \(`)
 
 var emptyFlag = regexp.MustCompile(`^--[a-z-]+=$`)
 
-// guesses explains flags of Kafka's tools that have no exact counterpart.
-var guesses = map[string]string{
+// kafkaToolHints says what to write instead of flags that people know from Kafka's own tools, but that coordsvc lacks.
+var kafkaToolHints = map[string]string{
 	"--group":            "the keys are arguments, as in lookup orders",
 	"--transactional-id": "the keys are arguments, as in lookup --type transaction ledger-1",
 }
 
-// text reads a flag or an argument, and accepts the words of its enum in any case.
-func text(ctx *kong.DecodeContext, target reflect.Value) error {
+// decodeText reads a string flag or argument. If the value is an enum, it is accepted in any letter case.
+func decodeText(ctx *kong.DecodeContext, target reflect.Value) error {
 	var given string
 	if err := ctx.Scan.PopValueInto("string", &given); err != nil {
 		return err
@@ -239,8 +251,8 @@ func text(ctx *kong.DecodeContext, target reflect.Value) error {
 	return nil
 }
 
-// decimalNumber reads a node id or a partition number. kong itself would read 010 as octal.
-func decimalNumber(ctx *kong.DecodeContext, target reflect.Value) error {
+// decodeDecimal reads a node id or a partition number. kong itself would read 010 as octal.
+func decodeDecimal(ctx *kong.DecodeContext, target reflect.Value) error {
 	var given string
 	if err := ctx.Scan.PopValueInto("number", &given); err != nil {
 		return err
@@ -255,8 +267,8 @@ func decimalNumber(ctx *kong.DecodeContext, target reflect.Value) error {
 	return nil
 }
 
-// duration reads a flag in the same way as the settings.
-func duration(ctx *kong.DecodeContext, target reflect.Value) error {
+// decodeDuration reads a duration flag with the same syntax as a duration in the settings.
+func decodeDuration(ctx *kong.DecodeContext, target reflect.Value) error {
 	var text string
 	if err := ctx.Scan.PopValueInto("duration", &text); err != nil {
 		return err
@@ -266,23 +278,23 @@ func duration(ctx *kong.DecodeContext, target reflect.Value) error {
 	return err
 }
 
-// settingsFlags has the flags of a command that reads settings.
+// settingsFlags holds the flags of a command that reads settings.
 type settingsFlags struct {
 	File settingsFile `name:"config" shared:"" placeholder:"FILE" help:"YAML file with settings. You can also set each one in the environment: --log-level is COORDSVC_LOG_LEVEL."`
 
-	Flags any `embed:""` // kong fills it, and flags reads it
+	Flags any `embed:""` // a struct with one field per setting; kong fills it, and the field flags reads it
 
 	flags    *config.Flags
 	listens  bool     // true if the command opens the ports
-	ignore   []string // sections without effect on the command
-	terminal bool     // true if the command has the user's own settings file, and one cluster
+	ignore   []string // the sections of the settings that don't affect the command
+	terminal bool     // true for client commands, which also read the user's personal settings file and use one cluster
 }
 
 // settingsFile is the flag --config.
 type settingsFile string
 
-// UnmarshalText refuses an empty name. A script passes one if its variable is not set, and
-// coordsvc would silently run without the file.
+// UnmarshalText rejects an empty file name. A script passes an empty name if its variable is unset, and coordsvc would
+// then silently run without the file.
 func (f *settingsFile) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
 		return errors.New("names no file")
@@ -291,7 +303,7 @@ func (f *settingsFile) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// newSettingsFlags returns the flags of the sections, or of all sections without an argument.
+// newSettingsFlags returns the flags for the given sections of the settings, or for all sections if none is given.
 func newSettingsFlags(sections ...string) settingsFlags {
 	flags := config.NewFlags(sections...)
 	return settingsFlags{Flags: flags.Fields(), flags: flags, listens: len(sections) == 0 || slices.Contains(sections, "http")}
@@ -302,12 +314,12 @@ func (f *settingsFlags) load(inv *invocation, require ...string) (*config.Loaded
 	loaded, err := config.Load(config.Sources{File: string(f.File), Personal: f.terminal, OneCluster: f.terminal,
 		Environ: inv.environ, Flags: f.flags, Listens: f.listens, Require: require, Ignore: f.ignore})
 	if err != nil {
-		printWarnings(inv, loaded) // they often name the cause
+		printWarnings(inv, loaded) // the warnings often explain the error
 	}
 	return loaded, wrongSettings(err)
 }
 
-// wrongSettings returns the failure for an error of the package config.
+// wrongSettings turns an error from package config into a usage error that lists each mistake. It returns nil for nil.
 func wrongSettings(err error) error {
 	if err == nil {
 		return nil
@@ -319,7 +331,7 @@ func wrongSettings(err error) error {
 	return failf(exitUsage, "%d settings are wrong:\n  %s", len(mistakes), strings.Join(mistakes, "\n  "))
 }
 
-// printWarnings prints the warnings of the settings, for commands without a log.
+// printWarnings prints the warnings about the settings to standard error. It is for commands that have no log.
 func printWarnings(inv *invocation, loaded *config.Loaded) {
 	for _, warning := range loaded.Warnings {
 		printWarning(inv.err, warning)

@@ -10,16 +10,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// The functions of this file change the words of the command line before kong reads them.
+// The functions in this file rewrite the command line before kong parses it.
 
-// Commands and flags that people know from other programs, with their names here.
+// These map command and flag names that people know from other programs to their names in coordsvc.
 var (
 	familiarCommands = map[string]string{"run": "serve", "start": "serve", "groups": "keys", "health": "is-whole"}
 	familiarFlags    = map[string]string{"--json": "--output=json"}
 )
 
-// translate replaces familiar commands and flags.
-func translate(app *kong.Application, words []string) []string {
+// replaceFamiliarWords rewrites the familiarCommands and familiarFlags in words to coordsvc's own names. For commands
+// that take brokers as arguments, it also turns "--broker 2" into the argument "2".
+func replaceFamiliarWords(app *kong.Application, words []string) []string {
 	words = slices.Clone(words)
 	command, at := commandOf(app, words)
 	if at >= 0 && familiarCommands[words[at]] != "" {
@@ -29,6 +30,7 @@ func translate(app *kong.Application, words []string) []string {
 	if command == nil || flagOf(command, "--output") == nil {
 		return words
 	}
+
 	for i := at + 1; i < len(words) && words[i] != "--"; i++ {
 		if takesNext(command, words[i]) {
 			i++
@@ -44,7 +46,7 @@ func translate(app *kong.Application, words []string) []string {
 	return words
 }
 
-// takesNodes reports whether brokers are the arguments of the command. Other commands name them with --broker.
+// takesNodes reports whether the command takes brokers as its arguments. Other commands select brokers with --broker.
 func takesNodes(command *kong.Node) bool {
 	return command.Name == "ok-to-stop" || command.Name == "is-whole"
 }
@@ -64,8 +66,8 @@ func argumentsLast(app *kong.Application, words []string) []string {
 	return slices.Concat(words[:at+1], flags, []string{"--"}, arguments)
 }
 
-// commandOf returns the command that the words name, or nil, and the position of the first
-// word that is not a flag, or -1.
+// commandOf finds the first word that is not a flag. It returns the command of that name, or nil if there is none, and
+// the word's index. The index is -1 if all words are flags.
 func commandOf(app *kong.Application, words []string) (command *kong.Node, at int) {
 	at = slices.IndexFunc(words, func(word string) bool { return !strings.HasPrefix(word, "-") })
 	if at < 0 {
@@ -98,8 +100,8 @@ func split(command *kong.Node, words []string) ([]string, []string) {
 	return flags, arguments
 }
 
-// takesNext reports whether the word is a flag whose value is the next word. It returns false
-// for an unknown flag, which kong refuses.
+// takesNext reports whether the word is a flag whose value is the next word. It returns false for an unknown flag, which
+// kong rejects later.
 func takesNext(command *kong.Node, word string) bool {
 	flag := flagOf(command, word)
 	return flag != nil && !flag.IsBool()
@@ -118,19 +120,21 @@ func flagOf(command *kong.Node, word string) *kong.Flag {
 	return nil
 }
 
-// joinBooleans accepts `--http-docs false`, where kong expects --http-docs=false. If the command
-// has arguments, the word may be one of them, so joinBooleans refuses true and false there.
+// joinBooleans rewrites `--http-docs false` to `--http-docs=false`, which is the form that kong expects. If the command
+// takes arguments, a "true" or "false" after a boolean flag could also be an argument, so joinBooleans returns an error.
 func joinBooleans(app *kong.Application, words []string) ([]string, error) {
 	command, at := commandOf(app, words)
 	if command == nil {
 		return words, nil
 	}
+
 	joined := slices.Clone(words[:at+1])
 	for i := at + 1; i < len(words); i++ {
 		word := words[i]
 		if word == "--" || i+1 == len(words) {
 			return append(joined, words[i:]...), nil
 		}
+
 		next := words[i+1]
 		value, boolean := spelling.Bool(next)
 		switch flag := flagOf(command, word); {
@@ -149,5 +153,6 @@ func joinBooleans(app *kong.Application, words []string) ([]string, error) {
 		}
 		joined = append(joined, word)
 	}
+
 	return joined, nil
 }

@@ -77,6 +77,6 @@ func TestTranslate(t *testing.T) {
 		"":                      "",
 		"--version start --x y": "--version serve --x y",
 	} {
-		require.Equal(t, want, strings.Join(translate(app.Model, strings.Fields(in)), " "), in)
+		require.Equal(t, want, strings.Join(replaceFamiliarWords(app.Model, strings.Fields(in)), " "), in)
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// The help of a question fits a screen, because the flags that all questions share have a page of their own.
+// The flags that all client commands share are on a separate page, "coordsvc help settings", so that each command's own
+// help fits on one screen.
 
 const helpWidth = 80
 
@@ -28,21 +29,23 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	command := ctx.Selected()
 	if command != nil && command.Name == "demo" {
 		for _, flag := range command.Flags {
-			flag.Hidden = flag.Hidden || isShared(flag) // the text of the demo names the few that matter
+			flag.Hidden = flag.Hidden || isShared(flag) // the demo's help text mentions the few that matter
 		}
 	}
-	if command == nil || !isQuestion(command) {
+	if command == nil || !isClientCommand(command) {
 		return kong.DefaultHelpPrinter(options, ctx)
 	}
+
 	var page strings.Builder
 	fmt.Fprintf(&page, "Usage: coordsvc %s %s\n\n%s\n", command.Name, synopsis(command), wrap(command.Help, helpWidth))
 	detail, exitCodes, _ := strings.Cut(command.Detail, "\n\nExit codes")
 	for paragraph := range strings.SplitSeq(detail, "\n\n") {
-		if !strings.HasPrefix(paragraph, "    ") { // examples keep their lines
+		if !strings.HasPrefix(paragraph, "    ") { // indented examples are not wrapped
 			paragraph = wrap(paragraph, helpWidth)
 		}
 		page.WriteString("\n" + paragraph + "\n")
 	}
+
 	var rows [][2]string
 	for _, argument := range command.Positional {
 		rows = append(rows, [2]string{argument.Summary(), argument.Help})
@@ -52,25 +55,28 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 			rows = append(rows, [2]string{flagUsage(flag), flag.Help})
 		}
 	}
+
 	page.WriteString("\n" + helpTable(rows) + "\n" + waysToConnect + "\n" + wrap("Exit codes"+exitCodes, helpWidth) + "\n")
 	_, err := io.WriteString(ctx.Stdout, page.String())
 	return err
 }
 
-func isQuestion(command *kong.Node) bool {
+// isClientCommand reports whether the command asks Kafka or a service, which is the case if it embeds clientFlags.
+func isClientCommand(command *kong.Node) bool {
 	_, ok := command.Target.Addr().Interface().(interface {
-		loadFitted(*invocation) (target, error)
+		loadCurrentTarget(*invocation) (target, error)
 	})
 	return ok
 }
 
 func isShared(flag *kong.Flag) bool { return flag.Group != nil || flag.Tag.Has("shared") }
 
-// printSettingsHelp prints coordsvc help settings.
+// printSettingsHelp prints the page "coordsvc help settings", which lists the flags that all client commands share.
 func printSettingsHelp(w io.Writer, app *kong.Application) {
 	fmt.Fprintln(w, wrap(settingsHelp, helpWidth))
+
 	titles, rows := []string{"Connection:"}, map[string][][2]string{}
-	for _, flag := range app.Children[slices.IndexFunc(app.Children, isQuestion)].Flags {
+	for _, flag := range app.Children[slices.IndexFunc(app.Children, isClientCommand)].Flags {
 		if flag.Hidden || !isShared(flag) {
 			continue
 		}
@@ -83,6 +89,7 @@ func printSettingsHelp(w io.Writer, app *kong.Application) {
 		}
 		rows[title] = append(rows[title], [2]string{flagUsage(flag), flag.Help})
 	}
+
 	for _, title := range titles {
 		fmt.Fprintf(w, "\n%s\n", title)
 		for _, row := range rows[title] {
@@ -91,7 +98,7 @@ func printSettingsHelp(w io.Writer, app *kong.Application) {
 	}
 }
 
-// helpTable returns names, and their texts in a second column.
+// helpTable formats rows as two columns: a flag or an argument, and its wrapped help text.
 func helpTable(rows [][2]string) string {
 	const indent, gap = "  ", 2
 	width := 0
@@ -107,7 +114,7 @@ func helpTable(rows [][2]string) string {
 	return text.String()
 }
 
-// wrap breaks a paragraph at blanks.
+// wrap breaks a paragraph at spaces, so that its lines fit the width.
 func wrap(paragraph string, width int) string {
 	var lines []string
 	for word := range strings.FieldsSeq(paragraph) {

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// A client answers the questions of all commands. Only client_connect.go knows whether it asks Kafka or a service.
-// The errors of calls are gRPC statuses.
+// A client makes the API calls of the client commands. Only client_connect.go knows whether the calls go to a running
+// service or are answered in this process. A failed call returns a gRPC status error.
 type client interface {
 	finder
 	ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error)
@@ -26,16 +26,17 @@ type finder interface {
 	FindCoordinators(context.Context, *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error)
 }
 
-// ask reads the settings, and runs call with a client and the timeout for its requests.
-func (c *lookupSettings) ask(inv *invocation, call func(context.Context, client, *durationpb.Duration) error) error {
-	t, err := c.loadFitted(inv)
+// ask reads the settings, connects to Kafka or to the service, and runs call with the client and the timeout to use.
+func (c *clientFlags) ask(inv *invocation, call func(context.Context, client, *durationpb.Duration) error) error {
+	t, err := c.loadCurrentTarget(inv)
 	if err != nil {
 		return err
 	}
 	return t.ask(inv, call)
 }
 
-// ask runs call with a client for the target, and the timeout for its requests.
+// ask connects to the target, and runs call with the client and the timeout to use. If call returns a gRPC status, ask
+// turns it into an error with an exit code.
 func (t target) ask(inv *invocation, call func(context.Context, client, *durationpb.Duration) error) error {
 	api, err := t.connect(inv)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/remote"
 )
 
-// targetFlags say whom a question goes to. The tag shared moves a flag from the help of each question
-// to coordsvc help settings.
+// targetFlags select the service or the cluster that a client command asks. A flag with the struct tag "shared" is
+// listed in "coordsvc help settings" instead of in the help of each command.
 type targetFlags struct {
 	Server    *string `shared:"" placeholder:"URL" help:"Query the coordsvc service at this REST URL instead of Kafka. Also COORDSVC_SERVER."`
 	TokenFile *string `shared:"" placeholder:"FILE" help:"File with the bearer token for the service. Also COORDSVC_TOKEN_FILE, or the token itself in COORDSVC_TOKEN."`
@@ -27,7 +27,7 @@ type targetFlags struct {
 	AllowPlainToken *bool `shared:"" help:"Don't warn if a token is sent over http://. Also COORDSVC_ALLOW_PLAIN_TOKEN."`
 }
 
-// given returns the flags on the command line by their names.
+// given returns the values of the flags that were set on the command line, by flag name.
 func (f *targetFlags) given() map[string]string {
 	given := map[string]string{}
 	for name, value := range map[string]*string{
@@ -43,21 +43,21 @@ func (f *targetFlags) given() map[string]string {
 	return given
 }
 
-// lookupSettings has the flags that all questions share.
-type lookupSettings struct {
+// clientFlags holds the flags that all client commands share.
+type clientFlags struct {
 	settingsFlags
 	targetFlags
 
 	Timeout *time.Duration `placeholder:"TIME" help:"Timeout of each call. Long lists, --wait and watch make several calls. Default: lookup.default-timeout, 5s."`
 }
 
-func newLookupSettings() lookupSettings {
+func newClientFlags() clientFlags {
 	flags := newSettingsFlags("kafka", "lookup", "log")
 	flags.terminal = true
-	return lookupSettings{settingsFlags: flags}
+	return clientFlags{settingsFlags: flags}
 }
 
-// A target has the settings of a question.
+// A target holds the loaded settings of a client command, which say what service or Kafka cluster the command asks.
 type target struct {
 	*config.Loaded
 
@@ -83,17 +83,18 @@ func loadTarget(inv *invocation, settings *settingsFlags, flags *targetFlags) (t
 	return target{all, terminal}, nil
 }
 
-// requireSomebody returns an error if the settings name neither a service nor brokers.
-func (t target) requireSomebody() error {
+// requireServiceOrBrokers returns an error if the settings name neither a service nor brokers.
+func (t target) requireServiceOrBrokers() error {
 	if t.isService() || len(t.Clusters()) > 0 {
 		return nil
 	}
 	return failf(exitUsage, "Name a cluster with --kafka-brokers HOST:PORT, or a coordsvc service with --server URL.")
 }
 
-// choose returns the settings for the current cluster. A service chooses among its clusters itself.
-func (t target) choose() (target, error) {
-	if err := t.requireSomebody(); err != nil || t.isService() {
+// chooseCluster narrows the settings to the selected cluster (see --cluster). If the target is a service, it returns t
+// unchanged, because the service selects the cluster itself.
+func (t target) chooseCluster() (target, error) {
+	if err := t.requireServiceOrBrokers(); err != nil || t.isService() {
 		return t, err
 	}
 	cluster := t.terminal.Cluster
@@ -109,20 +110,20 @@ func (t target) choose() (target, error) {
 	return target{chosen, t.terminal}, wrongSettings(err)
 }
 
-// loadFitted reads the settings for the current cluster.
-func (c *lookupSettings) loadFitted(inv *invocation) (target, error) {
+// loadCurrentTarget reads the settings, narrows them to the selected cluster, and applies --timeout.
+func (c *clientFlags) loadCurrentTarget(inv *invocation) (target, error) {
 	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)
 	if err != nil {
 		return t, err
 	}
-	if t, err = t.choose(); err != nil {
+	if t, err = t.chooseCluster(); err != nil {
 		return t, err
 	}
-	return t, c.fit(t.Loaded)
+	return t, c.applyTimeout(t.Loaded)
 }
 
-// fit adapts the timeouts to --timeout.
-func (c *lookupSettings) fit(loaded *config.Loaded) error {
+// applyTimeout makes --timeout, if given, the timeout of each call, and adjusts the other timeouts to match.
+func (c *clientFlags) applyTimeout(loaded *config.Loaded) error {
 	if c.Timeout != nil {
 		if *c.Timeout <= 0 {
 			return failf(exitUsage, "--timeout is %s; it must be greater than zero", *c.Timeout)
@@ -141,7 +142,7 @@ func (t target) connect(inv *invocation) (client, error) {
 			return nil, wrongSettings(err)
 		}
 		t.warnIfExposed(inv, service.TokenURL())
-		return &splitter{client: service, maxKeys: t.Lookup.MaxKeys, maxBytes: proxyBytes}, nil
+		return &splitter{client: service, maxKeys: t.Lookup.MaxKeys, maxBytes: maxBytesPerCall}, nil
 	}
 	logger, err := t.logger(inv)
 	if err != nil {
@@ -163,14 +164,15 @@ func (t target) warnIfExposed(inv *invocation, url string) {
 	}
 }
 
-// A directClient asks Kafka.
+// A directClient answers calls in this process by connecting to Kafka itself, without a running service.
 type directClient struct {
 	*app.Direct
 
 	warnings io.Writer
 }
 
-// Close warns if the command leaves a request behind, because the next run cannot know of it.
+// Close closes the connections. It warns if a request is still blocking a broker thread until ZooKeeper returns, because
+// the next run of the command can't know that, and would block another thread.
 func (c directClient) Close() {
 	if c.WaitsForZooKeeper() {
 		printWarning(c.warnings, "don't repeat this command while ZooKeeper is down, because each run blocks one of a broker's few request threads until ZooKeeper is back; "+
@@ -179,8 +181,8 @@ func (c directClient) Close() {
 	c.Direct.Close()
 }
 
-// logger returns a logger that is silent without the flag --log-level. The output shows every
-// error, and the level in a settings file is for the service.
+// logger returns a logger that is silent unless the flag --log-level is given. The command's output already shows every
+// error, and a log level in the settings file is meant for the service.
 func (t target) logger(inv *invocation) (*slog.Logger, error) {
 	if t.Origin("log.level").Source != config.SourceFlag {
 		return slog.New(slog.DiscardHandler), nil
@@ -188,7 +190,7 @@ func (t target) logger(inv *invocation) (*slog.Logger, error) {
 	return app.NewLogger(inv.err, t.Log)
 }
 
-// String says whom the questions go to.
+// String describes the service or the brokers that the command connects to.
 func (t target) String() string {
 	switch {
 	case t.isService():

@@ -11,18 +11,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/remote"
 )
 
-// proxyBytes is half of the body that nginx accepts by default.
-const proxyBytes = 512 << 10
+// maxBytesPerCall limits the size of the keys in one call to a service. It is half of the request body size that nginx
+// accepts by default, so that calls get through a proxy.
+const maxBytesPerCall = 512 << 10
 
-// A splitter looks up any number of keys, in calls that fit the limits. It learns lower limits from refusals.
+// A splitter is a client that splits a lookup of any number of keys into calls that fit maxKeys and maxBytes. If a call
+// is rejected as too large, the splitter lowers maxKeys and tries again.
 type splitter struct {
 	client
 
 	maxKeys  int
-	maxBytes int // of the keys of a call; 0 for no limit
+	maxBytes int // limits the total size of the keys in one call; 0 means no limit
 }
 
-// FindCoordinators joins the results. It fails if any call fails.
+// FindCoordinators looks up the keys in as many calls as needed, and merges the results. It fails if any call fails for
+// a reason that a smaller call can't fix.
 func (s *splitter) FindCoordinators(ctx context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	all, part := new(coordsvcv1.FindCoordinatorsResponse), proto.CloneOf(req)
 	for keys := req.GetKeys(); len(keys) > 0; {
@@ -42,7 +45,7 @@ func (s *splitter) FindCoordinators(ctx context.Context, req *coordsvcv1.FindCoo
 	return all, nil
 }
 
-// next returns the keys of the next call, at least one.
+// next returns as many of the leading keys as fit in one call, but at least one.
 func (s *splitter) next(keys []string) []string {
 	keys, size := keys[:min(len(keys), s.maxKeys)], 0
 	for i, key := range keys {
@@ -53,7 +56,8 @@ func (s *splitter) next(keys []string) []string {
 	return keys
 }
 
-// lowerLimit reports whether a call with fewer keys can succeed, and then lowers maxKeys.
+// lowerLimit lowers maxKeys if err says that a call with sent keys was too large. It reports whether it did, in which
+// case the caller should retry.
 func (s *splitter) lowerLimit(err error, sent int) bool {
 	info := errorInfo(err)
 	limit, _ := strconv.Atoi(info.GetMetadata()["limit"])

@@ -13,7 +13,7 @@ import (
 type brokersCmd struct {
 	Output string `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one node id per line."`
 
-	lookupSettings
+	clientFlags
 }
 
 // Help returns the text that kong shows under the usage.
@@ -28,22 +28,25 @@ If a lookup fails, start here. The command connects to each address in kafka.bro
 Exit codes: 0 every broker is up; 1 some are not, an address is wrong, or a disk has failed; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
-// Run prints the brokers after it has tried each one, or after the timeout.
+// Run prints the brokers, once coordsvc has tried to connect to each of them or the timeout has passed.
 func (c *brokersCmd) Run(inv *invocation) error {
-	loaded, err := c.loadFitted(inv)
+	loaded, err := c.loadCurrentTarget(inv)
 	if err != nil {
 		return err
 	}
+
 	app.ShortenRequests(loaded.Loaded)
 	api, err := loaded.connect(inv)
 	if err != nil {
 		return err
 	}
 	defer api.Close()
+
 	brokers, err := listBrokers(inv.ctx, api, loaded.Lookup.DefaultTimeout)
 	if err != nil {
 		return inv.callFailure(err)
 	}
+
 	names := func() []string { return nodeIDs(brokers) }
 	if err := inv.printList(c.Output, brokers, names, func(w io.Writer) error { return printBrokers(w, brokers) }); err != nil {
 		return err
@@ -52,12 +55,14 @@ func (c *brokersCmd) Run(inv *invocation) error {
 		printProblems(inv.err, "", brokers.GetProblems())
 		printGaps(inv.err, brokers.GetGaps())
 	}
+
 	up := 0
 	for _, b := range brokers.GetBrokers() {
 		if b.GetReachable() {
 			up++
 		}
 	}
+
 	fails := func(b *coordsvcv1.BrokerHealth) bool { return b.GetState() != "NOT_CHECKED" }
 	isFine := len(brokers.GetProblems()) == 0 && !mayLackBrokers(brokers) && !slices.ContainsFunc(brokers.GetBrokerHealth(), fails)
 	if err := reachableFailure(up, len(brokers.GetBrokers())); err != nil || isFine {
@@ -66,7 +71,8 @@ func (c *brokersCmd) Run(inv *invocation) error {
 	return &failure{code: exitFailed} // coordsvc cannot say that every broker is up
 }
 
-// listBrokers asks again while coordsvc reads which brokers are down, which takes seconds on a large cluster.
+// listBrokers calls ListBrokers, and repeats the call until the list is complete or the timeout has passed. The first
+// responses can be incomplete, because finding out which brokers are down takes seconds on a large cluster.
 func listBrokers(ctx context.Context, api client, timeout time.Duration) (*coordsvcv1.ListBrokersResponse, error) {
 	const pause = 250 * time.Millisecond
 	for end := time.Now().Add(timeout); ; {
@@ -82,7 +88,8 @@ func listBrokers(ctx context.Context, api client, timeout time.Duration) (*coord
 	}
 }
 
-// mayLackBrokers reports whether a request failed. A fact that ACLs hide is only a note.
+// mayLackBrokers reports whether the list may be incomplete because coordsvc could not check something. A check that
+// only lacks an ACL doesn't count: the command mentions it, but neither retries nor fails.
 func mayLackBrokers(list *coordsvcv1.ListBrokersResponse) bool {
 	return slices.ContainsFunc(list.GetGaps(), func(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl() == nil })
 }

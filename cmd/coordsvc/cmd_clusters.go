@@ -17,7 +17,7 @@ type clustersCmd struct {
 	Names  bool   `help:"The same as -o name."`
 	Output string `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one name per line, without a connection to Kafka."`
 
-	lookupSettings
+	clientFlags
 }
 
 // Help returns the text that kong shows under the usage.
@@ -32,23 +32,26 @@ To name your clusters, add a "clusters" section to the settings. Other commands 
 Exit codes: 0 every cluster can be reached; 1 some cannot, or an address is wrong; 2 wrong usage; 3 none can be reached.`
 }
 
-// Run prints the clusters after it has tried the brokers of each one, or after the timeout.
+// Run prints the clusters, once coordsvc has tried to connect to each of them or the timeout has passed.
 func (c *clustersCmd) Run(inv *invocation) error {
 	if c.Names {
 		c.Output = "name"
 	}
+
 	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)
 	if err != nil {
 		return err
 	}
-	find := c.ofSettings
+
+	find := c.listFromSettings
 	if t.isService() {
-		find = c.ofService
+		find = c.listFromService
 	}
 	list, wanted, err := find(inv, t)
 	if err != nil {
 		return err
 	}
+
 	err = inv.printList(c.Output, list, func() (names []string) {
 		for _, cluster := range list.GetClusters() {
 			if cluster.GetName() != "" {
@@ -60,6 +63,7 @@ func (c *clustersCmd) Run(inv *invocation) error {
 	if err != nil || c.Output == "name" {
 		return err
 	}
+
 	reachable, problems := 0, 0
 	for _, cluster := range list.GetClusters() {
 		if cluster.GetReachable() {
@@ -70,16 +74,17 @@ func (c *clustersCmd) Run(inv *invocation) error {
 			printProblems(inv.err, strings.TrimPrefix(cluster.GetName()+": ", ": "), cluster.GetProblems())
 		}
 	}
+
 	if err := reachableFailure(reachable, wanted); err != nil || problems == 0 {
 		return err
 	}
 	return &failure{code: exitFailed}
 }
 
-// ofService returns the clusters of a service, and their number. Only the flag --cluster shortens the
-// list, and the current cluster does not.
-func (c *clustersCmd) ofService(inv *invocation, t target) (*coordsvcv1.ListClustersResponse, int, error) {
-	if err := c.fit(t.Loaded); err != nil {
+// listFromService returns the clusters of a service, and their number. Only the flag --cluster narrows the list to one
+// cluster. A cluster that is selected in the environment or in the settings file doesn't.
+func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.ListClustersResponse, int, error) {
+	if err := c.applyTimeout(t.Loaded); err != nil {
 		return nil, 0, err
 	}
 	api, err := t.connect(inv)
@@ -102,20 +107,21 @@ func (c *clustersCmd) ofService(inv *invocation, t target) (*coordsvcv1.ListClus
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// ofSettings is ofService for the clusters in the settings. The list lacks those with wrong settings.
-func (c *clustersCmd) ofSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
-	if err := t.requireSomebody(); err != nil {
+// listFromSettings returns the clusters that the local settings define. wanted counts all selected clusters, including
+// any that are missing from the list because of an error, such as invalid settings.
+func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
+	if err := t.requireServiceOrBrokers(); err != nil {
 		return nil, 0, err
 	}
 	chosen := t.Clusters()
 	if c.named() && !c.Names {
-		if t, err = t.choose(); err != nil {
+		if t, err = t.chooseCluster(); err != nil {
 			return nil, 0, err
 		}
 		chosen = []*config.Loaded{t.Loaded}
 	}
 	if c.Output != "name" {
-		list, err = c.try(inv, chosen, t.terminal)
+		list, err = c.askAll(inv, chosen, t.terminal)
 		return list, len(chosen), err
 	}
 	list = new(coordsvcv1.ListClustersResponse)
@@ -125,13 +131,15 @@ func (c *clustersCmd) ofSettings(inv *invocation, t target) (list *coordsvcv1.Li
 	return list, len(chosen), nil
 }
 
-// try asks all clusters at the same time. It prints the errors of single clusters, and returns the others.
-func (c *clustersCmd) try(inv *invocation, chosen []*config.Loaded, terminal *config.Terminal) (*coordsvcv1.ListClustersResponse, error) {
+// askAll connects to all chosen clusters in parallel, and returns their states. If a cluster fails with an error, askAll
+// prints the error and leaves that cluster out of the list.
+func (c *clustersCmd) askAll(inv *invocation, chosen []*config.Loaded, terminal *config.Terminal) (*coordsvcv1.ListClustersResponse, error) {
 	for _, loaded := range chosen {
-		if err := c.fit(loaded); err != nil {
+		if err := c.applyTimeout(loaded); err != nil {
 			return nil, err
 		}
 	}
+
 	lists, errs := make([]*coordsvcv1.ListClustersResponse, len(chosen)), make([]error, len(chosen))
 	var trying sync.WaitGroup
 	for i, loaded := range chosen {
@@ -150,6 +158,7 @@ func (c *clustersCmd) try(inv *invocation, chosen []*config.Loaded, terminal *co
 	if inv.ctx.Err() != nil {
 		return nil, errInterrupted
 	}
+
 	all := new(coordsvcv1.ListClustersResponse)
 	for i, list := range lists {
 		if errs[i] != nil {

@@ -38,7 +38,7 @@ var completionFiles embed.FS
 var completions = template.Must(template.New("").Funcs(template.FuncMap{
 	"quote": quoteForShell,
 	"join":  func(words []string) string { return strings.Join(words, " ") },
-	// zsh gives brackets and colons in a description a meaning.
+	// Brackets and colons are special characters in a zsh description, so they must be escaped.
 	"zsh": func(text string) string { return strings.NewReplacer(`[`, `\[`, `]`, `\]`, `:`, `\:`).Replace(text) },
 }).ParseFS(completionFiles, "completion/*"))
 
@@ -50,7 +50,7 @@ func printCompletion(w io.Writer, shell string, app *kong.Application) error {
 	return completions.ExecuteTemplate(w, shell, commands)
 }
 
-// completedCommand has the data of a command for the scripts.
+// A completedCommand describes one command for the templates of the completion scripts.
 type completedCommand struct {
 	Name, Help string
 	Flags      []completedFlag
@@ -60,13 +60,13 @@ type completedCommand struct {
 type completedFlag struct {
 	Name, Short string // without dashes; Short can be empty
 	Help        string
-	Takes       string   // name of the value, or "" for a flag without one
+	Takes       string   // the placeholder for the flag's value, or "" if it takes none
 	Values      []string // allowed values
 	File        bool     // the value names a file
 	Cluster     bool     // the value names a cluster
 }
 
-// Words returns the flag with its dashes, long and short.
+// Words returns the flag as the user types it: "--name", and also "-n" if it has a short form.
 func (f completedFlag) Words() []string {
 	if f.Short == "" {
 		return []string{"--" + f.Name}

@@ -35,24 +35,27 @@ Examples:
     COORDSVC_KAFKA_BROKERS=kafka-1.example:9092 coordsvc config`
 }
 
-// Run prints the settings even if some are invalid, because they help to find the cause.
+// Run prints the settings even if some are invalid, because seeing them helps the user to find the mistake.
 func (c *configCmd) Run(inv *invocation) error {
 	if c.Terminal || len(c.given()) > 0 {
 		return c.showTerminal(inv)
 	}
+
 	loaded, mistakes := c.load(inv, requiredToServe...)
-	if mistakes == nil { // load has printed them otherwise
+	if mistakes == nil { // after an error, load has already printed the warnings
 		printWarnings(inv, loaded)
 	}
 	if err := printSettings(inv, c.Output, loaded.Entries()); err != nil {
 		return err
 	}
+
 	if mistakes != nil {
 		if terminal, _ := loaded.Terminal(nil); terminal.Server.Value != "" {
 			fmt.Fprintln(inv.err, "hint: these settings apply to serve; for the other commands, run coordsvc config --terminal")
 		}
 		return mistakes
 	}
+
 	warnings, err := app.Check(loaded, thisBuild().Build)
 	if err != nil {
 		return err
@@ -64,15 +67,16 @@ func (c *configCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// showTerminal prints the settings of the terminal, and the other settings of the questions unless they
-// have their defaults.
+// showTerminal implements --terminal. It prints the settings that only client commands have, such as the service URL,
+// followed by those lookup and Kafka settings that apply and that the user has set.
 func (c *configCmd) showTerminal(inv *invocation) error {
 	c.terminal, c.listens = true, false
 	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)
 	if err != nil {
 		return err
 	}
-	t, mistakes := t.choose()
+	t, mistakes := t.chooseCluster()
+
 	entries := t.terminal.Entries()
 	for _, e := range t.Entries() {
 		used := e.Section() == "lookup" || e.Section() == "kafka" && !t.isService() && e.Cluster == t.Cluster
@@ -86,8 +90,9 @@ func (c *configCmd) showTerminal(inv *invocation) error {
 	if err := cmp.Or(printSettings(inv, c.Output, entries), mistakes); err != nil {
 		return err
 	}
+
 	if t.isService() {
-		api, err := t.connect(inv) // which checks the URL and the files, and does not connect yet
+		api, err := t.connect(inv) // only validates the URL and the files; it opens no connection yet
 		if err != nil {
 			return err
 		}
@@ -97,16 +102,16 @@ func (c *configCmd) showTerminal(inv *invocation) error {
 	return nil
 }
 
-// warnListen warns about addresses that this machine does not have. It is not an error,
-// because people also check the settings of other machines. It tries a free port, because
-// the service may be running.
+// warnListen warns about each listen address that this machine doesn't have. That is not an error, because people also
+// check settings that are meant for other machines. The test listens on a free port instead of the configured one,
+// because the service may already be running.
 func warnListen(inv *invocation, loaded *config.Loaded) {
 	for _, listener := range []struct{ path, address string }{
 		{"grpc.address", loaded.GRPC.Address}, {"http.address", loaded.HTTP.Address}, {"admin.address", loaded.Admin.Address},
 	} {
 		host, _, err := net.SplitHostPort(listener.address)
 		if err != nil {
-			continue // Load has refused it
+			continue // config.Load has already validated the address
 		}
 		opened, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 		if err != nil {
@@ -149,6 +154,7 @@ func settingsTable(w io.Writer, s style, entries []config.Entry) error {
 	if err := table.Flush(); err != nil {
 		return err
 	}
+
 	for i, line := range strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n") {
 		if i == 0 || entries[i-1].Origin.Source == config.SourceDefault {
 			line = s.faint(line)
@@ -160,11 +166,11 @@ func settingsTable(w io.Writer, s style, entries []config.Entry) error {
 	return nil
 }
 
-// settingsYAML writes a settings file. Secrets and settings without a value are comments. YAML
-// knows all escapes of Go's strings, which also hide control and direction characters.
+// settingsYAML writes the entries as a settings file. Secrets and settings without a value are commented out. Strings
+// are quoted as in Go, which YAML can read, and which escapes control characters and bidirectional marks.
 func settingsYAML(w io.Writer, entries []config.Entry) error {
 	var b strings.Builder
-	var groups []string // of the last setting
+	var groups []string // the YAML keys under which the previous setting was nested
 	for _, e := range entries {
 		path := e.Keys()
 		groups = config.OpenGroups(&b, groups, path[:len(path)-1])

@@ -37,7 +37,7 @@ Examples:
     coordsvc demo --http-address 127.0.0.1:18080 --log-level info`
 }
 
-// demoKeys has group ids with coordinators on all three brokers.
+// demoKeys are group ids whose coordinators are spread over all three brokers.
 var demoKeys = []string{"orders", "payments", "shipping", "invoices", "search-index"}
 
 // Run starts the cluster and the service, shows what they do, and waits for Ctrl-C.
@@ -86,9 +86,9 @@ func (c *demoCmd) Run(inv *invocation) error {
 	return errors.Join(err, <-stopped)
 }
 
-// demoSettings changes the defaults for a demo: ports that only this machine can reach, or free
-// ones if they are in use, no log between the lines to copy, and no delay after Ctrl-C. It
-// returns a message for each changed port.
+// demoSettings adapts the defaults to a demo. The service listens only on 127.0.0.1, and on a free port if the default
+// port is in use. It logs only warnings and errors, so that the log doesn't bury the commands to copy, and it stops
+// without a delay after Ctrl-C. demoSettings returns a message for each port that it had to change.
 func demoSettings(loaded *config.Loaded) []string {
 	var moved []string
 	given := func(path string) bool { return loaded.Origin(path).Source != config.SourceDefault }
@@ -98,6 +98,7 @@ func demoSettings(loaded *config.Loaded) []string {
 	if !given("shutdown.drain-delay") {
 		loaded.Shutdown.DrainDelay = 0
 	}
+
 	for _, listener := range []struct {
 		path, name string
 		address    *string
@@ -111,15 +112,16 @@ func demoSettings(loaded *config.Loaded) []string {
 		}
 		usual := "127.0.0.1" + *listener.address
 		*listener.address = usual
-		if taken(usual) {
+		if isAddressInUse(usual) {
 			*listener.address = "127.0.0.1:0"
 			moved = append(moved, listener.name+" does not use its default port, because "+usual+" is in use")
 		}
 	}
+
 	return moved
 }
 
-func taken(address string) bool {
+func isAddressInUse(address string) bool {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return true
@@ -174,21 +176,22 @@ func exportLine(rest string) string {
 	return line + " PATH=" + shell.Quote(filepath.Dir(own)) + `:"$PATH"`
 }
 
-// demoLines returns commands to copy. Each works in a POSIX shell as it is.
+// demoLines returns example commands for the user to copy. Each one works unchanged in a POSIX shell.
 func demoLines(own, grpcurl string, open *app.Service, loaded *config.Loaded) []string {
 	rest := dialable(open.HTTPAddr())
 	lines := []string{
 		fmt.Sprintf("curl 'http://%s/v1/coordinators/GROUP/orders'", rest),
 		fmt.Sprintf("%s lookup --kafka-brokers %s orders payments", own, loaded.Kafka.Brokers[0]),
 	}
-	if loaded.GRPC.Reflection { // which grpcurl needs
+	if loaded.GRPC.Reflection { // grpcurl needs server reflection
 		lines = append(lines, fmt.Sprintf(`%s -plaintext -emit-defaults -d '{"keys":["orders","payments"]}' %s coordsvc.v1.CoordinatorService/FindCoordinators`,
 			grpcurl, shell.Quote(dialable(open.GRPCAddr()))))
 	}
 	return lines
 }
 
-// grpcurlCommand returns a command that runs grpcurl, installed or not.
+// grpcurlCommand returns a command that runs grpcurl. If grpcurl is not installed but Go is, the command uses the go
+// tool.
 func grpcurlCommand() string {
 	if _, err := exec.LookPath("grpcurl"); err == nil {
 		return "grpcurl"
@@ -196,13 +199,13 @@ func grpcurlCommand() string {
 	if _, err := exec.LookPath("go"); err != nil {
 		return "grpcurl"
 	}
-	if _, err := os.Stat("tools/grpcurl/go.mod"); err == nil { // in the repository
+	if _, err := os.Stat("tools/grpcurl/go.mod"); err == nil { // the working directory is a checkout of coordsvc
 		return "go -C tools/grpcurl tool grpcurl"
 	}
 	return "go run github.com/fullstorydev/grpcurl/cmd/grpcurl@latest"
 }
 
-// dialable returns the address at which this machine reaches its own port.
+// dialable returns an address at which this machine can reach the listener, such as 127.0.0.1:8080 for 0.0.0.0:8080.
 func dialable(listening net.Addr) string {
 	address, err := localAddress(listening.String())
 	if err != nil {
@@ -211,8 +214,8 @@ func dialable(listening net.Addr) string {
 	return address
 }
 
-// goRun matches the programs that go run builds. The first run uses a temporary folder, and
-// later ones use the build cache.
+// goRun matches the path of a binary that "go run" has built. The first run uses a temporary directory, and later runs
+// use the build cache.
 var goRun = regexp.MustCompile(`/(b001/exe|[0-9a-f]{64}-d)/[^/]+$`)
 
 // ownCommand returns a command that runs this program again.

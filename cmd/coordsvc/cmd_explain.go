@@ -23,10 +23,10 @@ type explainCmd struct {
 
 	Keys []string `arg:"" name:"key" help:"The keys. Pass - to read them from standard input, one per line."`
 
-	lookupSettings
+	clientFlags
 }
 
-// Help is shown by kong under the usage.
+// Help returns the text that kong shows under the usage.
 func (explainCmd) Help() string {
 	return `Examples:
 
@@ -47,6 +47,7 @@ func (c *explainCmd) Run(inv *invocation) error {
 		return err
 	}
 	printHints(inv.err, keys)
+
 	var resp *coordsvcv1.FindCoordinatorsResponse
 	err = c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
 		resp, err = api.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{KeyType: c.Type.api, Keys: texts(keys), Timeout: timeout, Explain: true})
@@ -55,6 +56,7 @@ func (c *explainCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
+
 	printWarning(inv.err, resp.GetWarning())
 	if err := inv.printList(c.Output, resp, nil, func(w io.Writer) error { return printExplanations(w, resp.GetResults()) }); err != nil {
 		return err
@@ -62,6 +64,7 @@ func (c *explainCmd) Run(inv *invocation) error {
 	if c.Output != "json" && slices.ContainsFunc(resp.GetResults(), lacksDetails) {
 		fmt.Fprintln(inv.err, "could not check whether the groups read all of their topics: explain at most 20 groups in one call")
 	}
+
 	for _, result := range resp.GetResults() {
 		if !c.passes(result.GetExplanation()) {
 			return &failure{code: exitFailed} // the output says what is wrong
@@ -70,13 +73,15 @@ func (c *explainCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// lacksDetails reports whether the call had too many keys for the members and the topics of a group.
+// lacksDetails reports whether a group has members that the result doesn't list. The service omits a group's members and
+// topics if the call has too many keys.
 func lacksDetails(result *coordsvcv1.CoordinatorResult) bool {
 	d := result.GetExplanation().GetDescription()
 	return d.GetMemberCount() > 0 && len(d.GetMembers()) == 0
 }
 
-// passes reports whether a key allows the exit code 0. A warning never counts.
+// passes reports whether a key's explanation is good enough for exit code 0. Warnings never make a key fail, even with
+// --strict.
 func (c *explainCmd) passes(e *coordsvcv1.Explanation) bool {
 	served := e.GetFinding() == "SERVING"
 	if !served || !c.Strict {
@@ -139,21 +144,24 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation, printed once) erro
 	return table.Flush()
 }
 
-// printDescription prints nothing for a key that does not exist, because the message says that.
+// printDescription prints the state, topics and members of a key. It prints nothing if the key doesn't exist, because
+// the explanation's message already says so.
 func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) error {
 	if !d.GetExists() {
 		return nil
 	}
+
 	printf(w, "\nState: %s\n", cmp.Or(d.GetSummary(), d.GetState(), "not known"))
 	if d.GetAssignor() != "" {
 		printf(w, "Assignor: %s\n", displayKey(d.GetAssignor()))
 	}
-	if isGroup := d.GetType() != ""; isGroup && len(d.GetTopics()) > 0 { // the summary has the topics of a transaction
+	if isGroup := d.GetType() != ""; isGroup && len(d.GetTopics()) > 0 { // a transaction's summary already names its topics
 		printf(w, "Topics: %s\n", topicsText(d))
 	}
 	if len(d.GetMembers()) == 0 {
 		return nil
 	}
+
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	work := "PARTITIONS"
 	if d.GetType() == "streams" {
@@ -181,7 +189,7 @@ func topicsText(d *coordsvcv1.KeyDescription) string {
 	return strings.Join(names, ", ")
 }
 
-// workText returns the number of partitions of a member, and its state.
+// workText returns the table cell with a member's number of partitions or tasks, followed by its state if it has one.
 func workText(m *coordsvcv1.Member) string {
 	if m.Partitions == nil {
 		return none

@@ -39,10 +39,12 @@ func (c *healthcheckCmd) Run(inv *invocation) error {
 	if c.Timeout <= 0 {
 		return failf(exitUsage, "--timeout is %s; it must be greater than zero", c.Timeout)
 	}
+
 	address, err := localAddress(loaded.Admin.Address)
 	if err != nil {
 		return err
 	}
+
 	page := "/livez"
 	if c.Ready {
 		page = "/readyz"
@@ -53,6 +55,7 @@ func (c *healthcheckCmd) Run(inv *invocation) error {
 		}
 		page += "?cluster=" + url.QueryEscape(c.Cluster)
 	}
+
 	return c.ask(inv, "http://"+address+page)
 }
 
@@ -70,7 +73,7 @@ func (c *healthcheckCmd) ask(inv *invocation, url string) error {
 		return failf(exitFailed, "the service does not respond: %s; check that it is running, and that it has the same admin.address (--admin-address)", err)
 	}
 	defer response.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(response.Body, 512)) // for the message only
+	body, _ := io.ReadAll(io.LimitReader(response.Body, 512)) // the body is only printed, so a read error doesn't matter
 	if response.StatusCode != http.StatusOK {
 		return failf(exitFailed, "%s answered %s: %s", url, displayText(response.Status), displayText(strings.TrimSpace(string(body))))
 	}
@@ -78,7 +81,8 @@ func (c *healthcheckCmd) ask(inv *invocation, url string) error {
 	return err
 }
 
-// localAddress returns the address at which this machine reaches its own port.
+// localAddress turns a listen address into an address that this machine can connect to, by replacing a wildcard host
+// with the loopback address.
 func localAddress(listen string) (string, error) {
 	host, port, err := net.SplitHostPort(listen)
 	if err != nil {

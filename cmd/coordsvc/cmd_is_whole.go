@@ -14,10 +14,10 @@ type isWholeCmd struct {
 	Nodes []string `arg:"" optional:"" name:"broker" help:"Node ids or hosts that must be up, even if they have no replicas."`
 
 	gateFlags
-	lookupSettings
+	clientFlags
 }
 
-// Help is shown by kong under the usage.
+// Help returns the text that kong shows under the usage.
 func (isWholeCmd) Help() string {
 	return `Examples:
 
@@ -30,7 +30,7 @@ A cluster is healthy if every broker that has replicas is up, all replicas are i
 Exit codes: 0 healthy; 1 not healthy, or coordsvc cannot tell; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
-// Run asks once, or until the cluster is healthy.
+// Run checks once whether the cluster is healthy. With --wait, it keeps checking until the cluster has stayed healthy.
 func (c *isWholeCmd) Run(inv *invocation) error {
 	g, err := c.gate(inv.err)
 	if err != nil {
@@ -43,7 +43,7 @@ func (c *isWholeCmd) Run(inv *invocation) error {
 		return err
 	}
 	printBrokerHints(inv.err, req.GetNodeIds())
-	answer, err := g.run(inv, &c.lookupSettings, func(ctx context.Context, api client, timeout *durationpb.Duration) (gateAnswer, error) {
+	answer, err := g.run(inv, &c.clientFlags, func(ctx context.Context, api client, timeout *durationpb.Duration) (gateAnswer, error) {
 		req.Timeout = timeout
 		return api.IsWhole(ctx, req)
 	})

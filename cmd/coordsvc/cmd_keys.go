@@ -25,10 +25,10 @@ type keysCmd struct {
 	State     []string `placeholder:"STATE" help:"List only keys in this state, such as Stable, Empty or Ongoing. Repeat the flag for more states."`
 	Output    string   `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one key per line."`
 
-	lookupSettings
+	clientFlags
 }
 
-// Help is shown by kong under the usage.
+// Help returns the text that kong shows under the usage.
 func (keysCmd) Help() string {
 	return `Examples:
 
@@ -43,12 +43,14 @@ Exit codes: 0 listed; 1 the list is incomplete, or the cluster has no key of thi
 // Run lists all keys.
 func (c *keysCmd) Run(inv *invocation) error {
 	printBrokerHints(inv.err, c.Broker)
+
 	var all *coordsvcv1.ListKeysResponse
 	err := c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
 		all, err = allKeys(ctx, api.ListKeys, &coordsvcv1.ListKeysRequest{
 			KeyType: c.Type.api, NodeIds: c.Broker, Partitions: c.Partition, Contains: c.Contains, States: c.State, Timeout: timeout, PageSize: keysPerPage,
 		})
-		if wrongField(err) == "node_ids" { // an argument of other commands
+		// lookupFailure names no flag for node_ids, because other commands take node ids as arguments.
+		if wrongField(err) == "node_ids" {
 			return failf(exitUsage, "--broker: %s", lookupFailure(err))
 		}
 		return err
@@ -56,6 +58,7 @@ func (c *keysCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
+
 	var names []string
 	if c.Output == "name" {
 		names = keyNames(all.GetKeys())
@@ -69,6 +72,7 @@ func (c *keysCmd) Run(inv *invocation) error {
 	if c.Output == "table" && len(all.GetKeys()) == 0 {
 		fmt.Fprintln(inv.err, "Found no "+c.sought()+".")
 	}
+
 	switch left := len(all.GetKeys()) - len(names); {
 	case all.GetIncomplete():
 		return failf(exitFailed, "the list is incomplete")
@@ -79,7 +83,7 @@ func (c *keysCmd) Run(inv *invocation) error {
 	}
 }
 
-// sought names what the command looks for.
+// sought describes what the command was asked to list, for the message "Found no ...".
 func (c *keysCmd) sought() string {
 	what := "group"
 	if c.Type.api == coordsvcv1.KeyType_TRANSACTION {
@@ -91,7 +95,8 @@ func (c *keysCmd) sought() string {
 	return what
 }
 
-// keyNames leaves out the keys that standard input would read as other keys.
+// keyNames returns the keys for -o name, which prints one per line. It leaves out any key that would not survive being
+// piped into another command, such as a key with a line break.
 func keyNames(keys []*coordsvcv1.CoordinatedKey) (names []string) {
 	for _, key := range keys {
 		if name := key.GetKey(); name != "" && !strings.Contains(name, "\n") && !strings.HasSuffix(name, "\r") && !strings.HasPrefix(name, "\ufeff") {
@@ -101,10 +106,10 @@ func keyNames(keys []*coordsvcv1.CoordinatedKey) (names []string) {
 	return names
 }
 
-// keysPerPage is the largest page, so that a long list needs few calls.
+// keysPerPage is the largest page size that the API allows, so that a long list needs few calls.
 const keysPerPage = 10_000
 
-// allKeys joins the pages.
+// allKeys fetches every page of the list, and merges the pages into one response that is sorted by key.
 func allKeys(ctx context.Context, list func(context.Context, *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error), req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
 	all := new(coordsvcv1.ListKeysResponse)
 	for {
@@ -112,6 +117,7 @@ func allKeys(ctx context.Context, list func(context.Context, *coordsvcv1.ListKey
 		if err != nil {
 			return nil, err
 		}
+
 		all.Keys = append(all.Keys, page.GetKeys()...)
 		all.Incomplete = all.GetIncomplete() || page.GetIncomplete()
 		for _, what := range page.GetNotSeen() {
@@ -124,10 +130,12 @@ func allKeys(ctx context.Context, list func(context.Context, *coordsvcv1.ListKey
 				all.Gaps = append(all.Gaps, gap)
 			}
 		}
+
 		if req.PageToken = page.GetNextPageToken(); req.GetPageToken() == "" {
 			break
 		}
 	}
+
 	slices.SortFunc(all.Keys, func(a, b *coordsvcv1.CoordinatedKey) int { return cmp.Compare(a.GetKey(), b.GetKey()) })
 	all.TotalSize = uint32(len(all.GetKeys()))
 	return all, nil

@@ -18,7 +18,7 @@ type lookupCmd struct {
 
 	Keys []string `arg:"" optional:"" name:"key" help:"Keys to look up. Pass - to read them from standard input, one per line."`
 
-	lookupSettings
+	clientFlags
 }
 
 // Help returns the text that kong shows under the usage.
@@ -44,7 +44,7 @@ type keyType struct {
 	api  coordsvcv1.KeyType
 }
 
-// UnmarshalText reads a name of the API in any case.
+// UnmarshalText reads group, transaction or share, in any letter case.
 func (t *keyType) UnmarshalText(text []byte) error {
 	switch strings.ToLower(spelling.Plain(string(text))) {
 	case "group":
@@ -61,7 +61,7 @@ func (t *keyType) UnmarshalText(text []byte) error {
 
 // Run looks up the keys.
 func (c *lookupCmd) Run(inv *invocation) error {
-	loaded, err := c.loadFitted(inv)
+	loaded, err := c.loadCurrentTarget(inv)
 	if err != nil {
 		return err
 	}
@@ -77,17 +77,17 @@ func (c *lookupCmd) Run(inv *invocation) error {
 
 	out := bufio.NewWriter(inv.out)
 	run := bulkLookup{
-		service:  api,
-		readOnly: c.ReadOnly,
-		keyType:  c.Type.api,
-		timeout:  loaded.Lookup.DefaultTimeout,
-		strict:   c.Timeout != nil,
-		maxKeys:  loaded.Lookup.MaxKeys,
-		printer:  newPrinter(c.Output, c.Type.api, out, styleFor(inv.out, inv.environ)),
-		flush:    out.Flush,
-		progress: newProgress(inv.err, isTerminal(inv.err), len(keys)),
-		complete: c.Output == "json",
-		warn:     warnOnce(inv.err),
+		service:       api,
+		readOnly:      c.ReadOnly,
+		keyType:       c.Type.api,
+		timeout:       loaded.Lookup.DefaultTimeout,
+		strictTimeout: c.Timeout != nil,
+		maxKeys:       loaded.Lookup.MaxKeys,
+		printer:       newPrinter(c.Output, c.Type.api, out, styleFor(inv.out, inv.environ)),
+		flush:         out.Flush,
+		progress:      newProgress(inv.err, isTerminal(inv.err), len(keys)),
+		printEveryKey: c.Output == "json",
+		warn:          warnOnce(inv.err),
 	}
 	failed, err := run.do(inv.ctx, keys)
 	if err != nil {
@@ -95,7 +95,7 @@ func (c *lookupCmd) Run(inv *invocation) error {
 	}
 	printHints(inv.err, keys)
 	if failed > 0 {
-		return &failure{code: exitFailed} // the output shows which
+		return &failure{code: exitFailed} // the output already shows which keys failed
 	}
 	return nil
 }

@@ -20,52 +20,57 @@ type bulkLookup struct {
 	readOnly bool
 	keyType  coordsvcv1.KeyType
 	timeout  time.Duration
-	// strict ends each call at the timeout. Otherwise, a large call continues while brokers answer.
-	strict   bool
-	maxKeys  int
-	printer  printer
-	flush    func() error
-	progress *progress
-	// complete prints a result for each key even if no broker can be reached.
-	complete bool
-	warn     func(string) // may be nil
+	// strictTimeout makes the timeout final. If it is false, a large call retries its keys for as long as that makes
+	// progress.
+	strictTimeout bool
+	maxKeys       int
+	printer       printer
+	flush         func() error
+	progress      *progress
+	// printEveryKey prints a result for each key even if the first call fails as a whole, such as when no broker is
+	// reachable.
+	printEveryKey bool
+	warn          func(string) // may be nil
 }
 
-// lostParts is the number of failed calls in a row after which all remaining keys fail.
-// Otherwise, a million keys could wait for an hour.
-const lostParts = 3
+// maxFailedCalls is how many calls may fail in a row before all remaining keys fail without being sent. Without this
+// limit, a lookup of a million keys could spend an hour on timeouts.
+const maxFailedCalls = 3
 
-// do looks up the keys and returns how many failed. If the first call fails as a whole, do returns
-// its error, and prints results only for b.complete. If a later call fails, its keys fail, and do
-// continues with the next call.
+// do looks up the keys, and returns how many failed. If the first call fails as a whole, do returns that error, and
+// prints results only if b.printEveryKey is set. If a later call fails, only its keys fail, and do continues with the
+// next call.
 func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
-	failed, lost := 0, 0
+	failed, failedCalls := 0, 0
 	var response *coordsvcv1.FindCoordinatorsResponse
 	var err error
+
 	for done := 0; done < len(keys); {
 		part := texts(keys[done:min(done+b.maxKeys, len(keys))])
-		if lost < lostParts {
-			stop := b.progress.waiting(done, failed)
+		if failedCalls < maxFailedCalls {
+			stop := b.progress.showWhileWaiting(done, failed)
 			response, err = b.ask(ctx, part)
 			stop()
 		}
+
 		switch {
 		case ctx.Err() != nil:
 			return failed, errInterrupted
 		case done == 0 && err != nil:
-			return b.noAnswer(allFailed(texts(keys), lookupErrorOf(err)), lookupFailure(err))
+			return b.failFirstCall(allFailed(texts(keys), lookupErrorOf(err)), lookupFailure(err))
 		case done == 0 && offersNoLookup(response):
 			e := response.GetResults()[0].GetError()
 			response.Results = append(response.Results, allFailed(texts(keys[len(part):]), notAsked)...)
-			return b.noAnswer(response.GetResults(), failf(exitUnreachable, "%s: %s", e.GetReason(), displayText(e.GetMessage())))
+			return b.failFirstCall(response.GetResults(), failf(exitUnreachable, "%s: %s", e.GetReason(), displayText(e.GetMessage())))
 		case err != nil:
-			if lost++; lost == 1 || lost == lostParts {
-				b.progress.say(lossText(done, len(part), len(keys), lost, err))
+			if failedCalls++; failedCalls == 1 || failedCalls == maxFailedCalls {
+				b.progress.say(failedCallText(done, len(part), len(keys), failedCalls, err))
 			}
 			response = &coordsvcv1.FindCoordinatorsResponse{Results: allFailed(part, lookupErrorOf(err)), Failed: uint32(len(part))}
 		default:
-			lost = 0
+			failedCalls = 0
 		}
+
 		if warning := response.GetWarning(); warning != "" && b.warn != nil {
 			b.warn(warning)
 			b.printer.warning(warning)
@@ -74,9 +79,11 @@ func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 		if err := b.flush(); err != nil {
 			return failed, outputFailure(err)
 		}
+
 		failed += int(response.GetFailed())
 		done += len(part)
 	}
+
 	b.printer.end(failed)
 	if err := b.flush(); err != nil {
 		return failed, outputFailure(err)
@@ -87,9 +94,10 @@ func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 // notAsked is the error of the keys that were not sent, because the keys before them failed.
 var notAsked = &coordsvcv1.LookupError{Reason: kafkawire.ErrUnsupportedVersion.Name(), Message: "coordsvc did not look up this key, because all keys before it failed"}
 
-// noAnswer ends a lookup whose first call failed as a whole.
-func (b *bulkLookup) noAnswer(results []*coordsvcv1.CoordinatorResult, failure error) (int, error) {
-	if b.complete {
+// failFirstCall ends a lookup whose first call failed as a whole. It prints the results if b.printEveryKey is set, and
+// returns failure.
+func (b *bulkLookup) failFirstCall(results []*coordsvcv1.CoordinatorResult, failure error) (int, error) {
+	if b.printEveryKey {
 		b.printer.results(results)
 		b.printer.end(len(results))
 		if err := b.flush(); err != nil {
@@ -99,23 +107,23 @@ func (b *bulkLookup) noAnswer(results []*coordsvcv1.CoordinatorResult, failure e
 	return 0, failure
 }
 
-// lossText describes a failed call, and says what happens to the remaining keys.
-func lossText(done, part, keys, lost int, err error) string {
-	if lost == lostParts {
-		return fmt.Sprintf("%d calls in a row failed; the remaining %s keys fail without a lookup", lost, english.Number(keys-done))
+// failedCallText describes a failed call, and says what happens to the remaining keys.
+func failedCallText(done, part, keys, failedCalls int, err error) string {
+	if failedCalls == maxFailedCalls {
+		return fmt.Sprintf("%d calls in a row failed; the remaining %s keys fail without a lookup", failedCalls, english.Number(keys-done))
 	}
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is the number of keys from which a lookup may exceed the timeout. Brokers older than
-// Kafka 3.0 take one key per request, and a new cluster must first create its internal topic.
+// manyKeys is the smallest call, in keys, that may run past the timeout. A large call can need more time, because
+// brokers older than Kafka 3.0 take one key per request, and a new cluster must first create its internal topic.
 const manyKeys = 100
 
-// ask looks up the keys of one call. Unless the timeout is strict, it retries temporary errors of a
-// large call until a retry finds no further key.
+// ask looks up the keys of one call. If there are at least manyKeys and b.strictTimeout is not set, it retries the keys
+// with a temporary error until a retry makes no progress.
 func (b *bulkLookup) ask(ctx context.Context, part []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	response, err := b.call(ctx, part)
-	if err == nil && !b.strict && len(part) >= manyKeys {
+	if err == nil && !b.strictTimeout && len(part) >= manyKeys {
 		b.askAgain(ctx, part, response)
 	}
 	return response, err
@@ -123,7 +131,7 @@ func (b *bulkLookup) ask(ctx context.Context, part []string) (*coordsvcv1.FindCo
 
 func (b *bulkLookup) askAgain(ctx context.Context, part []string, response *coordsvcv1.FindCoordinatorsResponse) {
 	results := response.GetResults()
-	for open := retriable(results); len(open) > 0; {
+	for open := retriableIndexes(results); len(open) > 0; {
 		again := make([]string, len(open))
 		for i, at := range open {
 			again[i] = part[at]
@@ -136,7 +144,7 @@ func (b *bulkLookup) askAgain(ctx context.Context, part []string, response *coor
 		for i, at := range open {
 			results[at] = more.GetResults()[i]
 		}
-		left := retriable(results)
+		left := retriableIndexes(results)
 		if len(left) == len(open) {
 			return
 		}
@@ -148,8 +156,8 @@ func (b *bulkLookup) call(ctx context.Context, keys []string) (*coordsvcv1.FindC
 	return b.service.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{KeyType: b.keyType, Keys: keys, Timeout: durationpb.New(b.timeout), ReadOnly: b.readOnly})
 }
 
-// retriable returns the indexes of the keys with a temporary error.
-func retriable(results []*coordsvcv1.CoordinatorResult) []int {
+// retriableIndexes returns the indexes of the keys with a temporary error.
+func retriableIndexes(results []*coordsvcv1.CoordinatorResult) []int {
 	var open []int
 	for i, r := range results {
 		if r.GetError().GetRetriable() {
@@ -159,8 +167,8 @@ func retriable(results []*coordsvcv1.CoordinatorResult) []int {
 	return open
 }
 
-// offersNoLookup recognizes a server without FindCoordinator, such as a KRaft controller. All keys
-// then have the same error, without a Kafka error code.
+// offersNoLookup reports whether the server doesn't support FindCoordinator, as is the case for a KRaft controller.
+// Every key then fails with UNSUPPORTED_VERSION and no Kafka error code, so checking the first result is enough.
 func offersNoLookup(response *coordsvcv1.FindCoordinatorsResponse) bool {
 	e := response.GetResults()[0].GetError()
 	return e.GetReason() == kafkawire.ErrUnsupportedVersion.Name() && e.GetKafkaCode() == 0
@@ -174,7 +182,7 @@ func texts(keys []askedKey) []string {
 	return list
 }
 
-// lookupErrorOf returns the error of a call as the error of a key.
+// lookupErrorOf converts the error of a whole call into the error type that the result of a single key carries.
 func lookupErrorOf(err error) *coordsvcv1.LookupError {
 	info := errorInfo(err)
 	return &coordsvcv1.LookupError{

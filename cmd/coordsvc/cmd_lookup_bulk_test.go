@@ -105,7 +105,7 @@ func TestBulkLookupOfAClusterThatGoesAway(t *testing.T) {
 	failures, err := bulk.do(t.Context(), keysTo(95))
 	require.NoError(t, err)
 	require.Equal(t, 85, failures)
-	require.Equal(t, 1+lostParts, calls)
+	require.Equal(t, 1+maxFailedCalls, calls)
 	require.Equal(t, 95, strings.Count(out.String(), `"key":`))
 	require.Equal(t, "coordsvc: 10 keys after the first 10 failed; continuing with the next keys: what happened\n"+
 		"coordsvc: 3 calls in a row failed; the remaining 65 keys fail without a lookup\n", said.String())
@@ -136,7 +136,7 @@ func TestBulkLookupOfSlowBrokers(t *testing.T) {
 			}
 			return response, err
 		}, &out, 1000)
-		bulk.strict = c.strict
+		bulk.strictTimeout = c.strict
 		failures, err := bulk.do(t.Context(), keysTo(c.keys))
 		require.NoError(t, err)
 		require.Equal(t, c.calls, calls)
@@ -199,7 +199,7 @@ func TestProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w testenv.Buffer
 		p := newProgress(&w, true, 20_000)
-		stop := p.waiting(0, 0)
+		stop := p.showWhileWaiting(0, 0)
 		time.Sleep(450 * time.Millisecond)
 		synctest.Wait()
 		require.Empty(t, w.String(), "a quick answer needs no progress")
@@ -210,7 +210,7 @@ func TestProgress(t *testing.T) {
 		require.True(t, strings.HasSuffix(w.String(), "\r\x1b[K"), "the line is gone before an answer is printed")
 
 		w.Reset()
-		stop = p.waiting(10_000, 3)
+		stop = p.showWhileWaiting(10_000, 3)
 		time.Sleep(progressEvery + time.Millisecond)
 		stop()
 		require.Equal(t, "\r\x1b[K10,000 of 20,000 keys looked up, 3 failed, 1s\r\x1b[K", w.String())
@@ -220,7 +220,7 @@ func TestProgress(t *testing.T) {
 func TestProgressOfFewKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w testenv.Buffer
-		stop := newProgress(&w, true, 1).waiting(0, 0)
+		stop := newProgress(&w, true, 1).showWhileWaiting(0, 0)
 		time.Sleep(1_100 * time.Millisecond)
 		stop()
 		require.Equal(t, strings.Repeat("\r\x1b[Kwaiting for a response, 0s", 2)+"\r\x1b[Kwaiting for a response, 1s\r\x1b[K", w.String())
@@ -230,7 +230,7 @@ func TestProgressOfFewKeys(t *testing.T) {
 func TestNoProgressWithoutATerminal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w bytes.Buffer
-		stop := newProgress(&w, false, 20_000).waiting(0, 0)
+		stop := newProgress(&w, false, 20_000).showWhileWaiting(0, 0)
 		time.Sleep(time.Minute)
 		stop()
 		require.Empty(t, w.String())

@@ -27,26 +27,30 @@ func (*manCmd) Run(inv *invocation) error {
 	return err
 }
 
-// manPage returns coordsvc(1) in the macros of man(7). It has no date, so that a commit always
-// gives the same page.
+// manPage returns the manual page coordsvc(1) in the format of man(7). The page has no date, so that the same commit
+// always produces the same page.
 func manPage(app *kong.Application) string {
 	var m man
 	m.macro("TH", "COORDSVC", "1", "", "coordsvc "+thisBuild().Version, "")
-	m.line(".ad l") // the names of variables are too long to stretch lines around
+	m.line(".ad l") // left-align, because justifying lines with long variable names leaves wide gaps
 	m.macro("SH", "NAME")
 	m.text(`coordsvc - find the Kafka broker that coordinates a group, a transactional id or a share partition`)
+
 	m.macro("SH", "SYNOPSIS")
 	for _, command := range app.Children {
 		m.macro("SY", "coordsvc "+command.Name)
 		m.text(synopsis(command))
 		m.line(".YS")
 	}
+
 	m.macro("SH", "DESCRIPTION")
 	m.help(description + "\n\n" + generalHelp)
+
 	m.macro("SH", "COMMANDS")
 	for _, command := range app.Children {
 		m.command(command)
 	}
+
 	m.macro("SH", "SETTINGS")
 	m.text(`You can set each setting as a flag, in the environment or in the YAML file. A flag overrides the environment, the environment overrides the file, and the file overrides the default.`)
 	for _, section := range config.Sections {
@@ -57,6 +61,7 @@ func manPage(app *kong.Application) string {
 			}
 		}
 	}
+
 	m.macro("SH", "ENVIRONMENT")
 	m.item(config.ConfigEnv)
 	m.text("Settings file, if there is no --config.")
@@ -64,15 +69,17 @@ func manPage(app *kong.Application) string {
 	m.text("The service that commands connect to, its token, and the current cluster.")
 	m.item("GOMEMLIMIT")
 	m.text("Heap limit. In a container, the default is 90% of the container's memory, but leaves at least 32 MiB.")
+
 	m.macro("SH", "FILES")
 	m.item("~/.config/coordsvc/config.yaml")
 	m.text("Your personal settings for the commands.")
 	m.item("/etc/coordsvc/coordsvc.yaml")
 	m.text("Settings of the service in the deb and rpm packages.")
+
 	return m.String()
 }
 
-// man writes the macros of man(7).
+// A man builds a manual page in the format of man(7).
 type man struct{ strings.Builder }
 
 func (m *man) line(line string) { m.WriteString(line + "\n") }
@@ -93,7 +100,7 @@ func (m *man) text(text string) {
 	}
 }
 
-// item begins a paragraph with a name.
+// item begins an indented paragraph that is labeled with name.
 func (m *man) item(name string) {
 	m.line(".TP")
 	m.macro("B", name)
@@ -124,12 +131,13 @@ func (m *man) command(command *kong.Node) {
 		m.line(".PP")
 		m.help(command.Detail)
 	}
+
 	var sections []string
 	for _, flag := range command.Flags {
 		if flag.Hidden {
 			continue
 		}
-		if flag.Group != nil { // a setting, described below
+		if flag.Group != nil { // the flag of a setting, which the SETTINGS section describes
 			if title := strings.TrimSuffix(flag.Group.Title, ":"); len(sections) == 0 || sections[len(sections)-1] != title {
 				sections = append(sections, title)
 			}
@@ -138,6 +146,7 @@ func (m *man) command(command *kong.Node) {
 		m.item(flagUsage(flag))
 		m.text(flag.Help)
 	}
+
 	if sections != nil {
 		m.line(".PP")
 		m.text("Flags for settings: " + strings.Join(sections, "; ") + ".")

@@ -23,10 +23,10 @@ type okToStopCmd struct {
 	Nodes []string `arg:"" optional:"" name:"broker" help:"Brokers or controllers to stop at the same time, given as node ids such as 1,2, or as hosts."`
 
 	gateFlags
-	lookupSettings
+	clientFlags
 }
 
-// Help is shown by kong under the usage.
+// Help returns the text that kong shows under the usage.
 func (okToStopCmd) Help() string {
 	return `Examples:
 
@@ -40,7 +40,7 @@ The check covers all partitions and the controller quorum. It says whether a bro
 Exit codes: 0 safe; 1 not safe, or still not safe when --wait ended; 2 wrong usage, such as a broker that is already down, or a service that is too old; 3 the cluster or the service cannot be reached.`
 }
 
-// Run asks once, or until the brokers may stop.
+// Run checks once whether it is safe to stop the brokers. With --wait, it keeps checking until that has stayed true.
 func (c *okToStopCmd) Run(inv *invocation) error {
 	if len(c.Nodes)+len(c.Rack) == 0 {
 		return failf(exitUsage, "name a broker by its id or host, or give --rack (see coordsvc ok-to-stop --help)")
@@ -49,6 +49,7 @@ func (c *okToStopCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
+
 	req := &coordsvcv1.OkToStopRequest{
 		Racks: c.Rack, Strict: c.Strict,
 		IgnoreTopics: c.IgnoreTopic, IgnoreBrokers: c.IgnoreBroker, IgnoreQuorum: c.IgnoreQuorum, IgnorePartitionCount: c.IgnorePartitionCount,
@@ -56,13 +57,15 @@ func (c *okToStopCmd) Run(inv *invocation) error {
 	if req.NodeIds, req.Hosts, err = splitNodes(c.Nodes); err != nil {
 		return err
 	}
-	answer, err := g.run(inv, &c.lookupSettings, func(ctx context.Context, api client, timeout *durationpb.Duration) (gateAnswer, error) {
+
+	answer, err := g.run(inv, &c.clientFlags, func(ctx context.Context, api client, timeout *durationpb.Duration) (gateAnswer, error) {
 		req.Timeout = timeout
 		return api.OkToStop(ctx, req)
 	})
 	if err != nil {
 		return err
 	}
+
 	resp := answer.(*coordsvcv1.OkToStopResponse)
 	return finishGate(inv, c.Output, resp, func(w io.Writer) error {
 		out := bufio.NewWriter(w)
@@ -106,7 +109,7 @@ func printOutcomes(out io.Writer, resp *coordsvcv1.OkToStopResponse) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if nodes := resp.GetNodeIds(); len(shown) > 0 {
 		failing := ""
-		if _, names := outcomeTexts(shown[0]); names != "" { // the worst comes first
+		if _, names := outcomeTexts(shown[0]); names != "" { // the worst outcome comes first
 			failing = "EXAMPLES"
 		}
 		printf(table, "\nIF %s %s %s\tPARTITIONS\tGROUPS\tTRANSACTIONAL IDS\t%s\n",
@@ -120,7 +123,8 @@ func printOutcomes(out io.Writer, resp *coordsvcv1.OkToStopResponse) error {
 	return table.Flush()
 }
 
-// outcomeTexts returns what happens, and the first partitions if they fail.
+// outcomeTexts returns two table cells: what would happen to the partitions if the brokers stopped and, if the
+// partitions would fail, a few examples of them.
 func outcomeTexts(o *coordsvcv1.StopOutcome) (what, names string) {
 	const maxNames = 3
 	names = english.Some(o.GetPartitions(), maxNames, len(o.GetPartitions()))
@@ -136,7 +140,7 @@ func outcomeTexts(o *coordsvcv1.StopOutcome) (what, names string) {
 	}
 }
 
-// keysText returns the number of keys of a type, and marks it if it may be too low.
+// keysText formats n, the number of keys of type t, and marks the number if coordsvc could not count all of them.
 func keysText(o *coordsvcv1.StopOutcome, t coordsvcv1.KeyType, n uint32) string {
 	return countText(n, slices.Contains(o.GetNotCounted(), t))
 }

@@ -52,7 +52,7 @@ func TestGate(t *testing.T) {
 				var progress bytes.Buffer
 				g := gate{limit: c.limit, stableFor: c.stableFor, progress: &progress}
 				began := time.Now()
-				answer, err := g.pass(t.Context(), func() (gateAnswer, error) {
+				answer, err := g.poll(t.Context(), func() (gateAnswer, error) {
 					next := script[0]
 					if len(script) > 1 {
 						script = script[1:]

@@ -22,7 +22,7 @@ type partitionsCmd struct {
 	Problems bool    `help:"List only partitions that have a problem, a replica that is not in sync, or only one replica. The table shows the worst first. If any partition fails, a terminal gets one line for those that are only under-replicated."`
 	Output   string  `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one partition per line."`
 
-	lookupSettings
+	clientFlags
 }
 
 // Help returns the text that kong shows under the usage.
@@ -41,6 +41,7 @@ Exit codes: 0 every listed partition has a leader; 1 some have none, a leader do
 // Run lists the partitions.
 func (c *partitionsCmd) Run(inv *invocation) error {
 	printBrokerHints(inv.err, c.Broker)
+
 	var resp *coordsvcv1.ListPartitionsResponse
 	err := c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
 		if resp, err = api.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{KeyType: c.Type.api, Timeout: timeout}); err != nil {
@@ -51,14 +52,16 @@ func (c *partitionsCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
+
 	if err := c.print(inv, resp); err != nil {
 		return err
 	}
+
 	switch {
 	case resp.GetIncomplete():
 		return failf(exitFailed, "the key counts are incomplete")
 	case slices.ContainsFunc(resp.GetPartitions(), isUnserved):
-		return &failure{code: exitFailed} // the output shows which
+		return &failure{code: exitFailed} // the output already shows which partitions are affected
 	default:
 		return nil
 	}
@@ -68,7 +71,8 @@ func isUnserved(p *coordsvcv1.KeyPartition) bool {
 	return p.Leader == nil || p.GetHealth() == "NOT_SERVED"
 }
 
-// checkBrokers refuses a --broker that the cluster does not have, because an empty list would look healthy.
+// checkBrokers returns an error if --broker names a broker that is not in the cluster. Otherwise a typo would produce an
+// empty list, which looks healthy.
 func (c *partitionsCmd) checkBrokers(ctx context.Context, api client, all []*coordsvcv1.KeyPartition) error {
 	for _, node := range c.Broker {
 		if slices.ContainsFunc(all, func(p *coordsvcv1.KeyPartition) bool { return slices.Contains(p.GetReplicas(), node) }) {
@@ -85,7 +89,7 @@ func (c *partitionsCmd) checkBrokers(ctx context.Context, api client, all []*coo
 	return nil
 }
 
-// print removes the partitions that the flags do not select from resp, and prints the rest.
+// print prints the partitions that the flags select. It removes all other partitions from resp.
 func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsResponse) error {
 	empty := "No partition matches."
 	if c.Problems {
@@ -136,11 +140,13 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 		return p.GetLeader() == node
 	}
 	complete := p.Leader != nil && len(p.GetOffline()) == 0 && len(p.GetInSync()) >= max(len(p.GetReplicas()), int(p.GetRequiredInSync()))
-	healthy := complete && p.GetProblem() == "" && p.GetWarning() == "" // an older service sends no problem
+	healthy := complete && p.GetProblem() == "" && p.GetWarning() == "" // an older service doesn't set Problem
 	return (c.Broker == nil || slices.ContainsFunc(c.Broker, leads)) && (!c.Problems || !healthy)
 }
 
-// printPartitions prints the table and its problems. With fold, under-replicated rows don't push failing ones off the screen.
+// printPartitions prints the table of partitions, followed by their problems. If fold is set and some partition is
+// failing, the partitions that are merely under-replicated are only counted, so that they don't push the failing ones
+// off the screen.
 func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition, fold bool) error {
 	rows := list
 	if fold && slices.ContainsFunc(list, isFailing) {
@@ -164,7 +170,7 @@ func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition, fold bool) er
 	return err
 }
 
-// healthsByUrgency has the values of KeyPartition.health, with the worst last.
+// healthsByUrgency lists the values of KeyPartition.health, with the worst last.
 var healthsByUrgency = []string{"HEALTHY", "NOT_CHECKED", "LOADING", "COMMITS_FAIL", "LISTENER_MISSING", "NOT_SERVED", "LEADER_SILENT", "NO_LEADER"}
 
 func urgency(p *coordsvcv1.KeyPartition) int { return slices.Index(healthsByUrgency, p.GetHealth()) }
@@ -177,7 +183,7 @@ func isOnlyUnderReplicated(p *coordsvcv1.KeyPartition) bool {
 	return p.GetHealth() == "HEALTHY" && len(p.GetInSync()) < len(p.GetReplicas())
 }
 
-// partitionHealthText uses upper case for a partition that fails.
+// partitionHealthText returns the HEALTH cell of a partition. The text is in upper case if the partition is failing.
 func partitionHealthText(p *coordsvcv1.KeyPartition) string {
 	text := strings.ReplaceAll(p.GetHealth(), "_", " ")
 	switch {
@@ -186,7 +192,7 @@ func partitionHealthText(p *coordsvcv1.KeyPartition) string {
 	case p.GetHealth() == "HEALTHY", p.GetHealth() == "NOT_CHECKED":
 		return strings.ToLower(text)
 	default:
-		return cmp.Or(text, none) // an older service sends no health
+		return cmp.Or(text, none) // an older service doesn't set Health
 	}
 }
 
@@ -213,7 +219,8 @@ func printPartitionProblems(w io.Writer, list []*coordsvcv1.KeyPartition) {
 	}
 }
 
-// offlineText marks the replicas whose broker runs.
+// offlineText lists a partition's offline replicas. It adds "(disk)" to a replica whose broker is running, but whose log
+// directory has failed.
 func offlineText(p *coordsvcv1.KeyPartition) string {
 	texts := strings.Fields(nodesText(p.GetOffline()))
 	for i, node := range p.GetOffline() {

@@ -23,7 +23,7 @@ Examples:
     COORDSVC_KAFKA_BROKERS=kafka-1.example:9092 coordsvc serve --http-address 127.0.0.1:0`
 }
 
-// Run serves until the signal to stop.
+// Run runs the service until a signal stops it.
 func (c *serveCmd) Run(inv *invocation) error {
 	loaded, err := c.load(inv, requiredToServe...)
 	if err != nil {
@@ -39,8 +39,8 @@ func (c *serveCmd) Run(inv *invocation) error {
 	return app.Serve(inv.ctx, loaded, thisBuild().Build, inv.network, log.Logger)
 }
 
-// serviceLog returns the log for a command that runs the service. The log replaces inv.err, because otherwise the
-// command's last error message could block the exit if nothing reads standard error.
+// serviceLog returns the log for a command that runs the service. It also redirects inv.err to that log. Otherwise,
+// writing the command's final error message could block the exit if nothing reads standard error.
 func (inv *invocation) serviceLog(settings config.Log) (*app.ServiceLog, error) {
 	log, err := app.NewServiceLog(inv.ctx, inv.err, settings)
 	if err != nil {

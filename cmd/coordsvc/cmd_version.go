@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// version is the version of a release, from -ldflags "-X main.version=v1.2.3". Other builds have
-// the version of the module, or none.
+// version is set in release builds, with -ldflags "-X main.version=v1.2.3". In other builds it is empty, and thisBuild
+// uses the Go module's version instead.
 var version string
 
 // build describes the source of this binary.

@@ -22,12 +22,12 @@ type watchCmd struct {
 	Wait        time.Duration `aliases:"for" placeholder:"TIME" help:"Exit after this long at the latest, even if Kafka is down. Default: no limit."`
 	Output      string        `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json: one object per line."`
 
-	lookupSettings
+	clientFlags
 
 	Keys []string `arg:"" name:"key" help:"The keys. Pass - to read them from standard input, one per line."`
 }
 
-// Help is shown by kong under the usage.
+// Help returns the text that kong shows under the usage.
 func (watchCmd) Help() string {
 	return `Examples:
 
@@ -50,17 +50,20 @@ func (c *watchCmd) Run(inv *invocation) error {
 	case c.Wait > 0 && c.Wait <= c.UntilStable:
 		return failf(exitUsage, "--wait %s is not longer than --stable-for (--until-stable) %s, so it cannot succeed; wait longer", c.Wait, c.UntilStable)
 	}
+
 	keys, err := inv.inputKeys(c.Type, c.Keys)
 	if err != nil {
 		return err
 	}
 	printHints(inv.err, keys)
+
 	return c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) error {
 		ctx, end := context.WithCancel(ctx)
 		defer end()
-		if c.Wait > 0 { // a deadline would shorten the last lookup, which would then fail
+		if c.Wait > 0 { // cancel with a timer, because a deadline would shorten the last lookup and make it fail
 			defer time.AfterFunc(c.Wait, end).Stop()
 		}
+
 		warn := warnOnce(inv.err)
 		w := watcher{out: inv.out, json: c.Output == "json", keyType: c.Type.api, last: make(map[string]watched, len(keys)), lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
 			resp, err := api.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{
@@ -69,6 +72,7 @@ func (c *watchCmd) Run(inv *invocation) error {
 			warn(resp.GetWarning())
 			return resp.GetResults(), err
 		}}
+
 		if err := w.run(ctx, c.UntilStable); !errors.Is(err, errInterrupted) {
 			return err
 		}
@@ -84,8 +88,8 @@ type watcher struct {
 	keyType coordsvcv1.KeyType
 
 	last map[string]watched // by key
-	// Of the last call:
-	lastFailure string // "" if it succeeded
+	// The remaining fields describe the most recent call.
+	lastFailure string // the error message, or "" if the call succeeded
 	lastErr     error
 	called      bool
 	allFound    bool
@@ -93,19 +97,20 @@ type watcher struct {
 
 // watched is what the watcher last printed about a key.
 type watched struct {
-	outcome string // the coordinator or the reason of the error
+	outcome string // the coordinator, or the error's reason
 	warned  bool
-	// superseded means that the error of a failed call was printed after it, so it no longer looks current.
+	// superseded means that the error of a whole call has been printed since this key's line. The key's next result is
+	// then printed even if it is unchanged.
 	superseded bool
 }
 
 // watchEvery is the time between two lookups.
 const watchEvery = time.Second
 
-// run returns nil once every key has had the same coordinator for the time stable, which is
-// 0 for never.
+// run looks up the keys repeatedly, and prints their changes. It returns nil once every key has had the same coordinator
+// for the duration stable. If stable is 0, it runs until ctx ends or an error is not retriable.
 func (w *watcher) run(ctx context.Context, stable time.Duration) error {
-	var since time.Time // of the last change, or of the last lookup without a coordinator
+	var since time.Time // when a coordinator last changed, or a key last had no coordinator
 	out := bufio.NewWriter(w.out)
 
 	for {
@@ -114,7 +119,7 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 		if ctx.Err() != nil {
 			return errInterrupted
 		}
-		if err != nil && !mayPass(err) {
+		if err != nil && !isRetriable(err) {
 			return err
 		}
 
@@ -145,7 +150,7 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 	}
 }
 
-// outOfTime returns the result at the end of --wait.
+// outOfTime returns the command's result when --wait has ended: nil for success, or an error with the exit code.
 func (w *watcher) outOfTime(stable time.Duration) error {
 	switch {
 	case !w.called:
@@ -161,9 +166,10 @@ func (w *watcher) outOfTime(stable time.Duration) error {
 	}
 }
 
-// show prints what is known about a key if it has changed. It also prints the key if a warning comes or goes, and after a
-// failed call, but these don't count as changes. If the time ran out before coordsvc could check the key, nothing is known
-// about a change.
+// show prints a key's result if its coordinator or error has changed, and reports whether it has. It also prints the
+// result if a warning appeared or disappeared, or if a whole call has failed since the key was last printed, but those
+// cases don't count as changes. A result that only says that coordsvc could not check the key is skipped, unless it is
+// the key's first.
 func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]
@@ -185,8 +191,8 @@ func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.Coordina
 	return before.outcome != current.outcome
 }
 
-// showFailure prints the error of a whole call, unless the call before had the same one. The next results are printed
-// even if they haven't changed, which shows that the outage has ended.
+// showFailure prints the error of a whole call, unless the previous call failed with the same error. It also makes show
+// print each key's next result even if it is unchanged, so that the user sees that the outage has ended.
 func (w *watcher) showFailure(out io.Writer, now time.Time, err error) {
 	text := ""
 	if err != nil {

@@ -14,17 +14,17 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// Exit codes. They are part of the contract with scripts.
+// These are the exit codes. Scripts depend on them, so they must not change.
 const (
 	exitOK          = 0
 	exitFailed      = 1   // the answer is bad or incomplete, or the command failed
-	exitUsage       = 2   // a flag, a setting or a key is invalid; coordsvc sent nothing to Kafka
+	exitUsage       = 2   // a flag, an argument, a setting or a key is invalid
 	exitUnreachable = 3   // no broker can be reached, or the service cannot be used
 	exitInterrupted = 130 // Ctrl-C, as in shells
 )
 
-// failure is an error with an exit code. Without a message, coordsvc prints nothing, because the
-// command's output already shows the failure.
+// A failure is an error with an exit code. If its message is empty, coordsvc prints nothing more, because the command's
+// output already shows what failed.
 type failure struct {
 	code    int
 	message string
@@ -60,7 +60,8 @@ func outputFailure(err error) error {
 	return failf(exitFailed, "cannot write the output: %s", err)
 }
 
-// reachableFailure returns the exit code of a list of which only some can be reached.
+// reachableFailure returns the result of a command that lists brokers or clusters: nil if all of them are reachable, an
+// error with exitUnreachable if none is, and otherwise an error with exitFailed.
 func reachableFailure(reachable, all int) error {
 	switch reachable {
 	case all:
@@ -72,7 +73,8 @@ func reachableFailure(reachable, all int) error {
 	}
 }
 
-// callFailure gives the error of a call its exit code. It returns other errors, and nil, unchanged.
+// callFailure turns the gRPC status of a failed call into an error with an exit code. After Ctrl-C, any error becomes
+// errInterrupted. Other errors, and nil, are returned unchanged.
 func (inv *invocation) callFailure(err error) error {
 	switch _, isStatus := status.FromError(err); {
 	case err == nil:
@@ -92,7 +94,7 @@ func lookupFailure(err error) error {
 	switch reason := errorInfo(err).GetReason(); service.Reason(reason) { //nolint:exhaustive // the status code decides for the others
 	case service.ReasonBrokerUnreachable, service.ReasonTLSFailed, service.ReasonSASLFailed,
 		service.ReasonNotAKafkaBroker, service.ReasonDeadlineExceeded:
-		return failf(exitUnreachable, "%s: %s", reason, message) // docs/errors.md has a section of that name
+		return failf(exitUnreachable, "%s: %s", reason, message) // docs/errors.md has a section for each reason
 	case remote.ReasonUnreachable, remote.ReasonUnauthenticated, service.ReasonShuttingDown:
 		return failf(exitUnreachable, "%s", message)
 	case remote.ReasonTooOld:
@@ -102,9 +104,11 @@ func lookupFailure(err error) error {
 		}
 		return failf(exitUsage, "%s", message)
 	}
+
 	if status.Code(err) != codes.InvalidArgument {
 		return failf(exitFailed, "%s", message)
 	}
+
 	field := wrongField(err)
 	if flag, ok := flagsOfFields[field]; ok {
 		message = strings.Replace(message, field+": ", flag, 1)
@@ -112,7 +116,8 @@ func lookupFailure(err error) error {
 	return failf(exitUsage, "%s", message)
 }
 
-// flagsOfFields replaces the name of a field in a message. An argument needs no name.
+// flagsOfFields maps a field of an API request to the flag that sets it, so that error messages can name the flag
+// instead. A field that is set by arguments maps to "".
 var flagsOfFields = map[string]string{
 	"node_ids": "", "hosts": "", "racks": "--rack: ", "ignore_topics": "--ignore-topic: ", "ignore_brokers": "--ignore-broker: ",
 	"ignore_quorum": "--ignore-quorum: ", "strict": "--strict: ", "key_type": "--type: ", "timeout": "--timeout: ",
@@ -121,7 +126,7 @@ var flagsOfFields = map[string]string{
 	"partitions": "--partition: ", "contains": "--contains: ", "states": "--state: ", "cluster": "--cluster or the current cluster: ",
 }
 
-// wrongField returns the first field that an error names, or "".
+// wrongField returns the first request field that a gRPC error reports as invalid, or "".
 func wrongField(err error) string {
 	for _, detail := range status.Convert(err).Details() {
 		if bad, ok := detail.(*errdetails.BadRequest); ok && len(bad.GetFieldViolations()) > 0 {
@@ -131,12 +136,13 @@ func wrongField(err error) string {
 	return ""
 }
 
-// mayPass reports whether a call that failed may succeed later.
-func mayPass(err error) bool {
+// isRetriable reports whether a call that failed may succeed later.
+func isRetriable(err error) bool {
 	if retriable, stated := errorInfo(err).GetMetadata()["retriable"]; stated {
 		return retriable == "true"
 	}
-	return status.Code(err) == codes.Unavailable || status.Code(err) == codes.DeadlineExceeded // from the ports of a service
+	// The error doesn't say whether it is retriable, so go by its status code.
+	return status.Code(err) == codes.Unavailable || status.Code(err) == codes.DeadlineExceeded
 }
 
 func errorInfo(err error) *errdetails.ErrorInfo {

@@ -30,14 +30,16 @@ type gateFlags struct {
 const (
 	// defaultStableFor gives leaders and replicas time to settle after a restart.
 	defaultStableFor = 30 * time.Second
-	// The pause between two questions is slowFactor times the duration of the last one, within these bounds.
+	// With --wait, the pause between two calls is slowFactor times the duration of the last call, but at least minPause
+	// and at most maxPause.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
-	// confirmFor is how long a momentary answer must last before it ends --wait.
+	// confirmFor is how long the service must keep saying that waiting won't help before --wait gives up, if the cause
+	// may be only momentary (see mayBeMomentary).
 	confirmFor = 10 * time.Second
 )
 
-// gate checks the flags.
+// gate validates the flags, and returns a gate that prints its progress to the given writer.
 func (f *gateFlags) gate(progress io.Writer) (*gate, error) {
 	g := &gate{limit: f.Wait, stableFor: defaultStableFor, progress: progress}
 	printBrokerHints(progress, f.IgnoreBroker)
@@ -80,26 +82,28 @@ func isGood(a gateAnswer) bool {
 	return a.(*coordsvcv1.IsWholeResponse).GetWhole()
 }
 
-// A gate repeats a question until the answer has been good for some time. Without a limit, it asks once.
+// A gate runs the check of ok-to-stop or is-whole. It repeats the check until it has passed for stableFor, or until
+// limit (--wait) has elapsed. If limit is 0, it checks only once.
 type gate struct {
 	limit, stableFor time.Duration
 	progress         io.Writer
 }
 
-// A gateQuestion calls OkToStop or IsWhole once.
-type gateQuestion func(ctx context.Context, api client, timeout *durationpb.Duration) (gateAnswer, error)
+// A gateCall calls OkToStop or IsWhole once.
+type gateCall func(ctx context.Context, api client, timeout *durationpb.Duration) (gateAnswer, error)
 
-// run puts the question to the target of the settings, and returns the last answer.
-func (g *gate) run(inv *invocation, settings *lookupSettings, question gateQuestion) (gateAnswer, error) {
-	t, err := settings.loadFitted(inv)
+// run connects to Kafka or to the service, makes the call once or repeatedly as --wait requires, and returns the last
+// answer.
+func (g *gate) run(inv *invocation, settings *clientFlags, call gateCall) (gateAnswer, error) {
+	t, err := settings.loadCurrentTarget(inv)
 	if err != nil {
 		return nil, err
 	}
 
 	var last gateAnswer
 	err = t.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
-		last, err = g.pass(ctx, func() (gateAnswer, error) {
-			answer, err := question(ctx, api, timeout)
+		last, err = g.poll(ctx, func() (gateAnswer, error) {
+			answer, err := call(ctx, api, timeout)
 			if err != nil {
 				return answer, err
 			}
@@ -110,16 +114,19 @@ func (g *gate) run(inv *invocation, settings *lookupSettings, question gateQuest
 	return last, err
 }
 
-// pass returns the last answer. While brokers restart, a question may fail. So an error only counts if it is
-// about the question itself, or if the time is over.
-func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAnswer, error) {
+// poll calls ask until the answer has been good for g.stableFor, waiting can't help, or g.limit has elapsed, and returns
+// the last answer. Calls may fail while brokers restart, so a failed call ends the wait only if its error is not
+// retriable, or if the time is up.
+func (g *gate) poll(ctx context.Context, ask func() (gateAnswer, error)) (gateAnswer, error) {
 	if g.limit == 0 {
 		return ask()
 	}
+
 	asked := time.Now()
 	end := asked.Add(g.limit)
 	var goodSince time.Time
 	lastHope := asked
+
 	for last := ""; ; asked = time.Now() {
 		answer, err := ask()
 		state := summaryOf(answer).GetHeadline()
@@ -127,8 +134,9 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 		if !hopeless {
 			lastHope = time.Now()
 		}
+
 		switch {
-		case err != nil && !mayPass(err):
+		case err != nil && !isRetriable(err):
 			return nil, err
 		case err != nil:
 			state, goodSince = lookupFailure(err).Error(), time.Time{}
@@ -140,6 +148,7 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 		case goodSince.IsZero():
 			goodSince = asked
 		}
+
 		next := end
 		if !goodSince.IsZero() {
 			if next = goodSince.Add(g.stableFor); !asked.Before(next) {
@@ -147,16 +156,19 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 			}
 			state += fmt.Sprintf(" Checking that it stays this way for %s.", g.stableFor)
 		}
+
 		if state != last {
 			printf(g.progress, "%s %s\n", time.Now().Format(time.TimeOnly), state)
 			last = state
 		}
+
 		if !asked.Before(end) {
 			if !goodSince.IsZero() {
 				err = failf(exitFailed, "--wait ended when the check had been passing for only %s instead of %s", asked.Sub(goodSince).Round(time.Second), g.stableFor)
 			}
 			return answer, err
 		}
+
 		pause := min(max(minPause, slowFactor*time.Since(asked)), maxPause)
 		select {
 		case <-time.After(min(pause, time.Until(next), time.Until(end))):
@@ -166,20 +178,22 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 	}
 }
 
-// mayBeMomentary reports whether a large broker that starts or takes over partitions can cause the answer, too.
+// mayBeMomentary reports whether one of the answer's reasons may be a false alarm. A large broker can briefly look like
+// NOT_SERVED or DISK_FAILED while it starts or takes over partitions.
 func mayBeMomentary(a gateAnswer) bool {
 	return slices.ContainsFunc(a.GetReasons(), func(r *coordsvcv1.StopReason) bool {
 		return r.GetName() == "NOT_SERVED" || r.GetName() == "DISK_FAILED"
 	})
 }
 
-// finishGate prints the answer, and returns the exit code as an error. tables prints what follows the sentences.
+// finishGate prints the answer of ok-to-stop or is-whole, and returns an error with the exit code unless the check
+// passed. tables, which may be nil, prints the tables that follow the summary.
 func finishGate(inv *invocation, format string, answer gateAnswer, tables func(io.Writer) error) error {
 	var err error
 	if format == "json" {
 		err = printJSON(inv.out, answer)
 	} else {
-		if _, err = io.WriteString(inv.out, sentencesOf(answer)); err == nil && tables != nil {
+		if _, err = io.WriteString(inv.out, summaryText(answer)); err == nil && tables != nil {
 			err = tables(inv.out)
 		}
 		printGapsBesidesSummary(inv.err, answer)
@@ -188,13 +202,13 @@ func finishGate(inv *invocation, format string, answer gateAnswer, tables func(i
 	case err != nil:
 		return outputFailure(err)
 	case !isGood(answer):
-		return &failure{code: exitFailed} // the output says why
+		return &failure{code: exitFailed} // the output already says why
 	default:
 		return nil
 	}
 }
 
-// splitNodes reads arguments such as 2, 1,2 and kafka-2.example.
+// splitNodes parses arguments such as "2", "1,2" and "kafka-2.example" into node ids and host names.
 func splitNodes(args []string) (ids []int32, hosts []string, err error) {
 	for _, arg := range args {
 		words := strings.Fields(strings.ReplaceAll(arg, ",", " "))

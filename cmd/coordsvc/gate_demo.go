@@ -13,15 +13,16 @@ import (
 )
 
 // rejectForgottenDemo returns an error if the answer comes from the demo, although the settings also name another
-// cluster. The demo asks users to export a variable, and if that stays in the shell, a script would restart real brokers
-// because the simulated ones are healthy.
+// cluster. The demo tells users to export COORDSVC_SERVER. If they forget to unset it, a script could restart real
+// brokers because the simulated ones are healthy.
 func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gateAnswer) error {
 	if answer.GetClusterId() != democluster.ClusterID || !t.mayBeLeftOver() {
 		return nil
 	}
 
 	overridden := t.OverriddenTargets(t.terminal)
-	if t.terminal.Server.Origin.Source == config.SourceFlag { // the flag may override a file, but not the shell's brokers
+	// An explicit --server is a deliberate choice, so it conflicts only with brokers that are set in the environment.
+	if t.terminal.Server.Origin.Source == config.SourceFlag {
 		overridden = slices.DeleteFunc(overridden, func(other config.Target) bool { return !isBrokersVariable(other) })
 	}
 	if len(overridden) == 0 {
@@ -49,8 +50,9 @@ func isBrokersVariable(other config.Target) bool {
 	return other.Origin.Source == config.SourceEnv && len(other.Brokers) > 0
 }
 
-// mayBeLeftOver reports whether the target may override another one by accident. A flag with brokers, or the name of a
-// cluster in the settings file, is a deliberate choice.
+// mayBeLeftOver reports whether the target could be a leftover from the demo that overrides the real cluster by
+// accident. That is possible for any service, and for brokers from the environment. A named cluster is a deliberate
+// choice, and so are brokers from a flag or from the settings file.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
 		return true

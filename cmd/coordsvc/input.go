@@ -15,19 +15,20 @@ import (
 )
 
 const (
-	// maxInputKeys limits the memory for standard input.
+	// maxInputKeys limits the number of keys from standard input, and so the memory that they take.
 	maxInputKeys = 5_000_000
 	// maxLine limits the length of a line, in bytes. A key can have 32,767 bytes.
 	maxLine = 1 << 20
 )
 
-// askedKey is a key and its origin, for error messages.
+// An askedKey is a key from the user, together with where it came from, so that error messages can point to it.
 type askedKey struct {
 	key  string
-	line int // of standard input; 0 for an argument
+	line int // the line number in standard input, or 0 for an argument
 }
 
-// inputKeys returns the keys of a command, at least one. It refuses invalid keys, and warns of odd ones.
+// inputKeys returns the keys from the arguments and from standard input. It fails if there is no key or if a key is
+// invalid, and it warns about keys that look like mistakes.
 func (inv *invocation) inputKeys(t keyType, args []string) ([]askedKey, error) {
 	keys, err := collectKeys(inv.ctx, args, inv.in)
 	if err != nil {
@@ -42,12 +43,12 @@ func (inv *invocation) inputKeys(t keyType, args []string) ([]askedKey, error) {
 	return keys, nil
 }
 
-// collectKeys returns the keys of the arguments. It replaces "-" by the keys of standard
-// input.
+// collectKeys returns the arguments as keys, and replaces the argument "-" with the keys from standard input.
 func collectKeys(ctx context.Context, args []string, stdin io.Reader) ([]askedKey, error) {
 	if len(args) == 0 {
 		return nil, failf(exitUsage, "no keys were given; pass them as arguments, or pass - to read them from standard input")
 	}
+
 	var keys []askedKey
 	read := false
 	for _, arg := range args {
@@ -65,15 +66,16 @@ func collectKeys(ctx context.Context, args []string, stdin io.Reader) ([]askedKe
 		}
 		keys = append(keys, lines...)
 	}
+
 	if len(keys) == 0 {
 		return nil, failf(exitUsage, "standard input has no key; give one key per line")
 	}
 	return keys, nil
 }
 
-// readKeys reads one key per line, from UTF-8 or from UTF-16 with a byte order mark. It skips
-// empty lines, and removes the carriage returns of Windows. All other characters belong to the
-// key. When ctx ends, it returns, but the goroutine that reads stdin may remain.
+// readKeys reads one key per line, from UTF-8 or from UTF-16 with a byte order mark. It skips empty lines, and strips
+// Windows line endings. All other characters belong to the key. readKeys returns as soon as ctx ends, but its goroutine
+// may stay blocked on stdin.
 func readKeys(ctx context.Context, stdin io.Reader) ([]askedKey, error) {
 	type outcome struct {
 		keys []askedKey
@@ -96,6 +98,7 @@ func scanKeys(r io.Reader) ([]askedKey, error) {
 	var keys []askedKey
 	lines := bufio.NewScanner(textfile.NewReader(r))
 	lines.Buffer(nil, maxLine)
+
 	line := 0
 	for lines.Scan() {
 		line++
@@ -108,6 +111,7 @@ func scanKeys(r io.Reader) ([]askedKey, error) {
 		}
 		keys = append(keys, askedKey{text, line})
 	}
+
 	switch err := lines.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
 		return nil, failf(exitUsage, "line %d of standard input is longer than any key; give one key per line", line+1)
@@ -117,7 +121,8 @@ func scanKeys(r io.Reader) ([]askedKey, error) {
 	return keys, nil
 }
 
-// place returns the start of a message about the key. The message then names the key.
+// place returns a prefix for a message about the key, such as "line 3 of standard input: ". It returns "" for an
+// argument.
 func (k askedKey) place() string {
 	if k.line == 0 {
 		return ""
@@ -125,10 +130,10 @@ func (k askedKey) place() string {
 	return fmt.Sprintf("line %d of standard input: ", k.line)
 }
 
-// maxBadKeys is the number of invalid keys that an error names.
+// maxBadKeys is the most keys that an error message lists. It also limits the hints about coordinator ids.
 const maxBadKeys = 5
 
-// checkKeys refuses invalid keys before the first connection.
+// checkKeys returns an error if any key is invalid, so that the command fails before it connects.
 func checkKeys(keyType kafkawire.KeyType, keys []askedKey) error {
 	var bad []string
 	for _, k := range keys {

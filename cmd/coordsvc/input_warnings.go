@@ -30,7 +30,7 @@ func printHints(w io.Writer, keys []askedKey) {
 	}
 }
 
-// keyHints returns hints on valid keys that may be a mistake.
+// keyHints returns hints about keys that are valid, but were probably given by mistake.
 func keyHints(keys []askedKey) []string {
 	var hints []string
 	if slices.ContainsFunc(keys, func(k askedKey) bool { return k.key == "" }) {
@@ -42,8 +42,8 @@ func keyHints(keys []askedKey) []string {
 	return hints
 }
 
-// coordinatorIDs returns the distinct keys that look like the id of a coordinator in client
-// logs.
+// coordinatorIDs returns the distinct keys that look like a coordinator's id in a Kafka client's log, which is
+// 2147483647 minus the broker's id.
 func coordinatorIDs(keys []askedKey) []int {
 	var ids []int
 	for _, k := range keys {
@@ -60,7 +60,8 @@ func coordinatorIDs(keys []askedKey) []int {
 
 func coordinatorIDHint(id int) string { return keytext.CoordinatorIDHint(id) + ", not a key" }
 
-// printBrokerHints explains node ids that come from the log of a client.
+// printBrokerHints prints a hint for each node id that looks like a coordinator's id from a Kafka client's log, such as
+// 2147483645 for broker 2.
 func printBrokerHints(w io.Writer, nodes []int32) {
 	for _, node := range nodes {
 		if hint := keytext.CoordinatorIDHint(int(node)); hint != "" {

@@ -2,8 +2,15 @@
 // or a share partition. It works as a service and at the terminal.
 //
 // Each command has its own cmd_*.go. The files cli*.go declare the commands and parse the command line, input*.go read
-// the keys, client*.go ask Kafka or a service, and print*.go shape the output. gate*.go has what ok-to-stop and is-whole
-// share, and exit.go has the exit codes.
+// the keys, client*.go connect to Kafka or to a service, and print*.go format the output. gate*.go holds the code that
+// ok-to-stop and is-whole share, and exit.go defines the exit codes.
+//
+// The comments use these terms:
+//
+//   - A client command is a command that asks about a Kafka cluster, such as lookup, explain or brokers.
+//   - The target of a client command is where it sends its calls: to a running coordsvc service (--server), or to a
+//     service inside this process, which connects to Kafka directly.
+//   - A gate is the check that ok-to-stop or is-whole runs, and that --wait repeats until it passes.
 package main
 
 import (
@@ -16,13 +23,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/app"
 )
 
-// sameSignal is the time in which a second signal belongs to the first. timeout(1) and closing
-// terminals send two.
-const sameSignal = 500 * time.Millisecond
+// repeatedSignalWindow is how long after the first signal further signals are ignored. A second signal normally ends the
+// process at once, but timeout(1) and a closing terminal send two signals for one event.
+const repeatedSignalWindow = 500 * time.Millisecond
 
 func main() {
 	ends := []os.Signal{os.Interrupt, syscall.SIGTERM}
-	if !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP must stay ignored
 		ends = append(ends, syscall.SIGHUP)
 	}
 	signals := make(chan os.Signal, 1)
@@ -31,19 +38,20 @@ func main() {
 	go func() {
 		<-signals
 		cancel()
-		<-time.After(sameSignal)
+		<-time.After(repeatedSignalWindow)
 		select {
 		case <-signals:
 		default:
 		}
-		end(<-signals)
+		exitBySignal(<-signals)
 	}()
 	os.Exit(run(ctx, os.Args, streams{os.Stdin, os.Stdout, os.Stderr}, os.Environ(), app.Network{}))
 }
 
-// end ends the process by the signal itself, so that the parent process sees the signal. If the
-// signal was ignored at the start, as SIGINT is for background jobs of scripts, end exits instead.
-func end(by os.Signal) {
+// exitBySignal kills the process with the given signal, so that the parent process can see which signal ended it. If the
+// process was started with that signal ignored, as SIGINT is for a script's background jobs, exitBySignal exits with
+// exitInterrupted instead.
+func exitBySignal(by os.Signal) {
 	signal.Reset(by)
 	if self, err := os.FindProcess(os.Getpid()); err == nil {
 		_ = self.Signal(by)

@@ -29,8 +29,8 @@ func styleFor(w io.Writer, environ []string) style {
 	return style{isTerminal(w) && !isSet(environ, "NO_COLOR") && !isSet(environ, "TERM=dumb")}
 }
 
-// isSet reports whether a variable is not empty. For NAME=VALUE, it reports whether the variable
-// has this value.
+// isSet reports whether the environment variable name has a non-empty value. If name has the form NAME=VALUE, it reports
+// whether the variable has exactly that value.
 func isSet(environ []string, name string) bool {
 	for _, variable := range environ {
 		if variable == name || strings.HasPrefix(variable, name+"=") && len(variable) > len(name)+1 {
@@ -50,8 +50,8 @@ func (s style) paint(code, text string) string {
 	return "\x1b[" + code + "m" + text + "\x1b[0m"
 }
 
-// printf is fmt.Fprintf with displayText for each string in args. So only the format can start a line
-// or a cell. Use it for all text from outside.
+// printf is like fmt.Fprintf, but escapes each string argument with displayText, so that only the format can start a new
+// line or table cell. Use it for all text that comes from Kafka, a service or the user.
 func printf(w io.Writer, format string, args ...any) {
 	for i, arg := range args {
 		if text, ok := arg.(string); ok {
@@ -61,8 +61,8 @@ func printf(w io.Writer, format string, args ...any) {
 	fmt.Fprintf(w, format, args...)
 }
 
-// displayText escapes the characters that could move the cursor or change the direction of
-// writing. It does not change its own result, or that of displayKey.
+// displayText escapes unprintable characters, which could move the cursor or change the direction of writing. It is safe
+// to apply to text that displayText or displayKey has already escaped.
 func displayText(text string) string {
 	unprintable := func(r rune) bool { return !unicode.IsPrint(r) }
 	if utf8.ValidString(text) && !strings.ContainsFunc(text, unprintable) {
@@ -72,7 +72,7 @@ func displayText(text string) string {
 	return strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`)
 }
 
-// displayKey quotes a key if its start or end would be invisible.
+// displayKey quotes a key if it is empty, begins or ends with white space, or contains unprintable characters.
 func displayKey(key string) string {
 	if key == "" || strings.TrimSpace(key) != key || strings.ContainsFunc(key, unsafeRune) {
 		return strconv.Quote(key)
@@ -82,15 +82,16 @@ func displayKey(key string) string {
 
 func unsafeRune(r rune) bool { return r == unicode.ReplacementChar || !unicode.IsPrint(r) }
 
-// printCommand prints a command to copy. The quoting of package shell leaves nothing to escape. An older
-// service sends invisible characters as they are, and escapes would change what the command does.
+// printCommand prints a shell command for the user to copy. A current service quotes its commands so that they contain
+// no unprintable characters, but an older service may not. Such a command is not printed at all, because escaping the
+// characters would change what it does.
 func printCommand(w io.Writer, command string) {
 	if command != "" && !strings.ContainsFunc(command, unsafeRune) {
 		fmt.Fprintln(w, "\n    "+command)
 	}
 }
 
-// A once remembers the texts that a command has printed.
+// A once remembers the texts that a command has printed, so that it can avoid repeating them.
 type once map[string]bool
 
 // first returns text the first time, and "" after that.
@@ -137,7 +138,7 @@ func warnOnce(w io.Writer) func(string) {
 	}
 }
 
-// printBuffered lets write make many small writes to standard output.
+// printBuffered calls write with a buffered writer for standard output, so that many small writes are cheap.
 func (inv *invocation) printBuffered(write func(io.Writer) error) error {
 	out := bufio.NewWriterSize(inv.out, 64<<10)
 	if err := cmp.Or(write(out), out.Flush()); err != nil {
@@ -146,7 +147,7 @@ func (inv *invocation) printBuffered(write func(io.Writer) error) error {
 	return nil
 }
 
-// printList prints the response of a list in a format. names is for -o name.
+// printList prints a response in the format that -o selects. It calls names for -o name, and table for -o table.
 func (inv *invocation) printList(format string, resp proto.Message, names func() []string, table func(io.Writer) error) error {
 	return inv.printBuffered(func(w io.Writer) error {
 		switch format {
@@ -155,7 +156,7 @@ func (inv *invocation) printList(format string, resp proto.Message, names func()
 		case "name":
 			atTerminal := isTerminal(inv.out)
 			for _, name := range names() {
-				if atTerminal { // a program needs the name itself
+				if atTerminal { // quote only for people; a program that reads the output needs the exact name
 					name = displayKey(name)
 				}
 				fmt.Fprintln(w, name)
@@ -167,7 +168,7 @@ func (inv *invocation) printList(format string, resp proto.Message, names func()
 	})
 }
 
-// countText returns a number, and marks it if it may be too low.
+// countText formats a count. If the count may be too low, it returns "15+" instead of "15", and "-" instead of "0".
 func countText(n uint32, tooLow bool) string {
 	switch {
 	case !tooLow:

@@ -21,7 +21,8 @@ func addressText(b *coordsvcv1.Broker) string {
 	return net.JoinHostPort(b.GetHost(), strconv.Itoa(int(b.GetPort())))
 }
 
-// printBrokers has the column HEALTH only if a broker is not up, and RACK only if the cluster uses racks.
+// printBrokers prints the table of brokers, followed by their problems and last errors. The table includes the column
+// HEALTH only if some broker is not up, and RACK only if the cluster uses racks.
 func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
 	racks := slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetRack() != "" })
 	health := len(resp.GetBrokerHealth()) > 0
@@ -51,7 +52,8 @@ func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
 	return nil
 }
 
-// healthLines says why brokers are not up, and what to do. It leaves out the brokers that a problem describes.
+// healthLines returns lines that say why brokers are not up, and what to do. It skips the brokers that resp.Problems
+// mentions, because those problems are printed separately.
 func healthLines(resp *coordsvcv1.ListBrokersResponse) (lines []string) {
 	subjects := map[string]string{"DOWN": "Broker %d is down", "SILENT": "Broker %d is silent", "NOT_CHECKED": "coordsvc could not check broker %d"}
 	printed := once{}
@@ -90,7 +92,8 @@ func errorLines(resp *coordsvcv1.ListBrokersResponse) (lines []string) {
 	return lines
 }
 
-// brokerHealthText returns "" for an address that is not known to be a broker.
+// brokerHealthText returns the HEALTH cell of a broker. It returns "" for a negative node id, which marks an address
+// that is not known to belong to a broker.
 func brokerHealthText(node int32, notUp []*coordsvcv1.BrokerHealth) string {
 	n := slices.IndexFunc(notUp, func(b *coordsvcv1.BrokerHealth) bool { return b.GetNodeId() == node })
 	switch {
@@ -124,8 +127,8 @@ func stateText(b *coordsvcv1.Broker, notUp []*coordsvcv1.BrokerHealth) string {
 	return stateTexts[b.GetState()]
 }
 
-// notConnectedText doesn't call a broker or a cluster "down" if only DNS or coordsvc's handshake with it fails, or if
-// coordsvc has too many open files to connect.
+// notConnectedText returns the STATE cell of a broker or a cluster that coordsvc can't connect to. It avoids "down" if
+// the broker may be fine: when the handshake or DNS failed, or when coordsvc has run out of file descriptors.
 func notConnectedText(last *coordsvcv1.BrokerError) string {
 	switch {
 	case last.GetHandshakeFailed():
@@ -174,12 +177,13 @@ func saslText(b *coordsvcv1.Broker) string {
 	}
 }
 
-// brokerErrorText omits the advice if the broker has come up since the error, because nothing is left to fix.
+// brokerErrorText formats a broker's last error. If the broker has come up since then, the text gives only the cause and
+// no advice, because nothing is left to fix.
 func brokerErrorText(b *coordsvcv1.Broker) string {
 	e := b.GetLastError()
 	isUp := b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UP
 	hasRecovered := isUp && e.GetTime().AsTime().Before(b.GetStateSince().AsTime())
-	if hasRecovered && e.GetCause() != "" { // an older service sends no cause
+	if hasRecovered && e.GetCause() != "" { // an older service doesn't set Cause
 		return errorText(e, e.GetCause())
 	}
 	return lastErrorText(e)

@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// printNotSeen prints the gaps of a response. An older service sends only the sentences of the field not_seen.
+// printNotSeen prints the gaps of a response, which are the things that coordsvc could not check. An older service sends
+// no gaps, but only the sentences in notSeen, so those are printed instead.
 func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
 	if len(gaps) > 0 {
 		printGaps(w, gaps)
@@ -27,7 +28,8 @@ func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
 	printGrants(w, gaps, once{})
 }
 
-// splitByACL separates the gaps that a permission would close, so that its command can follow them directly.
+// splitByACL separates the gaps that a missing ACL caused from the rest, so that they can be printed directly above the
+// commands that grant the ACLs.
 func splitByACL(gaps []*coordsvcv1.Gap) (denied, rest []*coordsvcv1.Gap) {
 	for _, gap := range gaps {
 		if gap.GetMissingAcl() != nil {
@@ -40,7 +42,7 @@ func splitByACL(gaps []*coordsvcv1.Gap) (denied, rest []*coordsvcv1.Gap) {
 	return denied, rest
 }
 
-// printByCause prints each cause once, with its facts.
+// printByCause prints what coordsvc could not check, grouped so that each cause appears only once.
 func printByCause(w io.Writer, gaps []*coordsvcv1.Gap) {
 	var causes []string
 	facts := map[string][]string{}
@@ -72,7 +74,8 @@ func printGrants(w io.Writer, gaps []*coordsvcv1.Gap, printed once) {
 	}
 }
 
-// printGapsBesidesSummary prints what the summary of a verdict hasn't said about its gaps.
+// printGapsBesidesSummary prints what ok-to-stop or is-whole could not check, except for what the summary has already
+// said. It also prints the commands that grant the missing ACLs.
 func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	if len(a.GetGaps()) == 0 {
 		printNotSeen(w, a.GetNotSeen(), nil)
@@ -110,10 +113,11 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	printByCause(w, rest)
 }
 
-// mayLockOut reports whether the cause of a gap warns about its command. A summary has the cause without that warning.
+// mayLockOut reports whether the gap's command grants an ACL on the resource "*", which can lock out other clients. The
+// gap's Cause warns about that, but a summary omits the warning.
 func mayLockOut(gap *coordsvcv1.Gap) bool {
 	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
 }
 
-// gapText returns a gap as the field not_seen has it.
+// gapText formats a gap in the same way as an entry of the API's field not_seen.
 func gapText(gap *coordsvcv1.Gap) string { return gap.GetFact() + ": " + gap.GetCause() }

@@ -18,7 +18,8 @@ func printJSON(w io.Writer, m proto.Message) error {
 	return err
 }
 
-// mustJSON is for results and their errors. Keys are valid, and texts of brokers are not part of results.
+// mustJSON returns a lookup result or its error as JSON. It panics on invalid UTF-8, which can't occur, because the keys
+// have been validated and results contain no free text from brokers.
 func mustJSON(m proto.Message) []byte {
 	text, err := apicodec.MarshalJSON(m)
 	if err != nil {

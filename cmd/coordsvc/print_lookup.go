@@ -19,16 +19,16 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// printer prints the results of a lookup as they arrive. Its writer is a bufio.Writer, which
-// returns the first error on Flush.
+// A printer prints the results of a lookup as they arrive. Its methods return no errors, because it writes to a
+// bufio.Writer, whose Flush reports the first write error.
 type printer interface {
 	results(results []*coordsvcv1.CoordinatorResult)
 	warning(text string)
 	end(failed int)
 }
 
-// jsonPrinter writes the same bytes as REST for a FindCoordinators of all keys, without keeping
-// all results in memory.
+// A jsonPrinter writes the same JSON that the REST API would return for one FindCoordinators call with all keys. It
+// streams the results instead of keeping them in memory.
 type jsonPrinter struct {
 	w       io.Writer
 	started bool
@@ -63,11 +63,11 @@ type tablePrinter struct {
 	style   style
 	keyType coordsvcv1.KeyType
 
-	keyWidth int // of the widest key so far; 0 before the header
+	keyWidth int // the width of the key column so far; 0 until the header is printed
 	keys     int
 	perNode  map[broker]int
-	failures []*coordsvcv1.CoordinatorResult // the first one of each reason
-	warnings []*coordsvcv1.CoordinatorResult // the first one of each coordinator that has a warning
+	failures []*coordsvcv1.CoordinatorResult // the first failed result for each error reason
+	warnings []*coordsvcv1.CoordinatorResult // the first result with a warning for each coordinator
 }
 
 type broker struct {
@@ -77,7 +77,7 @@ type broker struct {
 
 func (b broker) String() string { return fmt.Sprintf("%s (%d)", displayText(b.address), b.id) }
 
-// maxKeyWidth keeps one long key from pushing all others off the screen.
+// maxKeyWidth limits the width of the key column, so that one long key doesn't push every coordinator off the screen.
 const maxKeyWidth = 60
 
 func (p *tablePrinter) results(results []*coordsvcv1.CoordinatorResult) {
@@ -96,7 +96,7 @@ func (p *tablePrinter) results(results []*coordsvcv1.CoordinatorResult) {
 	}
 }
 
-// warning does nothing, because standard error has the text.
+// warning does nothing, because the warning has already been printed to standard error.
 func (*tablePrinter) warning(string) {}
 
 func (p *tablePrinter) outcome(result *coordsvcv1.CoordinatorResult) string {
@@ -132,16 +132,17 @@ func (p *tablePrinter) end(failed int) {
 	}
 }
 
-// explained are the errors whose cause or remedy explain finds.
-var explained = []kafkawire.ErrorCode{
+// explainableErrors are the errors for which "coordsvc explain" can find the cause or the fix.
+var explainableErrors = []kafkawire.ErrorCode{
 	kafkawire.ErrCoordinatorNotAvailable, kafkawire.ErrCoordinatorLoadInProgress, kafkawire.ErrNotCoordinator,
 	kafkawire.ErrGroupAuthorizationFailed, kafkawire.ErrTransactionalIDAuthorizationFailed,
 }
 
-// advice points to explain if it can help with a failed key. Otherwise it returns the message of the service.
+// advice returns the text to print for a failed key: a pointer to "coordsvc explain" if that command can help, and
+// otherwise the error's own message.
 func (p *tablePrinter) advice(result *coordsvcv1.CoordinatorResult) string {
 	failure := result.GetError()
-	if !slices.ContainsFunc(explained, func(code kafkawire.ErrorCode) bool { return code.Name() == failure.GetReason() }) {
+	if !slices.ContainsFunc(explainableErrors, func(code kafkawire.ErrorCode) bool { return code.Name() == failure.GetReason() }) {
 		return displayText(failure.GetMessage())
 	}
 	return pointToExplain(p.keyType, result.GetKey())
@@ -175,10 +176,12 @@ func (p *tablePrinter) printCounts(failed int) {
 	if failed > 0 {
 		rows = append(rows, row{english.Number(failed), p.style.red("failed")})
 	}
+
 	width := 0
 	for _, r := range rows {
 		width = max(width, len(r.count))
 	}
+
 	fmt.Fprintln(p.w)
 	for i, r := range rows {
 		line := fmt.Sprintf("%*s  %s", width, r.count, r.name)

@@ -21,7 +21,7 @@ const (
 	// progressAfter is the time before the line appears.
 	progressAfter = 500 * time.Millisecond
 	progressEvery = 200 * time.Millisecond
-	// countedKeys is the number of keys from which the line shows a count.
+	// countedKeys is the smallest lookup, in keys, for which the line shows how many keys are done.
 	countedKeys = 100
 )
 
@@ -29,8 +29,8 @@ func newProgress(w io.Writer, atTerminal bool, total int) *progress {
 	return &progress{w: w, visible: atTerminal, total: total, began: time.Now()}
 }
 
-// waiting shows the line until the caller calls the returned function, which clears the line.
-func (p *progress) waiting(done, failed int) func() {
+// showWhileWaiting shows the progress line until the caller calls the returned function, which clears the line.
+func (p *progress) showWhileWaiting(done, failed int) func() {
 	if !p.visible {
 		return func() {}
 	}
@@ -45,7 +45,7 @@ func (p *progress) waiting(done, failed int) func() {
 	}
 }
 
-// say writes a line that stays.
+// say writes a permanent message, which is not cleared as the progress line is.
 func (p *progress) say(text string) { fmt.Fprintln(p.w, "coordsvc: "+text) }
 
 func (p *progress) show(done, failed int, stopped <-chan struct{}) {
