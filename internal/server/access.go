@@ -16,8 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
-// access decides who may connect and call, for both protocols. It has the TLS settings
-// and the authenticator.
+// access decides who may connect and call, for both protocols. It holds the TLS settings and the authenticator.
 type access struct {
 	auth    *auth.Authenticator
 	tls     *reload.Value[tlsMaterial] // nil: TLS is off
@@ -35,8 +34,8 @@ func newAccess(cfg Config, logger *slog.Logger) (*access, error) {
 			return nil, err
 		}
 		if cfg.TLS.ClientCAFile != "" {
-			// We watch this file and the certificate separately. Then a mistake in one of them
-			// does not block a change of the other.
+			// The CA file is watched separately from the server's certificate, so that a mistake in one file doesn't
+			// block the reload of the other.
 			file := reload.File{Setting: "tls.client-ca-file", Path: cfg.TLS.ClientCAFile}
 			if a.clients, err = auth.LoadCAs(file, logger); err != nil {
 				return nil, err
@@ -45,6 +44,7 @@ func newAccess(cfg Config, logger *slog.Logger) (*access, error) {
 	case cfg.TLS.ClientCAFile != "" || cfg.Auth.Certificates:
 		return nil, &auth.SettingError{Setting: "tls.client-ca-file", Err: errors.New("is set, but tls.enabled is false")}
 	}
+
 	a.handshakes = &handshakeLog{logger: logger, clients: a.clients}
 	cfg.Auth.Certificates, cfg.Auth.Logger = cfg.TLS.ClientCAFile != "", logger
 	if a.auth, err = auth.New(cfg.Auth); err != nil {
@@ -53,7 +53,7 @@ func newAccess(cfg Config, logger *slog.Logger) (*access, error) {
 	return a, nil
 }
 
-// run reloads changed files and the keys of the issuer until ctx is done.
+// run reloads changed files and the signing keys of the OIDC issuer until ctx is done.
 func (a *access) run(ctx context.Context, every time.Duration, logger *slog.Logger) {
 	var running sync.WaitGroup
 	running.Go(func() { a.auth.Run(ctx, every, logger) })
@@ -66,23 +66,24 @@ func (a *access) run(ctx context.Context, every time.Duration, logger *slog.Logg
 	running.Wait()
 }
 
-// identify returns the caller. Its error is an *auth.RefusalError.
+// identify authenticates a call by its client certificate and its Authorization header. Its error is an
+// *auth.RefusalError.
 func (a *access) identify(ctx context.Context, authorization []string) (auth.Caller, error) {
-	shown := auth.Credentials{Authorization: authorization}
+	presented := auth.Credentials{Authorization: authorization}
 	if p, ok := peer.FromContext(ctx); ok {
 		if info, ok := p.AuthInfo.(credentials.TLSInfo); ok {
-			shown.TLS = &info.State
+			presented.TLS = &info.State
 		}
 	}
-	if a.clients != nil && shown.TLS != nil && !a.clients.Get().StillTrust(shown.TLS.VerifiedChains) {
+	if a.clients != nil && presented.TLS != nil && !a.clients.Get().StillTrust(presented.TLS.VerifiedChains) {
 		return auth.Caller{}, &auth.RefusalError{Kind: auth.Unauthenticated, Cause: auth.CauseCertificateRefused,
 			Message: "the client certificate of this connection has expired, or coordsvc no longer trusts its CA; reconnect with a new certificate"}
 	}
-	return a.auth.Authenticate(ctx, shown)
+	return a.auth.Authenticate(ctx, presented)
 }
 
-// warn logs settings that are less secure than they could be.
-func (s *Server) warn() {
+// warnInsecure warns about secret files that every user can read, and about ports that are exposed without protection.
+func (s *Server) warnInsecure() {
 	secrets := []reload.File{{Setting: "auth.token-file", Path: s.cfg.Auth.TokenFile}}
 	if s.cfg.TLS.Enabled {
 		secrets = append(secrets, reload.File{Setting: "tls.key-file", Path: s.cfg.TLS.KeyFile})
@@ -105,17 +106,17 @@ func (s *Server) warnExposed() {
 		}
 	}
 	encrypted, open := s.cfg.TLS.Enabled, s.cfg.TLS.ClientCAFile == "" && !s.cfg.Auth.Bearer()
-	var lacks, then string
+	var lacks, risk string
 	switch {
 	case len(exposed) == 0 || encrypted && !open:
 		return
 	case !encrypted && open:
-		lacks, then = "without TLS and without authentication", "anyone who can reach these ports can look up keys, and anyone on the network path can read the responses"
+		lacks, risk = "without TLS and without authentication", "anyone who can reach these ports can look up keys, and anyone on the network path can read the responses"
 	case open:
-		lacks, then = "without authentication", "anyone who can reach these ports can look up keys"
+		lacks, risk = "without authentication", "anyone who can reach these ports can look up keys"
 	default:
-		lacks, then = "without TLS", "anyone on the network path can read tokens and responses"
+		lacks, risk = "without TLS", "anyone on the network path can read tokens and responses"
 	}
-	s.logger.Warn(fmt.Sprintf("listening on a non-loopback address %s: %s", lacks, then), "addresses", exposed,
+	s.logger.Warn(fmt.Sprintf("listening on a non-loopback address %s: %s", lacks, risk), "addresses", exposed,
 		"settings", "tls.enabled, tls.client-auth, auth.token-file, auth.oidc.issuer")
 }

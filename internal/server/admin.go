@@ -19,12 +19,12 @@ import (
 // newAdmin returns the handler of the admin port. The port has no TLS and no
 // authentication, so that probes always work.
 //
-//	/livez   200 while the process runs, also if Kafka is down. Otherwise the outage of
-//	         a broker would kill healthy instances.
+//	/livez   200 while the process runs, even if Kafka is down. Otherwise a broker
+//	         outage would get healthy instances killed.
 //	/readyz  200 while the instance can answer calls, else 503. With ?cluster=NAME, only
-//	         this Kafka cluster counts; without it, one of them is enough.
+//	         that Kafka cluster counts. Without the parameter, one ready cluster is enough.
 //
-// more has further pages by path (adminPages).
+// more holds the optional pages, by path (see adminPages).
 func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more map[string]http.HandlerFunc) http.Handler {
 	pages := map[string]http.HandlerFunc{
 		"/livez": func(w http.ResponseWriter, _ *http.Request) {
@@ -44,6 +44,7 @@ func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more 
 			case clusters != nil && clusters.Several():
 				where = "/v1/clusters"
 			}
+
 			switch {
 			case stopping.Load():
 				writeJSON(w, http.StatusServiceUnavailable, []byte(`{"status":"not ready","cause":"this instance is stopping"}`+"\n"))
@@ -54,16 +55,18 @@ func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more 
 			}
 		},
 	}
+
 	health := slices.Collect(maps.Keys(pages))
 	maps.Copy(pages, more)
-	there := strings.Join(slices.Sorted(maps.Keys(pages)), ", ")
+	paths := strings.Join(slices.Sorted(maps.Keys(pages)), ", ")
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
 		page, ok := pages[r.URL.Path]
 		switch {
 		case !ok:
 			writeStatus(w, newStatus(codes.NotFound, "NOT_FOUND",
-				fmt.Sprintf("the admin port has no page %.200q: it has %s", r.URL.Path, there)))
+				fmt.Sprintf("the admin port has no page %.200q: it has %s", r.URL.Path, paths)))
 		case r.Method == http.MethodOptions && slices.Contains(health, r.URL.Path): // HAProxy's default check
 			page(withoutBody{w}, r)
 		case r.Method != http.MethodGet && r.Method != http.MethodHead:
@@ -76,9 +79,9 @@ func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more 
 	})
 }
 
-// requestedCluster returns the cluster that the query of a probe names. It refuses a parameter that
-// is probably a misspelled cluster, because such a probe would always succeed. It ignores others,
-// such as Kubernetes' verbose.
+// requestedCluster returns the cluster that the query of a probe names. It refuses a parameter whose name looks like a
+// misspelling of "cluster", because that probe would succeed without checking the intended cluster. It ignores other
+// parameters, such as Kubernetes' "verbose".
 func requestedCluster(ctx context.Context, query url.Values, clusters Clusters) (name string, given bool, err error) {
 	if clusters == nil {
 		return "", false, nil

@@ -22,11 +22,11 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// authenticate refuses callers without valid credentials. gRPC health needs none, like
-// the admin port. The request has not been read yet.
+// authenticate refuses callers without valid credentials, before their request has been read. Like the admin port, gRPC
+// health needs no credentials.
 func authenticate(a *access) step {
 	check := func(ctx context.Context, method string) error {
-		if isOpen(method) {
+		if isHealthMethod(method) {
 			return nil
 		}
 		caller, err := a.identify(ctx, metadata.ValueFromIncomingContext(ctx, "authorization"))
@@ -36,6 +36,7 @@ func authenticate(a *access) step {
 		recordOf(ctx).caller = &caller
 		return nil
 	}
+
 	return step{
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			if err := check(ctx, info.FullMethod); err != nil {
@@ -61,6 +62,7 @@ func policy(a *access, clusters Clusters) step {
 			if caller == nil {
 				return handler(ctx, req)
 			}
+
 			maySee, err := a.auth.ClusterFilter(*caller)
 			if err != nil {
 				return nil, refusalStatus(err, nil)
@@ -68,11 +70,13 @@ func policy(a *access, clusters Clusters) step {
 			if maySee != nil {
 				ctx = service.WithClusterFilter(ctx, maySee)
 			}
+
 			cluster, err := clusterOf(ctx, req, clusters)
 			if err != nil {
 				return nil, err
 			}
 			recordOf(ctx).cluster = cluster
+
 			if err := a.authorize(*caller, cluster, req); err != nil {
 				return nil, err
 			}
@@ -81,7 +85,7 @@ func policy(a *access, clusters Clusters) step {
 	}
 }
 
-// clusterOf returns the name of the cluster that a request means.
+// clusterOf returns the name of the Kafka cluster that a request is for, or "" if the request has no cluster field.
 func clusterOf(ctx context.Context, req any, clusters Clusters) (string, error) {
 	r, ok := req.(interface{ GetCluster() string })
 	if !ok || clusters == nil {
@@ -106,13 +110,12 @@ func (a *access) withNameFilters(ctx context.Context, caller auth.Caller, cluste
 	return ctx
 }
 
-// isOpen reports whether a method needs no authentication.
-func isOpen(method string) bool {
+// isHealthMethod reports whether a method belongs to gRPC health, which needs no authentication.
+func isHealthMethod(method string) bool {
 	return strings.HasPrefix(method, "/"+healthv1.Health_ServiceDesc.ServiceName+"/")
 }
 
-// authorize decides whether caller may make this request. Every RPC needs a case
-// here: without one it is refused for everybody.
+// authorize decides whether caller may make this request. Every RPC needs a case here, or it is refused for everybody.
 func (a *access) authorize(caller auth.Caller, cluster string, req any) error {
 	var err error
 	field := func(i int) string { return "keys[" + strconv.Itoa(i) + "]" }
@@ -123,34 +126,38 @@ func (a *access) authorize(caller auth.Caller, cluster string, req any) error {
 		err = a.auth.Authorize(caller, cluster, r.GetKeyType(), []string{r.GetKey()})
 		field = func(int) string { return "key" }
 	case *coordsvcv1.ListBrokersRequest, *coordsvcv1.ListClustersRequest:
-		// Allowed for every authenticated caller, in every cluster that it sees.
+		// Every authenticated caller may make these calls, for any cluster that it may see.
 	case *coordsvcv1.ListPartitionsRequest, *coordsvcv1.OkToStopRequest, *coordsvcv1.IsWholeRequest:
-		// The same. These responses have no names of keys, and only the names of topics that the policy grants.
+		// Every authenticated caller may make these calls too. Their responses name no keys, and only the topics that
+		// the policy lets the caller see.
 	case *coordsvcv1.ListKeysRequest:
-		// Allowed for every authenticated caller, because the service leaves out names (withNameFilters).
+		// Every authenticated caller may list keys, because the service omits the keys that the caller may not see
+		// (withNameFilters).
 	default:
 		return newStatus(codes.PermissionDenied, "PERMISSION_DENIED", fmt.Sprintf(
 			"coordsvc has no rule that says who may send a %T; this is a bug in coordsvc, please report it", req)).Err()
 	}
+
 	if err == nil {
 		return nil
 	}
 	return refusalStatus(err, field)
 }
 
-// maxDeniedKeys is the number of keys that a refusal names.
+// maxDeniedKeys is the maximum number of denied keys that an error lists.
 const maxDeniedKeys = 50
 
-// issuerRetry is when to retry a call if the OIDC issuer does not respond.
+// issuerRetry is how long a client should wait before it retries, if the OIDC issuer does not respond.
 const issuerRetry = time.Second
 
-// refusalStatus returns the status of an *auth.RefusalError. It names keys by their field
-// in the request, because the text of fifty long keys would not fit into a gRPC trailer.
+// refusalStatus converts an *auth.RefusalError to a gRPC status. It identifies a denied key by its field in the request,
+// such as keys[3], because fifty long keys would not fit into a gRPC trailer.
 func refusalStatus(err error, field func(i int) string) error {
 	var refused *auth.RefusalError
 	if !errors.As(err, &refused) {
 		return err
 	}
+
 	var code codes.Code
 	info := &errdetails.ErrorInfo{Domain: errorDomain, Metadata: map[string]string{"cause": refused.Cause}}
 	details := []protoadapt.MessageV1{info}
@@ -167,6 +174,7 @@ func refusalStatus(err error, field func(i int) string) error {
 		info.Metadata["denied"] = strconv.Itoa(len(refused.Denied))
 		details = append(details, deniedKeys(refused.Denied, field))
 	}
+
 	s, detailsErr := status.New(code, refused.Message).WithDetails(details...)
 	if detailsErr != nil {
 		return status.Error(code, refused.Message)

@@ -7,14 +7,14 @@ import (
 	"google.golang.org/grpc"
 )
 
-// step is an interceptor. unaryStep or streamStep is nil if the step has nothing to do.
-// The API is unary, health and reflection have streams.
+// A step is an interceptor, in a version for unary calls and a version for streams. Either is nil if the step has
+// nothing to do there. All RPCs of the API are unary, and only gRPC health and reflection use streams.
 type step struct {
 	unaryStep  grpc.UnaryServerInterceptor
 	streamStep grpc.StreamServerInterceptor
 }
 
-// chain has the steps that every call passes, outermost first.
+// A chain lists the steps that every call passes through, outermost first.
 type chain []step
 
 // unary returns the chain as one interceptor.

@@ -27,9 +27,9 @@ func newConsole(cfg Config, api *inProcess, logger *slog.Logger) http.Handler {
 
 func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	call := restCallOf(r.Context())
-	call.page = true
-	long := isLong(call.r)
-	if long { // the console may refuse the body, see writeError
+	call.isConsolePage = true
+	long := hasLongBody(call.r)
+	if long { // the console may respond without reading the body, so prepare as writeError does
 		w.Header().Set("Connection", "close")
 		_ = http.NewResponseController(w).EnableFullDuplex()
 	}
@@ -39,13 +39,13 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// A page contains several escaped copies of each key. So each byte of its request counts pageFactor
-// times, for the memory and for the size of a message.
+// pageFactor is how many times each byte of a request for a console page counts against the limits on memory and on
+// message size. The reason is that a page contains several escaped copies of each key.
 const pageFactor = 4
 
-// reservePage reserves the memory for one call of a page.
+// reservePage reserves the memory for one of the API calls that a console page makes.
 func (c *restCall) reservePage(l *limiter, memory *reservation) error {
-	if memory.taken == 0 { // the first call
+	if memory.taken == 0 { // this is the page's first call
 		if err := checkHead(c.r); err != nil {
 			return err
 		}
@@ -54,10 +54,11 @@ func (c *restCall) reservePage(l *limiter, memory *reservation) error {
 		}
 	}
 	_, keys := requestedKeys(c.request)
-	return l.keys(len(keys), memory)
+	return l.reserveKeys(len(keys), memory)
 }
 
-// consoleAPI implements console.API with the interceptors and the rules of REST.
+// consoleAPI implements console.API. Its calls pass through the same interceptors as REST calls, and it reads queries
+// and reports errors as REST does.
 type consoleAPI struct{ *inProcess }
 
 func (consoleAPI) WithAuthorization(ctx context.Context, authorization []string) context.Context {
@@ -83,13 +84,13 @@ func (consoleAPI) ReadBody(ctx context.Context) ([]byte, error) {
 	l, memory := call.permit.limits, &call.permit.memory
 	body, err := call.readBody(l, memory)
 	if err != nil {
-		return nil, l.count(err)
+		return nil, l.reportLimit(err)
 	}
 	if limit := l.maxMessageBytes / pageFactor; len(body) > limit {
-		return nil, l.count(limitError(codes.ResourceExhausted, "REQUEST_TOO_LARGE", LimitMessageBytes, int64(limit),
+		return nil, l.reportLimit(limitError(codes.ResourceExhausted, "REQUEST_TOO_LARGE", LimitMessageBytes, int64(limit),
 			fmt.Sprintf("the form exceeds %d bytes, a quarter of the setting %s; send fewer keys, or use the API", limit, LimitMessageBytes)))
 	}
-	return body, l.count(memory.take((pageFactor - 1) * memoryPerByte * int64(len(body))))
+	return body, l.reportLimit(memory.take((pageFactor - 1) * memoryPerByte * int64(len(body))))
 }
 
 func (consoleAPI) ReadQuery(query string, request proto.Message) error {

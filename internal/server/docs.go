@@ -18,8 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/openapi"
 )
 
-// The documentation of the API is the OpenAPI document and Swagger UI. The program
-// contains all of it, so that the page loads no scripts from other servers.
+// The API documentation consists of the OpenAPI document and Swagger UI. Both are embedded in the program, so that the
+// page loads no scripts from other servers.
 
 //go:embed docs/index.html
 var docsIndex []byte
@@ -27,7 +27,8 @@ var docsIndex []byte
 //go:embed docs/start.js
 var docsStart []byte
 
-// docsPolicy lets the page load from this server only. Swagger UI sets styles from its script.
+// docsPolicy is the Content-Security-Policy that lets the page load only from this server. It allows inline styles,
+// because Swagger UI's script sets them.
 const docsPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; " +
 	"img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
@@ -66,13 +67,13 @@ func page(contentType string, text []byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { writePage(w, contentType, text) }
 }
 
-// compressedPage serves a page that is stored as gzip. For clients that do not accept
-// gzip we unpack it once, because a megabyte per request would be memory without a limit.
+// compressedPage serves a page that is stored as gzip. For clients that don't accept gzip, it unpacks the page once and
+// keeps the result, because unpacking a megabyte for each request would use memory that no limit covers.
 func compressedPage(contentType string, compressed []byte) http.HandlerFunc {
 	unpacked := sync.OnceValue(func() []byte {
 		var text bytes.Buffer
 		if reader, err := gzip.NewReader(bytes.NewReader(compressed)); err == nil {
-			_, _ = io.Copy(&text, reader) // from the program itself: it is whole
+			_, _ = io.Copy(&text, reader) // the data is embedded in the program, so it can't be corrupt
 		}
 		return text.Bytes()
 	})

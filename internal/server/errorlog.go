@@ -19,9 +19,9 @@ type httpErrors struct {
 	handshakes *handshakeLog
 }
 
-// Write logs what one client does at debug level. If no connection can be accepted, file
-// descriptors are probably used up, which is a warning. net/http pauses up to a second
-// between such lines.
+// Write logs a line from net/http. Failed TLS handshakes go to the handshakeLog, and other problems of a single client
+// are logged at debug level. A failure to accept connections is a warning, because file descriptors have probably run
+// out. That can't flood the log, because net/http pauses for up to a second between attempts.
 func (e httpErrors) Write(line []byte) (int, error) {
 	text := string(bytes.TrimSpace(line))
 	if failure, ok := strings.CutPrefix(text, "http: TLS handshake error from "); ok && e.handshakes != nil {

@@ -30,7 +30,7 @@ func newStatus(code codes.Code, reason, message string, details ...protoadapt.Me
 	if detailed, err := s.WithDetails(all...); err == nil {
 		return detailed
 	}
-	return s // a detail is not UTF-8
+	return s // the details can't be encoded, because one contains invalid UTF-8
 }
 
 // refuse returns the error of a request that we do not pass to the service.
@@ -51,7 +51,8 @@ func internalError(requestID string) *status.Status {
 		&errdetails.RequestInfo{RequestId: requestID})
 }
 
-// statusOf returns the status of err with an ErrorInfo. If err has no status, ok is false.
+// statusOf converts err to a gRPC status, and adds an ErrorInfo if that is missing. ok is false if err is neither a
+// status nor a context's error.
 func statusOf(err error) (s *status.Status, ok bool) {
 	s, ok = status.FromError(err)
 	switch {
@@ -63,11 +64,13 @@ func statusOf(err error) (s *status.Status, ok bool) {
 	default:
 		return nil, false
 	}
-	if !utf8.ValidString(s.Message()) { // a broker's text, which neither protocol could carry
+
+	if !utf8.ValidString(s.Message()) { // text from a broker may be invalid UTF-8, which protobuf and JSON can't carry
 		p := proto.CloneOf(s.Proto())
 		p.Message = strings.ToValidUTF8(p.GetMessage(), "\ufffd")
 		s = status.FromProto(p)
 	}
+
 	if errorInfoOf(s) != nil {
 		return s, true
 	}
@@ -96,7 +99,7 @@ func reasonOf(err error) string {
 	return codeName(s.Code())
 }
 
-// causeOf returns why a caller was refused, or "" for other errors.
+// causeOf returns the "cause" in the ErrorInfo of err, such as why a caller was refused, or "" if there is none.
 func causeOf(err error) string { return errorInfoOf(status.Convert(err)).GetMetadata()["cause"] }
 
 // codeName returns the name of a code as the protocol writes it, such as INVALID_ARGUMENT.
@@ -138,14 +141,14 @@ func setErrorHeaders(w http.ResponseWriter, s *status.Status) {
 	}
 }
 
-// statusJSON omits the details if the program does not know the type of one of them.
+// statusJSON encodes s as JSON. It omits all details if the type of any detail is unknown to the program.
 func statusJSON(s *status.Status) []byte {
 	p := s.Proto()
 	body, err := marshalLine(p)
 	if err != nil {
 		p = proto.CloneOf(p)
 		p.Details = nil
-		body, _ = marshalLine(p) // the message is UTF-8, see statusOf
+		body, _ = marshalLine(p) // can't fail, because statusOf has made the message valid UTF-8
 	}
 	return body
 }

@@ -17,22 +17,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// requestFields collects the values that a query or a JSON body gives for the fields
-// of a request. It refuses what is unknown or ambiguous: a typo in a name must not
-// change the request. Request messages are flat, so a field is never a message, except
-// a Duration.
+// requestFields collects the values that a query or a JSON body gives for the fields of a request. It refuses unknown
+// and repeated fields, so that a typo in a name can't silently change the request. It doesn't support nested messages,
+// except Duration, because the API's requests have none.
 type requestFields struct {
 	request proto.Message
-	path    map[string]string // fields whose values came with the path
-	values  url.Values        // the texts of the other fields, by name in the .proto
+	path    map[string]string // the fields that the URL's path has set
+	values  url.Values        // the values of the other fields, as text, by field name in the .proto
 }
 
 func newRequestFields(request proto.Message, path map[string]string) *requestFields {
 	return &requestFields{request: request, path: path, values: url.Values{}}
 }
 
-// find returns the field with this name, spelled keyType or key_type. where says
-// what the name is, for the error.
+// find returns the field with this name, in either spelling: keyType or key_type. where describes the name for the error
+// message, for example as "query parameter".
 func (f *requestFields) find(where, name string) (protoreflect.FieldDescriptor, error) {
 	fields := f.request.ProtoReflect().Descriptor().Fields()
 	var names []string
@@ -55,13 +54,14 @@ func (f *requestFields) find(where, name string) (protoreflect.FieldDescriptor, 
 	return nil, refuseField("UNKNOWN_FIELD", clip(name), "unknown %s %q: %s", where, clip(name), hint)
 }
 
-// add adds a value of field as a query writes it. Like the settings, it accepts every spelling
-// with only one meaning: 500ms for a duration, and yes for a boolean.
+// add records one value of field, in the text form that a query uses. Like coordsvc's settings, it accepts any
+// unambiguous spelling, such as 500ms for a duration and yes for a boolean.
 func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) error {
 	name := string(field.Name())
 	if !field.IsList() && f.values.Has(name) {
 		return refuseTwice(field)
 	}
+
 	switch {
 	case field.IsList() && field.Kind() == protoreflect.Int32Kind && strings.Contains(value, ","): // people write 1,2
 		f.values[name] = append(f.values[name], strings.Fields(strings.ReplaceAll(value, ",", " "))...)
@@ -89,15 +89,16 @@ func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) er
 			value = strconv.FormatBool(b)
 		}
 	}
+
 	f.values[name] = append(f.values[name], value)
 	return nil
 }
 
-// longestSeconds replaces longer durations. The gateway's parser knows only 292 years.
+// longestSeconds caps a duration in a request, because the gateway can't parse more than 292 years.
 const longestSeconds = 1_000_000_000
 
-// requireKey refuses a request for one key that does not name it. The empty key is
-// legal, so a forgotten one must not look like it.
+// requireKey refuses a request for a single key if the parameter key is missing. The empty string is a legal key, so a
+// forgotten parameter must not be mistaken for it.
 func (f *requestFields) requireKey() error {
 	const name = "key"
 	_, inPath := f.path[name]
@@ -107,7 +108,7 @@ func (f *requestFields) requireKey() error {
 	return refuseField("MISSING_FIELD", name, "the query parameter key is missing from the query string (for the empty key, write key=)")
 }
 
-// fill sets the fields of the request.
+// fill stores the collected values in the request.
 func (f *requestFields) fill() error {
 	if find, ok := f.request.(*coordsvcv1.FindCoordinatorsRequest); ok { // up to 10,000 keys, too many to copy one by one
 		find.Keys = f.values["keys"]
@@ -122,13 +123,14 @@ func (f *requestFields) fill() error {
 			dropLeadingZeros(values)
 		}
 		if err := runtime.PopulateQueryParameters(f.request, url.Values{name: values}, noFilter); err != nil {
-			return refuseField("INVALID_ARGUMENT", name, "%s is %q: it must be %s", field.JSONName(), clip(strings.Join(values, ",")), valueOf(field))
+			return refuseField("INVALID_ARGUMENT", name, "%s is %q: it must be %s", field.JSONName(), clip(strings.Join(values, ",")), describeValue(field))
 		}
 	}
 	return nil
 }
 
-// dropLeadingZeros rewrites decimal numbers in the form that the gateway accepts. Scripts take ids such as 02 from host names.
+// dropLeadingZeros rewrites 02 as 2, which is the form that the gateway accepts. Such ids come from scripts that take
+// them from host names.
 func dropLeadingZeros(numbers []string) {
 	for i, text := range numbers {
 		if n, err := strconv.Atoi(text); err == nil {
@@ -148,8 +150,8 @@ func refuseTwice(field protoreflect.FieldDescriptor) error {
 	return refuseField("INVALID_ARGUMENT", string(field.Name()), "%s (%s) occurs more than once: %s", field.JSONName(), field.Name(), advice)
 }
 
-// valueOf describes one value of field for an error.
-func valueOf(field protoreflect.FieldDescriptor) string {
+// describeValue describes what a value of field must look like, for an error message.
+func describeValue(field protoreflect.FieldDescriptor) string {
 	switch {
 	case isDuration(field):
 		return "a number with a unit, such as 2.5s or 500ms"
@@ -170,10 +172,10 @@ func isDuration(field protoreflect.FieldDescriptor) bool {
 	return field.Message() != nil && field.Message().FullName() == durationName
 }
 
-// keyTypeField stands for the key type in a path.
+// keyTypeField describes the field key_type, so that a key type in a URL's path can be parsed like one in a query.
 var keyTypeField = (*coordsvcv1.GetCoordinatorRequest)(nil).ProtoReflect().Descriptor().Fields().ByName("key_type")
 
-// enumValue returns the name of an enum value from its name in any letter case, or its number.
+// enumValue returns the canonical name of an enum value. text is the value's name in any letter case, or its number.
 func enumValue(field protoreflect.FieldDescriptor, text string) (string, error) {
 	value := enumNamed(field, text)
 	if n, err := strconv.ParseInt(text, 10, 32); value == nil && err == nil {
@@ -205,7 +207,7 @@ func enumNames(field protoreflect.FieldDescriptor) []string {
 	return names
 }
 
-// upperASCII leaves other letters alone, because ı is not an I.
+// upperASCII converts only ASCII letters to upper case. strings.ToUpper would also turn the dotless ı into I.
 func upperASCII(s string) string {
 	return strings.Map(func(r rune) rune {
 		if 'a' <= r && r <= 'z' {

@@ -12,13 +12,15 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// Ansible and PowerShell send a GET unless told otherwise, even if they are given a body. Ignoring that body would
-// answer another question than the caller has asked, perhaps about another cluster.
+// This file refuses a GET whose body matters. Ansible and PowerShell send a GET by default, even if they are given a
+// body. If coordsvc ignored that body, it would answer a different question than the caller asked, perhaps about another
+// cluster.
 
-// emptyBodies are what clients send if they have no fields.
+// emptyBodies are the bodies that clients send when they have no fields to send.
 var emptyBodies = []string{"", "null", "[]", `""`}
 
-// checkGETBody refuses a body that says more than the URL. Call it after the request has been filled.
+// checkGETBody refuses the body of a GET, unless it is empty or only repeats values from the URL. Call it after the
+// request has been filled from the URL.
 func (c *restCall) checkGETBody(l *limiter, memory *reservation) error {
 	body, err := c.readBody(l, memory)
 	if err != nil {
@@ -36,7 +38,7 @@ func (c *restCall) checkGETBody(l *limiter, memory *reservation) error {
 		"a %s request takes no body; put the fields into the query string instead, as in ?name=value&other=value", c.r.Method)
 }
 
-// repeatsURL reports whether a JSON object or a form has only values that the request already has.
+// repeatsURL reports whether body, which is a JSON object or a form, contains only values that the URL has already set.
 func (c *restCall) repeatsURL(body []byte) bool {
 	fromURL := c.request.ProtoReflect()
 	fromBody := fromURL.New()
@@ -71,7 +73,7 @@ func valueOrDefault(m protoreflect.Message, field protoreflect.FieldDescriptor) 
 	return m.Get(field)
 }
 
-// readLooseJSON reads an object as if it were a query, so unlike readJSON, it takes 2 and "2" for [2].
+// readLooseJSON reads a JSON object as if it were a query. So unlike readJSON, it accepts 2 and "2" in place of [2].
 func readLooseJSON(text string, fields *requestFields) error {
 	var object map[string]any
 	if err := json.Unmarshal([]byte(text), &object); err != nil {

@@ -45,7 +45,7 @@ func newHealth() *health.Server {
 // readinessInterval is how long gRPC health may lag behind /readyz.
 const readinessInterval = 100 * time.Millisecond
 
-// followReadiness updates gRPC health from ready until ctx is done.
+// followReadiness polls ready and keeps the status of gRPC health in line with it, until ctx is done.
 func followReadiness(ctx context.Context, h *health.Server, ready func() bool) {
 	ticker := time.NewTicker(readinessInterval)
 	defer ticker.Stop()

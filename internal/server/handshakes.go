@@ -11,21 +11,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
-// handshakeLog logs why clients fail before they can make a call. They see only a TLS alert,
-// so the operator must find the cause here. Each cause is logged once per handshakeLogPause,
-// because clients retry. Further failures, and those without a known cause, such as a port
-// scan, are logged at debug level.
+// handshakeLog logs why the TLS handshakes of clients fail. A client sees only a TLS alert, so the operator must find
+// the cause in our log. Because clients retry, each cause is logged at info level only once per handshakeLogPause.
+// Repeated failures, and failures without a known cause, such as a port scan, are logged at debug level.
 type handshakeLog struct {
 	logger  *slog.Logger
-	clients *reload.Value[auth.CAs] // nil: client certificates are not asked for
+	clients *reload.Value[auth.CAs] // nil if the server doesn't ask for client certificates
 
 	mu     sync.Mutex
-	logged map[string]time.Time // by cause
+	logged map[string]time.Time // when each cause was last logged at info level
 }
 
 const handshakeLogPause = time.Minute
 
-// handshakeCauses explains the texts of package tls, which has no types for most of them.
+// handshakeCauses explains the errors of crypto/tls. It matches their text, because most of them have no error type.
 var handshakeCauses = []struct{ text, cause string }{
 	{"client didn't provide a certificate", "the client sent no certificate; it has none, or none from a CA in tls.client-ca-file"},
 	{"signed by unknown authority", "the client's certificate is not from a CA in tls.client-ca-file, or the client does not send the intermediate CA certificates"},
@@ -43,7 +42,7 @@ var handshakeCauses = []struct{ text, cause string }{
 	{"sent an HTTP request to an HTTPS server", "the client does not use TLS"},
 }
 
-// failed logs the handshake of a client; text is the error of package tls.
+// failed logs a client's failed handshake. text is the error message from crypto/tls.
 func (l *handshakeLog) failed(protocol, peer, text string) {
 	level, cause := slog.LevelDebug, l.explain(text)
 	if cause != "" && l.isDue(cause) {

@@ -10,10 +10,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// keysToCheck is how many keys of a POST get checked. A mistake in reading a file affects nearly every key.
+// keysToCheck is how many keys of a POST are checked for likely mistakes. The first keys are enough, because a client
+// that misreads its input file gets nearly every key wrong.
 const keysToCheck = 100
 
-// addKeyHint sets the field hint of a lookup if a key is probably not what the caller meant.
+// addKeyHint sets the hint field in the response to a lookup if a key is probably not what the caller meant.
 func addKeyHint(ctx context.Context, _ http.ResponseWriter, resp proto.Message) error {
 	call := restCallOf(ctx)
 	keyHint := hintForURL
@@ -53,7 +54,7 @@ func hintForBody(keys []string) *string {
 	}
 
 	w := warnings[0]
-	w.Count = 1 // a count from the sample would mislead
+	w.Count = 1 // only the first keys were checked, so their count would mislead
 	if w.Advice == keytext.ListAdvice {
 		w.Advice = "coordsvc treats it as one key. To look up several keys, make each one a separate string in the array"
 	}

@@ -8,9 +8,8 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// inFlight counts the calls of both protocols that the service works on, and limits
-// them. After closeAndWait no call can enter. (A sync.WaitGroup does not allow Add
-// during Wait.)
+// inFlight counts and limits the calls that the service is working on, over both protocols. After closeAndWait, no call
+// can enter. A sync.WaitGroup can't do this job, because it does not allow Add during Wait.
 type inFlight struct {
 	max int
 
@@ -26,7 +25,7 @@ func newInFlight(maxCalls int) *inFlight {
 
 var errStopped = newStatus(codes.Unavailable, "STOPPING", "this instance has stopped; retry, or call another instance").Err()
 
-// enter admits a call, which must then leave. Otherwise it returns the reason.
+// enter admits a call, or returns the reason for refusing it. An admitted call must call leave when it ends.
 func (f *inFlight) enter() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

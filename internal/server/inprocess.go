@@ -12,7 +12,7 @@ import (
 // inProcess is the service that the REST gateway and the console call. It runs the interceptors and
 // then the real service, so a REST call passes the same steps as a gRPC call.
 type inProcess struct {
-	coordsvcv1.UnsafeCoordinatorServiceServer // a missing method must not compile
+	coordsvcv1.UnsafeCoordinatorServiceServer // makes a missing method a compile error
 
 	service      coordsvcv1.CoordinatorServiceServer
 	interceptors grpc.UnaryServerInterceptor
@@ -50,8 +50,8 @@ func (p *inProcess) ListClusters(ctx context.Context, request *coordsvcv1.ListCl
 	return intercept(ctx, p, coordsvcv1.CoordinatorService_ListClusters_FullMethodName, p.service.ListClusters, request)
 }
 
-// intercept runs the interceptors around method. So far request has only the values
-// from the path. The admission step reads the rest into it.
+// intercept runs the interceptors around method. When a REST call gets here, request contains only the values from the
+// URL's path. The admission step reads the query or the body into it.
 func intercept[Request, Response any](ctx context.Context, p *inProcess, name string, method func(context.Context, *Request) (*Response, error), request *Request) (*Response, error) {
 	call := restCallOf(ctx)
 	call.request = any(request).(proto.Message)

@@ -24,16 +24,16 @@ import (
 // callRecord carries facts about a call between the steps.
 type callRecord struct {
 	requestID string
-	cluster   string        // the name of the Kafka cluster, known after the validation step
-	caller    *auth.Caller  // nil before the auth step, and for methods that need no authentication
-	unread    unreadRequest // read by the admission step
-	waits     *waits.Record // nil for lookups
+	cluster   string        // the name of the Kafka cluster; set by the policy step
+	caller    *auth.Caller  // nil before the authenticate step, and for methods that need no authentication
+	unread    unreadRequest // the rest of the request, which the admission step reads
+	waits     *waits.Record // what the call has waited for; nil unless the call is an inspection
 	permit    *permit       // nil before the admission step, and for gRPC health
 }
 
 type callRecordKey struct{}
 
-// recordOf returns the record of a call, or an unused one if ctx does not belong to a call.
+// recordOf returns the record of a call, or a new, empty record if ctx does not belong to a call.
 func recordOf(ctx context.Context) *callRecord {
 	if r, ok := ctx.Value(callRecordKey{}).(*callRecord); ok {
 		return r
@@ -96,8 +96,8 @@ const requestIDHeader = "x-request-id"
 
 // requestID uses the caller's request id, or creates one, and returns it to the caller.
 //
-// The trailer always has it, and the header only after success. gRPC clients retry a
-// failed call only if the response has no header but consists of trailers (gRFC A6).
+// The id is always in the trailers, but it is in the headers only if the call succeeds. That is because gRPC clients
+// retry a failed call only if the response consists of nothing but trailers (gRFC A6).
 func requestID() step {
 	identify := func(ctx context.Context) metadata.MD {
 		var offered string
@@ -108,6 +108,7 @@ func requestID() step {
 		recordOf(ctx).requestID = id
 		return metadata.Pairs(requestIDHeader, id)
 	}
+
 	return step{
 		unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			id := identify(ctx)
@@ -128,7 +129,7 @@ func requestID() step {
 	}
 }
 
-// identifiedStream sets the header before the first message.
+// identifiedStream puts the request id into the response headers just before the stream's first message.
 type identifiedStream struct {
 	grpc.ServerStream
 	id metadata.MD // nil after the first message
@@ -147,9 +148,9 @@ func (s *identifiedStream) SendMsg(m any) error {
 // maxRequestIDLength is enough for every tracing system.
 const maxRequestIDLength = 128
 
-// requestIDFrom returns offered if it has 1 to 128 visible ASCII characters without quotes
-// and backslashes. Logs escape those two, so a search for the id would fail. Otherwise it
-// returns a new id.
+// requestIDFrom returns offered if it is a usable request id, and otherwise a new id. A usable id consists of 1 to 128
+// visible ASCII characters. It contains no quotes or backslashes, because logs escape them, so a search for the id would
+// fail.
 func requestIDFrom(offered string) string {
 	unfit := func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\'' || r == '\\' }
 	if offered == "" || len(offered) > maxRequestIDLength || strings.ContainsFunc(offered, unfit) {
@@ -158,13 +159,13 @@ func requestIDFrom(offered string) string {
 	return offered
 }
 
-// logging writes one line per call. Keys are often names of customers, so only the debug
-// level shows them, and error messages, which may quote them.
+// logging writes one line per call. Keys often contain customer names, so they are logged only at debug level. The same
+// goes for error messages, which may quote keys.
 func logging(logger *slog.Logger) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
 			start := time.Now()
-			code := codes.Internal // what a panic becomes
+			code := codes.Internal // stays if the handler panics
 			defer func() { logCall(ctx, logger, info.FullMethod, req, resp, code, err, time.Since(start)) }()
 			resp, err = handler(ctx, req)
 			code = status.Code(err)
@@ -186,8 +187,9 @@ func logCall(ctx context.Context, logger *slog.Logger, method string, req, resp 
 	if !logger.Enabled(ctx, level) {
 		return
 	}
-	var room [17]slog.Attr
-	attrs := append(room[:0],
+
+	var buf [17]slog.Attr
+	attrs := append(buf[:0],
 		slog.String("method", method), slog.String("code", codeName(code)),
 		slog.String("protocol", protocolOf(ctx)), slog.String("request_id", requestIDOf(ctx)),
 		slog.Duration("duration", took))
@@ -200,6 +202,7 @@ func logCall(ctx context.Context, logger *slog.Logger, method string, req, resp 
 	if cluster := recordOf(ctx).cluster; cluster != "" {
 		attrs = append(attrs, slog.String("cluster", cluster))
 	}
+
 	if w := recordOf(ctx).waits.Longest(); w.Took > 0 {
 		attrs = append(attrs, slog.Duration("wait", w.Took), slog.String("wait_for", string(w.Cause)), slog.String("wait_broker", w.Broker), slog.String("wait_api", w.API))
 	}
@@ -207,7 +210,8 @@ func logCall(ctx context.Context, logger *slog.Logger, method string, req, resp 
 	if keys != nil {
 		attrs = append(attrs, slog.String("key_type", keyType), slog.Int("keys", len(keys)))
 	}
-	if found, ok := resp.(*coordsvcv1.FindCoordinatorsResponse); ok && found.GetFailed() > 0 { // the code is OK all the same
+	// The call's code is OK even if some keys have failed, so log their number.
+	if found, ok := resp.(*coordsvcv1.FindCoordinatorsResponse); ok && found.GetFailed() > 0 {
 		attrs = append(attrs, slog.Uint64("failed", uint64(found.GetFailed())))
 	}
 	if err != nil {
@@ -216,10 +220,12 @@ func logCall(ctx context.Context, logger *slog.Logger, method string, req, resp 
 			attrs = append(attrs, slog.String("cause", cause))
 		}
 	}
-	// Not LogAttrs, which looks up the source line for each call.
+
+	// Call the handler directly, because LogAttrs would look up the source line for every call.
 	line := slog.NewRecord(time.Now(), level, "call", 0)
 	line.AddAttrs(attrs...)
 	_ = logger.Handler().Handle(ctx, line)
+
 	if logger.Enabled(ctx, slog.LevelDebug) && (keys != nil || err != nil) {
 		const maxKeys = 10
 		logger.LogAttrs(ctx, slog.LevelDebug, "call: details", slog.String("request_id", requestIDOf(ctx)),
@@ -227,13 +233,13 @@ func logCall(ctx context.Context, logger *slog.Logger, method string, req, resp 
 	}
 }
 
-// isOurs reports whether a method belongs to the API, and not to gRPC health or reflection.
-func isOurs(fullMethod string) bool {
+// isAPIMethod reports whether a method belongs to the API, and not to gRPC health or reflection.
+func isAPIMethod(fullMethod string) bool {
 	return strings.HasPrefix(fullMethod, "/"+coordsvcv1.CoordinatorService_ServiceDesc.ServiceName+"/")
 }
 
 func callLevel(method string, code codes.Code) slog.Level {
-	if !isOurs(method) {
+	if !isAPIMethod(method) {
 		return slog.LevelDebug // there are too many health checks
 	}
 	switch code {
@@ -266,9 +272,9 @@ func keyTypeName(t coordsvcv1.KeyType) string {
 	return t.String()
 }
 
-// statuses makes every error a gRPC status with an ErrorInfo, which fits into trailers.
-// If an error is neither a status nor the end of the context, the fault is ours. The caller
-// then gets INTERNAL and the request id, and the log has the error.
+// statuses turns every error into a gRPC status that has an ErrorInfo and is short enough for gRPC trailers. An error
+// that is neither a status nor a context's error is coordsvc's fault, so it is logged, and the caller gets INTERNAL with
+// the request id.
 func statuses(logger *slog.Logger) step {
 	finish := func(ctx context.Context, method string, err error, setTrailer func(metadata.MD)) error {
 		if err == nil {
@@ -280,11 +286,12 @@ func statuses(logger *slog.Logger) step {
 				"request_id", requestIDOf(ctx), "error", err)
 			s = internalError(requestIDOf(ctx))
 		}
-		if delay, ok := retryDelay(s); ok { // gRPC clients that retry read this, and not the RetryInfo
+		if delay, ok := retryDelay(s); ok { // retrying gRPC clients read this trailer instead of the RetryInfo
 			setTrailer(metadata.Pairs("grpc-retry-pushback-ms", strconv.FormatInt(delay.Milliseconds(), 10)))
 		}
 		return fitTrailers(s).Err()
 	}
+
 	return step{
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			resp, err := handler(ctx, req)
@@ -299,8 +306,8 @@ func statuses(logger *slog.Logger) step {
 	}
 }
 
-// deadline limits the caller's deadline to maxTimeout from now. A call without a deadline
-// keeps none, because the service has a default for it.
+// deadline limits the caller's deadline to maxTimeout from now. It leaves a call without a deadline alone, because the
+// service applies its default timeout to that call.
 func deadline(maxTimeout time.Duration) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -330,8 +337,8 @@ func endOnDrain(draining context.Context) step {
 // endingStream stops waiting for the client when its context ends.
 type endingStream struct{ streamWithContext }
 
-// RecvMsg leaves a goroutine behind if the context ends. It ends with the stream, as soon
-// as the handler has returned.
+// RecvMsg returns early if the context ends. The goroutine that it then leaves behind exits when the stream ends, which
+// is as soon as the handler has returned.
 func (s endingStream) RecvMsg(m any) error {
 	received := make(chan error, 1)
 	go func() { received <- s.ServerStream.RecvMsg(m) }()

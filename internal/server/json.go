@@ -20,8 +20,8 @@ func marshalLine(m proto.Message) ([]byte, error) {
 	return append(line, '\n'), nil
 }
 
-// responseJSON makes the gateway write responses with apicodec.MarshalJSON. The embedded
-// marshaler reads requests. They are always empty, because holdBack keeps the body.
+// responseJSON makes the gateway write responses with apicodec.MarshalJSON. The gateway uses the embedded marshaler to
+// read request bodies, but those are always empty, because hideQueryAndBody has removed them.
 type responseJSON struct{ runtime.JSONPb }
 
 func (*responseJSON) ContentType(any) string { return jsonContentType }

@@ -35,12 +35,14 @@ func readJSON(text []byte, fields *requestFields, limits *limiter) error {
 	text = bytes.TrimPrefix(text, []byte("\ufeff")) // a byte order mark
 	b := &jsonBody{text: text, decoder: json.NewDecoder(bytes.NewReader(text)), fields: fields, limits: limits}
 	b.decoder.UseNumber()
+
 	if len(bytes.TrimSpace(text)) == 0 {
 		return refuse(codes.InvalidArgument, "EMPTY_BODY", "the body is empty; send a JSON object such as %s", bodyExample)
 	}
-	if !utf8.Valid(text) { // the decoder would replace the bytes
+	if !utf8.Valid(text) { // the decoder would silently replace invalid bytes
 		return b.invalid("it is not UTF-8")
 	}
+
 	if token, err := b.decoder.Token(); err != nil || token != json.Delim('{') {
 		return b.invalid("it must be a JSON object")
 	}
@@ -53,19 +55,20 @@ func readJSON(text []byte, fields *requestFields, limits *limiter) error {
 	if _, err := b.decoder.Token(); err != nil { // the closing brace
 		return b.syntaxError(err)
 	}
+
 	if end := b.decoder.InputOffset(); len(bytes.TrimSpace(text[end:])) > 0 {
 		return refuse(codes.InvalidArgument, "TRAILING_DATA", "the body continues after the JSON object, at byte %d; send one object per request", end)
 	}
 	return nil
 }
 
-// member reads a name and its value.
+// member reads one member of the JSON object, which is a field name and its value.
 func (b *jsonBody) member(seen map[protoreflect.Name]bool) error {
 	token, err := b.decoder.Token()
 	if err != nil {
 		return b.syntaxError(err)
 	}
-	field, err := b.fields.find("field of the body", token.(string)) // the decoder accepts nothing else here
+	field, err := b.fields.find("field of the body", token.(string)) // the decoder guarantees a string here
 	if err != nil {
 		return err
 	}
@@ -84,22 +87,24 @@ func (b *jsonBody) list(field protoreflect.FieldDescriptor) error {
 	switch token, err := b.decoder.Token(); {
 	case err != nil:
 		return b.syntaxError(err)
-	case token == nil: // null is an absent field
+	case token == nil: // null means that the field is absent
 		return nil
 	case token != json.Delim('['):
 		return b.invalidValue(field, at, field.JSONName()+" must be a list")
 	}
+
 	for n := 0; b.decoder.More(); n++ {
 		if err := checkList(field, n+1); err != nil {
 			return err
 		}
-		if field.Name() == "keys" && n > b.limits.maxKeys { // to count the rest of 8 MiB would take long
+		if field.Name() == "keys" && n > b.limits.maxKeys { // stop here, because counting all keys in 8 MiB is slow
 			return b.limits.tooManyKeys(fmt.Sprintf("more than %d", n))
 		}
 		if err := b.value(field, true); err != nil {
 			return err
 		}
 	}
+
 	if _, err := b.decoder.Token(); err != nil { // the closing bracket
 		return b.syntaxError(err)
 	}
@@ -112,11 +117,12 @@ func (b *jsonBody) value(field protoreflect.FieldDescriptor, inList bool) error 
 	if err != nil {
 		return b.syntaxError(err)
 	}
+
 	kind := field.Kind()
 	isText := kind == protoreflect.StringKind || field.Enum() != nil || isDuration(field)
 	switch value := token.(type) {
 	case nil:
-		if !inList { // null is an absent field
+		if !inList { // null means that the field is absent
 			return nil
 		}
 	case string:
@@ -143,11 +149,12 @@ func (b *jsonBody) value(field protoreflect.FieldDescriptor, inList bool) error 
 			return b.fields.add(field, text)
 		}
 	}
+
 	name := field.JSONName()
 	if inList {
 		name = "each value of " + name
 	}
-	return b.invalidValue(field, at, name+" must be "+valueOf(field))
+	return b.invalidValue(field, at, name+" must be "+describeValue(field))
 }
 
 // position returns where the next token begins.
@@ -163,7 +170,7 @@ func (b *jsonBody) syntaxError(err error) error {
 	return b.invalidAt(b.position(), err.Error())
 }
 
-// invalidValue names the field in a violation, too.
+// invalidValue is like invalidAt, but also names the field in a BadRequest detail.
 func (b *jsonBody) invalidValue(field protoreflect.FieldDescriptor, at int64, problem string) error {
 	return refuseField("INVALID_ARGUMENT", string(field.Name()), "%s", status.Convert(b.invalidAt(at, problem)).Message())
 }

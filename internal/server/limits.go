@@ -20,37 +20,37 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// The settings of the limits that a call can exceed. Config.OnLimit gets one of them.
+// These are the names of the settings whose limits a call can exceed. Config.OnLimit is called with one of them.
 const (
 	LimitCallsInFlight = "limits.max-calls-in-flight"
 	LimitMemory        = "limits.max-calls-memory"
 	LimitMessageBytes  = "limits.max-message-bytes"
 	LimitKeys          = "lookup.max-keys"
-	LimitWaitingKeys   = "limits.max-waiting-keys" // the service's
+	LimitWaitingKeys   = "limits.max-waiting-keys" // enforced by the service
 )
 
-// Limits that nobody needs to set.
+// These limits are fixed, because nobody needs to change them.
 const (
-	// maxHeaderBytes bounds the headers of a request on both ports. The longest
-	// key, 32,767 bytes, is 98,301 bytes in a path when each is percent-encoded.
+	// maxHeaderBytes limits the headers of a request on the gRPC and REST ports. It leaves room for the longest key,
+	// whose 32,767 bytes become 98,301 bytes in a URL if all of them are percent-encoded.
 	maxHeaderBytes = 128 << 10
 
-	// maxConcurrentStreams is per connection. A thousand callers that share one
-	// connection do not wait for one another; more wait in their client, which is no error.
+	// maxConcurrentStreams limits the concurrent calls on one gRPC connection. Further calls don't fail, but wait in the
+	// client.
 	maxConcurrentStreams = 1000
 
-	// maxOtherMessageBytes limits a message to the streams of gRPC health and reflection,
-	// maxCheckBytes one to health's unary call. Both contain only names.
+	// maxOtherMessageBytes limits a message on a gRPC health or reflection stream, and maxCheckBytes limits the request
+	// of a unary health check. They are small, because these messages contain only names.
 	maxOtherMessageBytes = 64 << 10
 	maxCheckBytes        = 4 << 10
 
-	// streamWindow is the number of bytes that a client may send on a stream before we read
-	// them, connWindow on all streams of a connection. At a round trip of 10 ms, the latter allows 400 MB/s.
+	// These are the HTTP/2 flow control windows: how many bytes a client may send before we read them, on one stream and
+	// on a whole connection. With a round-trip time of 10 ms, connWindow allows 400 MB/s.
 	streamWindow = 64 << 10
 	connWindow   = 4 << 20
 
-	// streamWorkers is the number of goroutines that handle one gRPC call after the other,
-	// because their stacks have the right size already. Further calls get new goroutines.
+	// streamWorkers is the number of goroutines that grpc-go reuses for calls, which saves growing a new stack for each
+	// call. If all of them are busy, a call gets a new goroutine.
 	streamWorkers = 64
 
 	// readHeaderTimeout and readBodyTimeout end connections that send too slowly. While more
@@ -59,13 +59,13 @@ const (
 	readBodyTimeout   = 20 * time.Second
 	busyBodyTimeout   = 2 * time.Second
 
-	// writeSlack is the time to write the largest response after the call.
+	// writeSlack is the time allowed for writing the largest response after a call has finished.
 	writeSlack = 20 * time.Second
 
 	adminIdleTimeout = 2 * time.Minute
 
-	// minKeepaliveInterval is the shortest interval between a client's pings. grpc-go closes
-	// the connection of a faster client (too_many_pings). Its default of five minutes hits ordinary clients.
+	// minKeepaliveInterval is the shortest allowed interval between a client's pings. grpc-go disconnects a client that
+	// pings more often (too_many_pings), and its default of five minutes would hit ordinary clients.
 	minKeepaliveInterval = 10 * time.Second
 
 	// We ping a gRPC client that was silent for pingAfter, and close the connection if it does
@@ -73,19 +73,19 @@ const (
 	pingAfter   = time.Minute
 	pingTimeout = 20 * time.Second
 
-	// ageGraceSlack is the time that a call of MaxTimeout may take in addition, on a
-	// connection that has reached its age.
+	// ageGraceSlack is added to MaxTimeout to give the grace period in which calls can finish on a connection that has
+	// reached its maximum age.
 	ageGraceSlack = 5 * time.Second
 )
 
-// grpcLimits returns the limits that grpc-go enforces. Its limit for messages is for
-// health and reflection only, because grpcRequest reads the other requests.
+// grpcLimits returns the limits that grpc-go enforces. The limit on message size applies only to health and reflection,
+// because grpcRequest reads the other requests.
 //
-// Windows are static. Dynamic windows let a client send up to 16 MiB per stream before
-// we read it. Longer messages are not slower, because reading opens the window.
+// The flow control windows are static, because dynamic windows would let a client send up to 16 MiB per stream before we
+// read it. This doesn't slow down long messages, because reading a message opens the window.
 //
-// Connections have a maximum age, so that clients behind a load balancer find new
-// instances. The grace period is longer than any call, so no call is lost.
+// Connections have a maximum age, so that clients behind a load balancer find new instances. The grace period is longer
+// than any call, so no call is lost.
 func grpcLimits(cfg Config) []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxRecvMsgSize(maxOtherMessageBytes),
@@ -112,7 +112,7 @@ type limiter struct {
 	inFlight        *inFlight
 	memory          *memory
 	streams         *openStreams
-	health          *limiter // for calls of gRPC health, which need no authentication; nil in itself
+	health          *limiter // limits the unauthenticated health checks; nil in that limiter itself
 	onLimit         func(setting string)
 	maxMessageBytes int
 	maxKeys         int
@@ -120,7 +120,7 @@ type limiter struct {
 	maxBodyTimeout  time.Duration
 }
 
-// newLimiter needs a cfg with a value for MaxMemory.
+// newLimiter returns the limiter for cfg. The caller must have replaced a MaxMemory of 0 with the real limit.
 func newLimiter(cfg Config) *limiter {
 	l := &limiter{
 		inFlight: newInFlight(cfg.MaxCallsInFlight), memory: &memory{quota{max: cfg.MaxMemory}}, streams: newOpenStreams(streamsPerConnection),
@@ -136,11 +136,12 @@ func newLimiter(cfg Config) *limiter {
 	return l
 }
 
-// permit admits one call. It must be released when the call no longer needs memory.
+// A permit counts one call as in flight, and holds its memory. It must be released when the call no longer needs the
+// memory.
 type permit struct {
 	limits *limiter
 	memory reservation
-	// leaveShare ends the use of a share (shares.go). It is nil if the call has none.
+	// leaveShare gives back what the call holds of a share (shares.go). It is nil if the call holds nothing.
 	leaveShare func()
 }
 
@@ -170,18 +171,18 @@ type unreadRequest interface {
 	read(ctx context.Context, l *limiter, memory *reservation) error
 }
 
-// admission takes a permit for the call and only then reads its request, so that a
-// refused call costs no more than its headers. Streams are not part of the API. We
-// limit them per connection.
+// admission takes a permit for the call and only then reads its request, so that a refused call costs no more than its
+// headers. Streams need no permit, because only health and reflection use them. They are limited per connection instead.
 func admission(l *limiter) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-			if isOpen(info.FullMethod) {
+			if isHealthMethod(info.FullMethod) {
 				if err := l.health.readCheck(ctx); err != nil {
 					return nil, err
 				}
 				return handler(ctx, req)
 			}
+
 			var permit *permit
 			var err error
 			if call := restCallOf(ctx); call != nil {
@@ -190,21 +191,23 @@ func admission(l *limiter) step {
 				defer permit.release()
 			}
 			if err != nil {
-				return nil, l.count(err)
+				return nil, l.reportLimit(err)
 			}
-			permit.endShare() // of the previous call of a page
+
+			permit.endShare() // the calls of a console page reuse one permit, so end the previous call's share
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit
 			if unread := recordOf(ctx).unread; unread != nil {
 				if err := unread.read(ctx, l, &permit.memory); err != nil {
-					return nil, l.count(err)
+					return nil, l.reportLimit(err)
 				}
 			}
+
 			resp, err := handler(ctx, req)
 			if call := restCallOf(ctx); call != nil && status.Code(err) == codes.ResourceExhausted {
-				call.leaveEarly()
+				call.releasePermitEarly()
 			}
-			return resp, l.count(err)
+			return resp, l.reportLimit(err)
 		},
 		streamStep: func(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 			leave, err := l.streams.enter(ss.Context())
@@ -232,8 +235,8 @@ func (l *limiter) readCheck(ctx context.Context) error {
 	return nil
 }
 
-// count returns err. If a limit caused it, count reports the setting to Config.OnLimit.
-func (l *limiter) count(err error) error {
+// reportLimit returns err unchanged. If a limit caused err, it first reports that limit's setting to Config.OnLimit.
+func (l *limiter) reportLimit(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -243,9 +246,9 @@ func (l *limiter) count(err error) error {
 	return err
 }
 
-// tooLarge refuses a message. Its size is -1 if we know only that it exceeds the limit.
+// tooLarge returns the error for a message that is too large. size is -1 if we know only that it exceeds the limit.
 func (l *limiter) tooLarge(size int64) error {
-	if l.health == nil { // no setting has this limit
+	if l.health == nil { // l is the limiter for health checks, whose limit is not a setting
 		return refuse(codes.ResourceExhausted, "REQUEST_TOO_LARGE", "the request exceeds the limit of %d bytes", l.maxMessageBytes)
 	}
 	given := ""
@@ -268,8 +271,8 @@ func tooSlow(timeout time.Duration) *status.Status {
 	return newStatus(codes.DeadlineExceeded, "REQUEST_TOO_SLOW", fmt.Sprintf("the request did not arrive completely within %v", timeout))
 }
 
-// keys reserves the memory of n keys, or refuses them if they are too many.
-func (l *limiter) keys(n int, memory *reservation) error {
+// reserveKeys reserves the memory for n keys, or returns an error if the call has too many keys.
+func (l *limiter) reserveKeys(n int, memory *reservation) error {
 	if n > l.maxKeys {
 		return l.tooManyKeys(strconv.Itoa(n))
 	}
@@ -283,14 +286,15 @@ func (l *limiter) tooManyKeys(given string) error {
 		&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: "keys", Description: description}}})
 }
 
-// overloaded refuses a call because of a limit for all calls together. Each cause has a row in docs/errors.md.
+// overloaded returns the error for a call that hits a limit on all calls together, so that a retry may succeed. Each
+// cause has a row in docs/errors.md.
 func overloaded(cause, setting string, limit int64, message string) error {
 	info := limitInfo("OVERLOADED", true, setting, limit)
 	info.Metadata["cause"] = cause
 	return detailedError(codes.ResourceExhausted, message, info, &errdetails.RetryInfo{RetryDelay: durationpb.New(time.Second)})
 }
 
-// limitError refuses a request that itself exceeds a limit, so that a retry cannot help.
+// limitError returns the error for a request that exceeds a limit on its own, so that a retry cannot help.
 func limitError(code codes.Code, reason, setting string, limit int64, message string, details ...protoadapt.MessageV1) error {
 	return detailedError(code, message, append([]protoadapt.MessageV1{limitInfo(reason, false, setting, limit)}, details...)...)
 }
@@ -311,14 +315,14 @@ func detailedError(code codes.Code, message string, details ...protoadapt.Messag
 
 type connectedKey struct{}
 
-// connected records when a REST connection was opened.
-func connected(ctx context.Context, _ net.Conn) context.Context {
+// recordConnectTime records when a REST connection was opened.
+func recordConnectTime(ctx context.Context, _ net.Conn) context.Context {
 	return context.WithValue(ctx, connectedKey{}, time.Now())
 }
 
-// isOld reports whether the connection of r has reached its age. ServeHTTP then asks
-// the client to close it after the response.
-func isOld(r *http.Request, maxAge time.Duration) bool {
+// isConnectionOld reports whether the connection of r is older than maxAge. ServeHTTP then asks the client to close it
+// after the response.
+func isConnectionOld(r *http.Request, maxAge time.Duration) bool {
 	since, ok := r.Context().Value(connectedKey{}).(time.Time)
 	return ok && time.Since(since) > maxAge
 }

@@ -32,7 +32,8 @@ func checkEncodedLists(message []byte, of protoreflect.MessageDescriptor) error 
 	return nil
 }
 
-// countEntries returns the length of a list of strings or varints, up to the first malformed byte of the message.
+// countEntries counts the entries of a repeated string or varint field in an encoded message. It stops at the first
+// malformed byte.
 func countEntries(message []byte, field protoreflect.FieldDescriptor) (count int) {
 	for len(message) > 0 {
 		number, wireType, n := protowire.ConsumeField(message)

@@ -10,27 +10,26 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// The memory that a call takes, estimated before anything is decoded. Per byte of the
-// request: the message, its decoded text, the request to Kafka and the response. Per
-// key: the rows in the Finder, in the response and in its JSON. TestMemoryOfLargeCalls
-// measures it.
+// These constants estimate the memory of a call, in bytes, before anything is decoded. Each byte of the request exists
+// four times: in the encoded message, in its decoded text, in the request to Kafka and in the response. Each key also
+// needs an entry in the Finder, in the response and in the response's JSON. TestMemoryOfLargeCalls checks the estimate.
 const (
 	memoryPerByte = 4
 	memoryPerKey  = 512
 )
 
-// The memory that an inspection takes in addition. Per explained key: the facts, the sentences, the
-// description and their JSON. Per byte of such a key: its copies in the sentences. Per key of a
-// page: its row and its JSON. TestCostOfListsAndExplanations measures it.
+// These constants estimate the additional memory of an inspection, in bytes. An explained key needs memory for its
+// facts, sentences and description, and for their JSON. The sentences quote the key, so each of its bytes counts several
+// times. A key in a page of ListKeys needs a row and its JSON. TestCostOfListsAndExplanations checks the estimate.
 const (
 	memoryPerInspection    = 2 << 20
 	memoryPerExplainedKey  = 2560
 	memoryPerExplainedByte = 8
 	memoryPerListedKey     = 512
-	memoryPerPage          = 1 << 20 // the names in a page of keys, instead of memoryPerInspection
+	memoryPerPage          = 1 << 20 // for the names in a page of ListKeys; replaces memoryPerInspection
 )
 
-// memoryOf returns what an inspection needs while it runs, in addition to the bytes of its request.
+// memoryOf returns the memory that an inspection needs while it runs, in addition to the memory for its request.
 func memoryOf(req any) int64 {
 	if list, ok := req.(*coordsvcv1.ListKeysRequest); ok {
 		return memoryPerPage + memoryPerListedKey*int64(service.PageSize(list))
@@ -43,15 +42,16 @@ func memoryOf(req any) int64 {
 	return need
 }
 
-// smallCall is the most memory of a small call. A quarter of the memory is only for
-// small calls, so that a few huge calls do not block callers with one key.
+// smallCall is the memory, in bytes, up to which a call counts as small. A quarter of the memory is reserved for small
+// calls, so that a few huge calls can't block callers with a single key.
 const smallCall = 256 << 10
 
-// unlimitedMemory is the limit for all calls if the process has none. It is enough for
-// more than a hundred concurrent calls with 10,000 keys.
-const unlimitedMemory = 1 << 30
+// defaultMemory limits the memory of all calls if the process has no memory limit. It is enough for more than a hundred
+// concurrent calls with 10,000 keys each.
+const defaultMemory = 1 << 30
 
-// Memory returns MaxMemory, or what its zero means in this process.
+// Memory returns the memory limit for all calls. That is MaxMemory or, if MaxMemory is 0, a limit derived from the
+// memory limit of this process.
 func (c Config) Memory() int64 {
 	if c.MaxMemory != 0 {
 		return c.MaxMemory
@@ -59,16 +59,17 @@ func (c Config) Memory() int64 {
 	return chooseMemory(debug.SetMemoryLimit(-1), c.largestCall())
 }
 
-// chooseMemory gives calls half of the memory of the process. Their estimates include garbage.
-// The other half is for Kafka's responses (service.LimitResponses).
+// chooseMemory gives calls half of the process's memory limit, but at least enough for the largest call. The other half
+// is for Kafka's responses (service.LimitResponses). The estimates for calls already include garbage.
 func chooseMemory(processLimit, largestCall int64) int64 {
 	if processLimit == math.MaxInt64 {
-		return max(unlimitedMemory, minMemory(largestCall))
+		return max(defaultMemory, minMemory(largestCall))
 	}
 	return max(processLimit/2, minMemory(largestCall))
 }
 
-// minMemory admits the largest call, which may take at most three quarters.
+// minMemory returns the lowest memory limit that admits the largest call, given that a large call may use only three
+// quarters of the limit.
 func minMemory(largestCall int64) int64 { return largestCall + largestCall/3 + 1 }
 
 // largestCall returns the memory of a call with the largest size and the most keys.
@@ -79,7 +80,8 @@ func (c Config) largestCall() int64 {
 // memory limits the memory of all calls together, of both protocols.
 type memory struct{ quota }
 
-// limitFor returns up to which use of all calls a call of this size is admitted.
+// limitFor returns the limit on the total memory of all calls that applies when admitting a call of this size. It is
+// lower for a large call (see smallCall).
 func (m *memory) limitFor(call int64) int64 {
 	if call > smallCall {
 		return m.max - m.max/4
@@ -103,7 +105,7 @@ func (r *reservation) take(n int64) error {
 	return nil
 }
 
-// full returns OVERLOADED.
+// full returns the OVERLOADED error for a memory limit. what begins the message, and says which memory is used up.
 func (r *reservation) full(cause, what string) error {
 	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
 		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", what, r.of.max, LimitMemory, r.orFewerKeys()))
@@ -116,7 +118,7 @@ func (r *reservation) orFewerKeys() string {
 	return ""
 }
 
-// shrink returns the memory above n bytes.
+// shrink reduces the reservation to n bytes, and frees the rest.
 func (r *reservation) shrink(n int64) {
 	r.of.used.Add(n - r.taken)
 	r.taken = n
@@ -130,7 +132,7 @@ type quota struct {
 	used atomic.Int64
 }
 
-// take reports whether n fits.
+// take takes n from the quota if that much is left, and reports whether it did.
 func (q *quota) take(n int64) bool { return q.takeWithin(n, q.max) }
 
 func (q *quota) takeWithin(n, limit int64) bool {
@@ -145,4 +147,4 @@ func (q *quota) takeWithin(n, limit int64) bool {
 	}
 }
 
-func (q *quota) give(n int64) { q.used.Add(-n) }
+func (q *quota) release(n int64) { q.used.Add(-n) }

@@ -13,22 +13,24 @@ import (
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-// metrics counts every call, also if a later step refuses it. It counts a stream when the
-// stream ends, without its duration.
+// metrics counts every call, even if a later step refuses it. It counts a stream when the stream ends, and doesn't
+// record its duration.
 func metrics(m *telemetry.Metrics) step {
 	var s step
 	if m == nil {
 		return s
 	}
+
 	s.unaryStep = func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
 		calls, start := m.Calls(info.FullMethod, protocolOf(ctx)), time.Now()
 		calls.Begin()
-		code := codes.Internal // what a panic becomes
+		code := codes.Internal // stays if the handler panics
 		defer func() { calls.End(code, time.Since(start)) }()
 		resp, err = handler(ctx, req)
 		code = status.Code(err)
 		return resp, err
 	}
+
 	s.streamStep = func(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 		code := codes.Internal
 		defer func() { m.Calls(info.FullMethod, telemetry.GRPC).Count(code) }()
@@ -45,18 +47,21 @@ func tracing(t *telemetry.Tracing) step {
 	if t == nil {
 		return s
 	}
+
 	s.unaryStep = func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
-		if !isOurs(info.FullMethod) {
+		if !isAPIMethod(info.FullMethod) {
 			return handler(ctx, req)
 		}
 		ctx, span := t.Call(ctx, info.FullMethod, protocolOf(ctx), requestIDOf(ctx))
-		if !span.Recording() { // most are not
+		if !span.Recording() { // most calls are not traced
 			return handler(ctx, req)
 		}
+
 		code, reason := codes.Internal, "panic"
 		defer func() { span.End(code, reason) }()
 		resp, err = handler(ctx, req)
-		if keyType, keys := requestedKeys(req); keys != nil { // known after the admission step
+
+		if keyType, keys := requestedKeys(req); keys != nil { // the admission step has read the keys by now
 			span.Asked(keyType, len(keys))
 		}
 		span.Waited(recordOf(ctx).waits.Longest())

@@ -25,12 +25,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
-// This file reads the request of a gRPC call instead of grpc-go's RecvMsg. RecvMsg reads
-// a whole message before authentication, and refuses one that is too large without
-// details (docs/adr/0006-reading-grpc-requests.md).
+// This file reads the request of a gRPC call, which is normally the job of grpc-go's RecvMsg. RecvMsg would read the
+// whole message before authentication, and its error for a message that is too large has no details
+// (docs/adr/0006-reading-grpc-requests.md).
 
-// messageStream has the methods of grpc-go's transport stream that we need. grpc-go does
-// not document them. TestReceive fails if a new version lacks one.
+// messageStream lists the methods of grpc-go's transport stream that we need. grpc-go does not document them, so
+// TestReceive fails if a new version lacks any of them.
 type messageStream interface {
 	// ReadMessageHeader fills header with the next bytes. It returns io.EOF at the end of the stream.
 	ReadMessageHeader(header []byte) error
@@ -38,15 +38,15 @@ type messageStream interface {
 	Read(n int) (mem.BufferSlice, error)
 	// RecvCompress returns the name of the compression, or "".
 	RecvCompress() string
-	// WriteStatus ends the stream, and a Read that waits.
+	// WriteStatus ends the stream, which also interrupts a blocked Read.
 	WriteStatus(s *status.Status) error
 }
 
 // grpcRequest implements unreadRequest for gRPC.
 type grpcRequest struct {
 	message any
-	decode  func(message any) error // reads and decodes the message as grpc-go does
-	warn    func()                  // called if we need decode
+	decode  func(message any) error // grpc-go's own way to read the message; used if the stream is no messageStream
+	warn    func()                  // logs a warning when read falls back to decode
 }
 
 func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation) error {
@@ -64,18 +64,18 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 	return err
 }
 
-// readAfterAuth makes grpc-go start the interceptors before it reads the request. The
-// admission step reads it. Otherwise unauthenticated clients could make us decode
-// millions of empty keys, with two bytes each in the message and sixteen in memory.
+// readAfterAuth returns a copy of service whose handlers start the interceptors without reading the request, which is
+// left to the admission step. Otherwise unauthenticated clients could make us decode millions of empty keys, each of
+// which takes 2 bytes in the message but 16 in memory.
 func readAfterAuth(service *grpc.ServiceDesc, logger *slog.Logger) *grpc.ServiceDesc {
 	warn := sync.OnceFunc(func() {
 		logger.Warn("this version of grpc-go does not let coordsvc read requests itself; requests over the limit are refused",
 			"limit_bytes", maxOtherMessageBytes)
 	})
-	late := *service
-	late.Methods = slices.Clone(service.Methods)
+	wrapped := *service
+	wrapped.Methods = slices.Clone(service.Methods)
 	for i, method := range service.Methods {
-		late.Methods[i].Handler = func(srv any, ctx context.Context, decode func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
+		wrapped.Methods[i].Handler = func(srv any, ctx context.Context, decode func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
 			record := &callRecord{}
 			readLater := func(message any) error {
 				record.unread = &grpcRequest{message, decode, warn}
@@ -84,11 +84,11 @@ func readAfterAuth(service *grpc.ServiceDesc, logger *slog.Logger) *grpc.Service
 			return method.Handler(srv, context.WithValue(ctx, callRecordKey{}, record), readLater, interceptor)
 		}
 	}
-	return &late
+	return &wrapped
 }
 
 func (l *limiter) receiveMessage(stream messageStream, into proto.Message, memory *reservation) error {
-	// A byte that is not 0 if the message is compressed, and its length.
+	// The header consists of one byte that is nonzero if the message is compressed, and four bytes for its length.
 	var header [5]byte
 	if err := stream.ReadMessageHeader(header[:]); err != nil {
 		return incomplete(err)
@@ -97,6 +97,7 @@ func (l *limiter) receiveMessage(stream messageStream, into proto.Message, memor
 	if int64(length) > int64(l.maxMessageBytes) {
 		return l.tooLarge(int64(length))
 	}
+
 	if err := memory.take(memoryPerByte * int64(length)); err != nil {
 		return err
 	}
@@ -105,6 +106,7 @@ func (l *limiter) receiveMessage(stream messageStream, into proto.Message, memor
 		return incomplete(err)
 	}
 	defer func() { data.Free() }()
+
 	if header[0] != 0 {
 		if data, err = l.decompress(stream.RecvCompress(), data, memory); err != nil {
 			return err
@@ -113,6 +115,7 @@ func (l *limiter) receiveMessage(stream messageStream, into proto.Message, memor
 	if err := l.unmarshal(data, into, memory); err != nil {
 		return err
 	}
+
 	switch err := stream.ReadMessageHeader(header[:]); {
 	case err == nil:
 		return malformed("there is more than one message; send one request per call")
@@ -123,17 +126,19 @@ func (l *limiter) receiveMessage(stream messageStream, into proto.Message, memor
 	}
 }
 
-// decompress returns the decompressed data. Its size is not known before, so we reserve
-// memory for the largest message.
+// decompress returns the decompressed data. Its size is not known in advance, so decompress reserves memory for the
+// largest allowed message, and frees the excess afterwards.
 func (l *limiter) decompress(name string, data mem.BufferSlice, memory *reservation) (mem.BufferSlice, error) {
 	compressor := encoding.GetCompressor(name)
 	if compressor == nil {
 		return data, malformed(fmt.Sprintf("the message is compressed, and the header grpc-encoding is %q; send it uncompressed, or use gzip", clip(name)))
 	}
+
 	before := memory.taken
 	if err := memory.take(memoryPerByte * int64(l.maxMessageBytes)); err != nil {
 		return data, err
 	}
+
 	compressed := data.Reader()
 	defer func() { _ = compressed.Close() }()
 	plain, err := compressor.Decompress(compressed)
@@ -152,6 +157,7 @@ func (l *limiter) decompress(name string, data mem.BufferSlice, memory *reservat
 		out.Free()
 		return data, l.tooLarge(-1)
 	}
+
 	memory.shrink(before + memoryPerByte*int64(out.Len()))
 	data.Free()
 	return out, nil
@@ -159,13 +165,13 @@ func (l *limiter) decompress(name string, data mem.BufferSlice, memory *reservat
 
 var keysField = (*coordsvcv1.FindCoordinatorsRequest)(nil).ProtoReflect().Descriptor().Fields().ByName("keys").Number()
 
-// unmarshal counts the keys before it decodes them. An empty key has two bytes in the
-// message, and 16 in memory.
+// unmarshal decodes a request, but first counts its keys and checks them against the limits, because an empty key takes
+// only 2 bytes in the message but 16 in memory.
 func (l *limiter) unmarshal(data mem.BufferSlice, into proto.Message, memory *reservation) error {
 	whole := data.MaterializeToBuffer(&apicodec.Buffers)
 	defer whole.Free()
 	if _, ok := into.(*coordsvcv1.FindCoordinatorsRequest); ok {
-		if err := l.keys(countField(whole.ReadOnlyData(), keysField), memory); err != nil {
+		if err := l.reserveKeys(countField(whole.ReadOnlyData(), keysField), memory); err != nil {
 			return err
 		}
 	}
@@ -179,16 +185,17 @@ func (l *limiter) unmarshal(data mem.BufferSlice, into proto.Message, memory *re
 	return nil
 }
 
-// countField returns how often a field occurs in a message, up to its first malformed byte.
+// countField returns how often a string field occurs in an encoded message. It stops at the first malformed byte.
 func countField(message []byte, number protowire.Number) int {
 	count := 0
-	text := byte(protowire.EncodeTag(number, protowire.BytesType)) // one byte for the numbers up to 15
+	text := byte(protowire.EncodeTag(number, protowire.BytesType)) // the tag fits into one byte for field numbers up to 15
 	for len(message) > 0 {
 		if len(message) > 1 && message[0] == text && message[1] < 0x80 && len(message) >= 2+int(message[1]) {
-			count++ // the usual key, below 128 bytes; refusing 10,001 keys must be cheap
+			count++ // fast path for a key under 128 bytes, because refusing too many keys must be cheap
 			message = message[2+int(message[1]):]
 			continue
 		}
+
 		found, wireType, n := protowire.ConsumeTag(message)
 		if n < 0 {
 			break
@@ -197,7 +204,7 @@ func countField(message []byte, number protowire.Number) int {
 		if m < 0 {
 			break
 		}
-		if found == number && wireType == protowire.BytesType { // of another type it is an unknown field
+		if found == number && wireType == protowire.BytesType { // with another wire type, protobuf treats the field as unknown
 			count++
 		}
 		message = message[n+m:]
@@ -209,8 +216,8 @@ func malformed(text string) error {
 	return newStatus(codes.InvalidArgument, "MALFORMED_REQUEST", text).Err()
 }
 
-// incomplete returns the error for a stream that ended too early. If the call was
-// canceled or reached its deadline, err says so already.
+// incomplete returns the error for a stream that ended too early. It keeps err if that says that the call was canceled
+// or reached its deadline.
 func incomplete(err error) error {
 	if code := status.Code(err); code == codes.Canceled || code == codes.DeadlineExceeded {
 		return err

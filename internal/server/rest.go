@@ -35,21 +35,21 @@ import (
 //
 //  1. ServeHTTP sets the headers that every response has.
 //  2. The gateway finds the route.
-//  3. holdBack, a middleware of the gateway, keeps back the query and the body.
+//  3. hideQueryAndBody, a middleware, hides the query and the body from the gateway.
 //  4. The gateway reads headers, timeout and path values, and calls inProcess.
 //  5. The interceptors run, as for gRPC. The admission step reads the query and the
 //     body into the request (restCall.read).
 //  6. The service answers, and the gateway writes the response.
 type restHandler struct {
 	gateway          *runtime.ServeMux
-	console          http.Handler // nil: turned off
+	console          http.Handler // nil if the console is turned off
 	maxConnectionAge time.Duration
 	headerTimeout    time.Duration
 	maxBody          int64
 	docs             bool
 	grpcAddress      string // for the log
 	stopping         *atomic.Bool
-	metrics          *telemetry.Metrics // nil: none
+	metrics          *telemetry.Metrics // may be nil
 	logger           *slog.Logger
 }
 
@@ -59,7 +59,7 @@ func newRESTHandler(cfg Config, service *inProcess, stopping *atomic.Bool, logge
 		headerTimeout: cfg.headerTimeout, stopping: stopping, metrics: cfg.Metrics, logger: logger,
 	}
 	h.gateway = runtime.NewServeMux(
-		runtime.WithMiddlewares(h.holdBack),
+		runtime.WithMiddlewares(h.hideQueryAndBody),
 		runtime.WithMarshalerOption(runtime.MIMEWildcard, &responseJSON{}),
 		runtime.WithUnescapingMode(runtime.UnescapingModeAllExceptReserved), // splits the path before it decodes it
 		runtime.WithDisableHTTPMethodOverride(),
@@ -73,6 +73,7 @@ func newRESTHandler(cfg Config, service *inProcess, stopping *atomic.Bool, logge
 		runtime.WithForwardResponseOption(addKeyHint),
 		runtime.WithWriteContentLength(),
 	)
+
 	if err := coordsvcv1.RegisterCoordinatorServiceHandlerServer(context.Background(), h.gateway, service); err != nil {
 		return nil, fmt.Errorf("registering the REST routes: %w", err)
 	}
@@ -91,12 +92,12 @@ func (h *restHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	call := &restCall{requestID: requestIDFrom(r.Header.Get(requestIDHeader)), w: w, r: r}
 	header := w.Header()
 	header.Set("X-Request-Id", call.requestID)
-	header.Set("Cache-Control", "no-store") // a response is never older than its request
+	header.Set("Cache-Control", "no-store") // a cached response would be stale
 	header.Set("X-Content-Type-Options", "nosniff")
-	if h.stopping.Load() || isOld(r, h.maxConnectionAge) {
-		header.Set("Connection", "close") // the client's next call goes to another instance
+	if h.stopping.Load() || isConnectionOld(r, h.maxConnectionAge) {
+		header.Set("Connection", "close") // so that the client's next call can go to another instance
 	}
-	if r.ContentLength != 0 { // readBody allows more time
+	if r.ContentLength != 0 { // readBody extends this deadline once the call is admitted
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(h.headerTimeout))
 	}
 	defer h.recoverPanic(w, call)
@@ -108,12 +109,14 @@ func (h *restHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	ctx := peer.NewContext(context.WithValue(r.Context(), restCallKey{}, call), peerOf(r))
 	r = r.WithContext(ctx)
-	r.Header = maps.Clone(r.Header) // the gateway would complain to stderr about a malformed one
+	// Hide the Content-Type from the gateway, which would complain on stderr if it is malformed.
+	r.Header = maps.Clone(r.Header)
 	r.Header.Del("Content-Type")
 	h.route(&responseWriter{w, h.logger, call.requestID}, r)
 }
 
-// route answers what the gateway cannot, and gives it the rest.
+// route handles the requests that the gateway can't, such as OPTIONS and console pages, and passes all others to the
+// gateway.
 func (h *restHandler) route(w http.ResponseWriter, r *http.Request) {
 	ctx := r.Context()
 	if isGRPC(restCallOf(ctx).r) {
@@ -124,6 +127,7 @@ func (h *restHandler) route(w http.ResponseWriter, r *http.Request) {
 		h.serveConsole(w, r)
 		return
 	}
+
 	if err := checkHead(r); err != nil {
 		h.writeError(ctx, nil, nil, w, r, err)
 		return
@@ -136,6 +140,7 @@ func (h *restHandler) route(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusPermanentRedirect)
 		return
 	}
+
 	switch r.Method {
 	case http.MethodOptions:
 		allowed := []string{http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodPost}
@@ -162,7 +167,7 @@ func isGRPC(r *http.Request) bool {
 	return r.Method == "PRI" || strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc")
 }
 
-// answerGRPC tells a gRPC client, and our log, which port it must call.
+// answerGRPC tells a gRPC client that it has called the wrong port, and logs a warning.
 func (h *restHandler) answerGRPC(w http.ResponseWriter, r *http.Request) {
 	const advice = "this is the REST port of coordsvc; connect the gRPC client to the gRPC port"
 	h.logger.Warn("a gRPC client called the REST port; connect it to the gRPC port", "peer", r.RemoteAddr, "grpc_address", h.grpcAddress)
@@ -201,9 +206,9 @@ func checkHead(r *http.Request) error {
 	return nil
 }
 
-// holdBack runs after routing. It accepts key types in any letter case, and keeps the
-// query and the body from the gateway, which would read them before authentication.
-func (h *restHandler) holdBack(next runtime.HandlerFunc) runtime.HandlerFunc {
+// hideQueryAndBody is a middleware that runs after routing. It hides the query and the body from the gateway, which
+// would read them before authentication. It also normalizes a key type in the path, so that any letter case works.
+func (h *restHandler) hideQueryAndBody(next runtime.HandlerFunc) runtime.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request, path map[string]string) {
 		if found, ok := r.Context().Value(routeProbeKey{}).(*bool); ok {
 			*found = true
@@ -226,9 +231,9 @@ func (h *restHandler) holdBack(next runtime.HandlerFunc) runtime.HandlerFunc {
 
 type routeProbeKey struct{}
 
-// allowedMethods returns the methods for a path, or nil if there is no such path. The
-// gateway does not tell them, so we ask for a route with each method. holdBack ends
-// these requests.
+// allowedMethods returns the HTTP methods that a path supports, or nil if there is no such path. The gateway can't list
+// them, so allowedMethods sends it a probe request with each method. hideQueryAndBody stops a probe before it reaches
+// the service.
 func (h *restHandler) allowedMethods(u *url.URL) []string {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodPost} {
@@ -248,7 +253,7 @@ func (h *restHandler) allowedMethods(u *url.URL) []string {
 	return append(allowed, http.MethodOptions)
 }
 
-// writeRoutingError answers a request without a route.
+// writeRoutingError responds to a request that matches no route.
 func (h *restHandler) writeRoutingError(ctx context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, httpStatus int) {
 	if ctx.Value(routeProbeKey{}) != nil {
 		return
@@ -282,9 +287,8 @@ func (h *restHandler) notFound(u *url.URL) error {
 	return refuse(codes.NotFound, "NOT_FOUND", "there is nothing at %s: %s", clip(u.Path), hint)
 }
 
-// incomingHeader names the HTTP headers that become gRPC metadata. The service may
-// trust metadata, so the list is short. The gateway itself adds authorization and
-// x-forwarded-for.
+// incomingHeader selects the HTTP headers that become gRPC metadata. It accepts only the tracing headers, because the
+// service may trust metadata. The gateway itself adds authorization and x-forwarded-for.
 func incomingHeader(name string) (string, bool) {
 	for _, header := range telemetry.TraceHeaders() {
 		if strings.EqualFold(name, header) {
@@ -298,8 +302,8 @@ func requestIDMetadata(ctx context.Context, _ *http.Request) metadata.MD {
 	return metadata.Pairs(requestIDHeader, restCallOf(ctx).requestID)
 }
 
-// outgoingHeader names the metadata that becomes HTTP headers. ServeHTTP has already
-// written the request id.
+// outgoingHeader returns the HTTP header for a key of the response metadata. It skips the request id, which ServeHTTP
+// has already set.
 func outgoingHeader(name string) (string, bool) {
 	if name == requestIDHeader {
 		return "", false
@@ -311,7 +315,7 @@ func outgoingTrailer(name string) (string, bool) {
 	return runtime.MetadataTrailerPrefix + name, name != requestIDHeader
 }
 
-// peerOf returns the peer as a gRPC call has it.
+// peerOf describes the client of r in the form that the interceptors get from grpc-go.
 func peerOf(r *http.Request) *peer.Peer {
 	p := &peer.Peer{}
 	if remote, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
@@ -329,16 +333,18 @@ func peerOf(r *http.Request) *peer.Peer {
 	return p
 }
 
-// writeError answers every request that fails, in the interceptors, the gateway or here.
+// writeError writes the response to every failed REST request, whether it failed in the interceptors, in the gateway or
+// in restHandler.
 func (h *restHandler) writeError(ctx context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, err error) {
 	call := restCallOf(r.Context())
 	s, ok := statusOf(err)
-	if !ok { // a response that cannot be written as JSON
+	if !ok { // the gateway could not encode the response as JSON
 		h.logger.Error("cannot write a REST response", "request_id", call.requestID, "error", err)
 		s = internalError(call.requestID)
 	}
+
 	header := w.Header()
-	header.Del("Trailer") // the gateway may have prepared them for a response
+	header.Del("Trailer") // the gateway may have set these two headers for a successful response
 	header.Del("Transfer-Encoding")
 	if md, ok := runtime.ServerMetadataFromContext(ctx); ok {
 		for name, values := range md.HeaderMD {
@@ -347,14 +353,16 @@ func (h *restHandler) writeError(ctx context.Context, _ *runtime.ServeMux, _ run
 			}
 		}
 	}
+
 	if h.metrics != nil && (call.record == nil || call.unreadable) {
 		h.metrics.Refused(httpStatusOf(s))
 	}
-	if call.record == nil { // without path and query, which may have keys
+	if call.record == nil { // no interceptor has logged this request; omit its URL, which may contain keys
 		h.logger.Info("request refused", "status", httpStatusOf(s), "reason", reasonOf(s.Err()), "protocol", telemetry.REST,
 			"request_id", call.requestID, "peer", r.RemoteAddr)
 	}
-	if call.bodyRead || !isLong(call.r) {
+
+	if call.bodyRead || !hasLongBody(call.r) {
 		writeStatus(w, s)
 		return
 	}
@@ -364,14 +372,14 @@ func (h *restHandler) writeError(ctx context.Context, _ *runtime.ServeMux, _ run
 	h.discardBody(call)
 }
 
-// netHTTPReads is how much of an unread body net/http reads before it responds.
-const netHTTPReads = 256 << 10
+// netHTTPDiscardBytes is how much of an unread body net/http reads and discards before it responds.
+const netHTTPDiscardBytes = 256 << 10
 
-// isLong reports whether the client may be sending a body that net/http does not read to
-// its end. HTTP/2 can end such a request without closing the connection.
-func isLong(r *http.Request) bool {
+// hasLongBody reports whether the client may be sending a body that is too long for net/http to discard on its own. This
+// concerns only HTTP/1, because HTTP/2 can end such a request without closing the connection.
+func hasLongBody(r *http.Request) bool {
 	waits := r.Header.Get("Expect") != ""
-	return r.ProtoMajor < 2 && !waits && (r.ContentLength < 0 || r.ContentLength > netHTTPReads)
+	return r.ProtoMajor < 2 && !waits && (r.ContentLength < 0 || r.ContentLength > netHTTPDiscardBytes)
 }
 
 // discardTimeout is how long a client may continue to send a body after our response.
@@ -386,8 +394,8 @@ func (h *restHandler) discardBody(call *restCall) {
 	_, _ = io.CopyN(io.Discard, call.r.Body, 2*h.maxBody)
 }
 
-// recoverPanic answers a panic of this handler or the gateway. The interceptors recover
-// from those of the service.
+// recoverPanic turns a panic in this handler or in the gateway into an INTERNAL error. Panics in the service are handled
+// by the recovery step.
 func (h *restHandler) recoverPanic(w http.ResponseWriter, call *restCall) {
 	p := recover()
 	if p == nil {
@@ -400,8 +408,8 @@ func (h *restHandler) recoverPanic(w http.ResponseWriter, call *restCall) {
 	writeStatus(w, internalError(call.requestID))
 }
 
-// responseWriter hides from the gateway that a client has gone. The gateway would write
-// an error to stderr instead of our log.
+// responseWriter logs write errors, which mean that the client has gone, and hides them from the gateway. The gateway
+// would print them to stderr instead of our log.
 type responseWriter struct {
 	http.ResponseWriter
 	logger    *slog.Logger
@@ -420,5 +428,5 @@ func (w *responseWriter) Write(p []byte) (int, error) {
 // Unwrap is for http.ResponseController.
 func (w *responseWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// clip shortens text of a caller for a message.
+// clip shortens text that came from a caller, so that an error message can quote it.
 func clip(s string) string { return keytext.Shorten(s, 100) }

@@ -420,7 +420,7 @@ func TestBodyThatStops(t *testing.T) {
 func TestBodyThatTrickles(t *testing.T) {
 	t.Parallel()
 	r := start(t, &fakeService{}, shortHeaderTimeout, func(c *Config) { c.bodyTimeout = 500 * time.Millisecond })
-	for _, length := range []int{100, netHTTPReads * 2} {
+	for _, length := range []int{100, netHTTPDiscardBytes * 2} {
 		began := time.Now()
 		got := exchange(t, r.HTTPAddr(), fmt.Sprintf("POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n{", length))
 		require.Less(t, time.Since(began), 5*time.Second)

@@ -26,25 +26,26 @@ type restCall struct {
 	r         *http.Request // as received, with the query and the body that the gateway does not see
 
 	path    map[string]string // values from the path, by field
-	request proto.Message     // read fills it
+	request proto.Message     // the API request, which the read method fills
 
-	page       bool        // the request is for the console, which fills the requests of its calls itself
-	record     *callRecord // of the latest call; nil unless the interceptors have run, which log and count it
-	unreadable bool        // query or body were refused
-	bodyRead   bool        // to its end
-	permit     *permit     // nil if the call was not admitted
+	isConsolePage bool        // the request is for a console page, which builds its own API requests
+	record        *callRecord // the record of the latest API call; nil until the interceptors run
+	unreadable    bool        // the query or the body was refused
+	bodyRead      bool        // the body has been read to its end
+	permit        *permit     // nil if the call was not admitted
 }
 
 type restCallKey struct{}
 
-// restCallOf returns nil for a gRPC call.
+// restCallOf returns the REST request that ctx belongs to, or nil for a gRPC call.
 func restCallOf(ctx context.Context) *restCall {
 	c, _ := ctx.Value(restCallKey{}).(*restCall)
 	return c
 }
 
-// admit returns the permit of the request. All calls of a page share it. ServeHTTP releases it
-// after it has written the response, which takes as much memory as the call.
+// admit returns the permit of this HTTP request, and takes one if it has none yet. All API calls of a console page share
+// that permit. ServeHTTP releases it only after writing the response, because the response takes as much memory as the
+// call.
 func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	if c.permit == nil {
 		c.permit, err = l.admit()
@@ -52,10 +53,11 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	return c.permit, err
 }
 
-// leaveEarly releases the permit of a refused call before its log line and its short response. Otherwise
-// callers that repeat such a call would fill the places of others.
-func (c *restCall) leaveEarly() {
-	if !c.page {
+// releasePermitEarly releases the permit of a refused call before the call is logged and its short response is written.
+// Otherwise clients that keep repeating a refused call would hold permits that other calls need. A console page keeps
+// its permit.
+func (c *restCall) releasePermitEarly() {
+	if !c.isConsolePage {
 		c.permit.release()
 		c.permit = nil
 	}
@@ -63,7 +65,7 @@ func (c *restCall) leaveEarly() {
 
 // read implements unreadRequest. It reads the query of a GET and the body of a POST.
 func (c *restCall) read(_ context.Context, l *limiter, memory *reservation) error {
-	if c.page {
+	if c.isConsolePage {
 		return c.reservePage(l, memory)
 	}
 	err := c.readFields(l, memory)
@@ -94,7 +96,7 @@ func (c *restCall) readFields(l *limiter, memory *reservation) error {
 		return err
 	}
 	if keys := fields.values["keys"]; keys != nil {
-		if err := l.keys(len(keys), memory); err != nil {
+		if err := l.reserveKeys(len(keys), memory); err != nil {
 			return err
 		}
 	}
@@ -108,7 +110,7 @@ func (c *restCall) readFields(l *limiter, memory *reservation) error {
 	return nil
 }
 
-// readQuery reads the query of a whole request into fields.
+// readQuery reads a query into fields, and checks that a request for a single key names that key.
 func readQuery(query string, fields *requestFields) error {
 	if err := readPairs(query, fields); err != nil {
 		return err
@@ -123,6 +125,7 @@ func readPairs(query string, fields *requestFields) error {
 		if pair == "" {
 			continue
 		}
+
 		rawName, rawValue, _ := strings.Cut(pair, "=")
 		name, err := unescapeQuery(rawName)
 		if err != nil {
@@ -132,6 +135,7 @@ func readPairs(query string, fields *requestFields) error {
 		if err != nil {
 			return err
 		}
+
 		field, err := fields.find("query parameter", name)
 		if err != nil {
 			return err
@@ -154,11 +158,11 @@ func unescapeQuery(raw string) (string, error) {
 	return text, nil
 }
 
-// readBody reads the body as it arrives. It reserves memory for the announced length,
-// so that we refuse a body that does not fit before we read it.
+// readBody reads the request body. It first reserves memory for the Content-Length, so that a body that doesn't fit is
+// refused before it is read.
 //
-// The read deadline stays if we refuse a body. net/http waits for the rest of a short
-// body before it sends the response, and must not wait longer.
+// If readBody refuses a body, it leaves the read deadline in place. net/http waits for the rest of a short body before
+// it sends the response, and the deadline limits that wait.
 func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	limit, length := int64(l.maxMessageBytes), c.r.ContentLength
 	if length > limit {
@@ -166,7 +170,7 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	}
 	connection := http.NewResponseController(c.w)
 	timeout := l.bodyTimeout()
-	_ = connection.SetReadDeadline(time.Now().Add(timeout)) // a recorder in a test has none
+	_ = connection.SetReadDeadline(time.Now().Add(timeout)) // fails only for the ResponseRecorder of a test
 
 	body := http.MaxBytesReader(c.w, c.r.Body, limit)
 	reserved := max(length, 0)
@@ -191,7 +195,8 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 		case err == nil:
 		case errors.Is(err, io.EOF):
 			c.bodyRead = true
-			_ = connection.SetReadDeadline(time.Now().Add(l.maxTimeout + writeSlack)) // net/http cancels the call at this time
+			// Extend the deadline, because net/http cancels the call when it passes.
+			_ = connection.SetReadDeadline(time.Now().Add(l.maxTimeout + writeSlack))
 			return text, nil
 		case errors.As(err, &overLimit):
 			return nil, l.tooLarge(-1)
@@ -206,7 +211,7 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 // firstRead is the size of the first buffer for a body, and the least by which it grows.
 const firstRead = 16 << 10
 
-// charsets are the names of UTF-8 and of ASCII, which is a part of it.
+// charsets are the accepted values of a body's charset: none, UTF-8, or its subset ASCII.
 var charsets = []string{"", "utf-8", "utf8", "us-ascii"}
 
 // checkContentType accepts only JSON. This also stops forms on web pages of other

@@ -10,12 +10,12 @@ import (
 	"time"
 )
 
-// stragglerTimeout is how long a canceled call may take to return.
-const stragglerTimeout = 2 * time.Second
+// canceledCallTimeout is how long a canceled call may take to return.
+const canceledCallTimeout = 2 * time.Second
 
-// Run serves until ctx is done or a listener fails, and then stops the server. It returns
-// nil if ctx ended it, even if it had to cancel calls, which it logs. After Run returns, no
-// call is in flight, so the caller may close the service. A Server runs once.
+// Run serves until ctx is done or a listener fails, and then stops the server. If ctx was the reason, Run returns nil,
+// even if it had to cancel calls, which it only logs. After Run returns, no call is in flight, so the caller may close
+// the service. A Server can run only once.
 func (s *Server) Run(ctx context.Context) error {
 	if s.grpcListener == nil {
 		return errors.New("server: Run before Listen")
@@ -55,7 +55,7 @@ func (s *Server) serveREST(l net.Listener) error {
 	if s.rest.TLSConfig == nil {
 		return s.rest.Serve(l)
 	}
-	return s.rest.ServeTLS(l, "", "") // TLSConfig has the certificate
+	return s.rest.ServeTLS(l, "", "") // TLSConfig provides the certificate
 }
 
 // stop stops the server without losing a call:
@@ -64,10 +64,10 @@ func (s *Server) serveREST(l net.Listener) error {
 //     responses close their connections. We still accept calls.
 //  2. Wait DrainDelay, so that load balancers and clients react.
 //  3. Drain gRPC and REST concurrently. We accept no new calls, and those in flight finish.
-//     End the streams that only watch (health, reflection).
+//     End the health and reflection streams, which would otherwise stay open.
 //  4. After DrainTimeout, cancel the remaining calls.
 //  5. Wait until they have returned, so that the caller of Run may close the service.
-//  6. Close the admin port, last, so that probes get responses until now.
+//  6. Close the admin port last, so that probes get responses until the end.
 func (s *Server) stop() {
 	s.logger.Info("stopping: the readiness check now fails", "drain_delay", s.cfg.DrainDelay.String())
 	s.drain.stopping.Store(true) // 1
@@ -88,7 +88,7 @@ func (s *Server) stop() {
 	draining.Go(func() { s.drainREST(ctx) })
 	draining.Wait()
 
-	if left := s.inFlight.closeAndWait(stragglerTimeout); left > 0 { // 5
+	if left := s.inFlight.closeAndWait(canceledCallTimeout); left > 0 { // 5
 		s.logger.Error("stopping: canceled calls did not return", "calls_in_flight", left)
 	}
 

@@ -30,8 +30,7 @@ type Config struct {
 	// Listen opens each of these ports. Nil means net.Listen.
 	Listen func(network, address string) (net.Listener, error)
 
-	// MaxTimeout limits the deadline of every call. The service has a default for callers
-	// without a deadline.
+	// MaxTimeout limits the deadline of every call. A call without a deadline gets the service's default timeout.
 	MaxTimeout time.Duration
 
 	// MaxMessageBytes limits a request on both ports: a gRPC message or a REST body. The
@@ -42,7 +41,7 @@ type Config struct {
 	// checks it before it decodes the keys.
 	MaxKeys int
 
-	// MaxMemory limits the memory of all calls in flight, in bytes. memory.go has the estimate.
+	// MaxMemory limits the memory of all calls in flight, in bytes. memory.go estimates each call's memory.
 	// 0 means half of the memory limit of the Go runtime, or 1 GiB if it has none.
 	MaxMemory int64
 
@@ -54,8 +53,8 @@ type Config struct {
 	// reconnect, without losing a call.
 	MaxConnectionAge time.Duration
 
-	// OnLimit is called if a call exceeds a limit, with its setting, one of the constants
-	// Limit... It may be nil.
+	// OnLimit is called whenever a call exceeds a limit. It gets the name of that limit's setting, such as LimitMemory.
+	// It may be nil.
 	OnLimit func(setting string)
 
 	// HTTPIdleTimeout is how long an idle REST connection stays open. It should be longer
@@ -66,7 +65,7 @@ type Config struct {
 	TLS  TLS
 	Auth auth.Config
 
-	// Clusters knows the Kafka clusters by name. If it is nil, there is one, without a name.
+	// Clusters gives access to the Kafka clusters by name. Nil means that there is only one cluster, which has no name.
 	Clusters Clusters
 
 	// ReloadInterval is how often we check the files of TLS and Auth for changes.
@@ -76,7 +75,8 @@ type Config struct {
 	// documentation of the API on the REST port without authentication.
 	Reflection, Docs bool
 
-	// Console serves the pages for operators on the REST port. They wait DefaultTimeout for Kafka.
+	// Console serves the pages for operators on the REST port. DefaultTimeout is the timeout of a call that sets none,
+	// which is also how long those pages wait for Kafka.
 	Console        bool
 	DefaultTimeout time.Duration
 
@@ -91,18 +91,18 @@ type Config struct {
 	// ready, so that load balancers can react.
 	DrainDelay time.Duration
 
-	// DrainTimeout is how long calls in flight may take after that. Then we cancel them.
+	// DrainTimeout is how long the calls in flight may take to finish after DrainDelay, before they are canceled.
 	DrainTimeout time.Duration
 
-	headerTimeout, bodyTimeout time.Duration // readHeaderTimeout and readBodyTimeout, except in tests
+	headerTimeout, bodyTimeout time.Duration // only tests change these from readHeaderTimeout and readBodyTimeout
 
-	after func(time.Duration) <-chan time.Time // waits for DrainDelay; nil, which means time.After, except in tests
+	after func(time.Duration) <-chan time.Time // lets tests control the wait for DrainDelay; nil means time.After
 }
 
-// Clusters knows the Kafka clusters of a service.
+// Clusters describes the Kafka clusters that a service serves.
 type Clusters interface {
-	// ChooseFor returns the name of the cluster that a request with this name means, among those that
-	// the caller may see. The error is a status.
+	// ChooseFor resolves the cluster name in a request, which may be empty, to one of the clusters that the caller may
+	// see. The error is a gRPC status.
 	ChooseFor(ctx context.Context, requested string) (name string, err error)
 	// Ready reports whether the cluster can answer calls.
 	Ready(name string) bool
@@ -128,7 +128,7 @@ func DefaultConfig() Config {
 		Console:          true,
 		DefaultTimeout:   5 * time.Second,
 		DrainDelay:       5 * time.Second,
-		DrainTimeout:     35 * time.Second, // a call of MaxTimeout can end
+		DrainTimeout:     35 * time.Second, // longer than MaxTimeout, so that every call can finish
 		headerTimeout:    readHeaderTimeout,
 		bodyTimeout:      readBodyTimeout,
 	}
@@ -172,7 +172,7 @@ type Server struct {
 	memory   *memory
 	drain    drain
 	health   *health.Server
-	newGRPC  func() *grpc.Server // starts workers, so Run calls it
+	newGRPC  func() *grpc.Server // only Run calls this, because creating the gRPC server starts goroutines
 	grpc     *grpc.Server
 	rest     *http.Server
 	admin    *http.Server
@@ -180,8 +180,9 @@ type Server struct {
 	grpcListener, restListener, adminListener net.Listener
 }
 
-// drain tells the parts of a server that it stops. First, stopping means that it is not
-// ready but still serves. Then endStreams ends the streams that only watch.
+// drain tells the parts of a server that it is stopping, in two stages. First stopping is set, and the server reports
+// that it is not ready, but still serves. Later endStreams cancels the context streams, which ends the health and
+// reflection streams.
 type drain struct {
 	stopping   atomic.Bool
 	streams    context.Context
@@ -212,7 +213,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	// Every call passes these steps, outermost first.
 	calls := chain{
 		recovery(logger),     // first, so that a panic in any other step becomes an error
-		requestID(),          // before the steps that write it somewhere
+		requestID(),          // before the steps that log or report the id
 		metrics(cfg.Metrics), // this step and the next two must see the calls that later steps refuse
 		tracing(cfg.Tracing),
 		logging(logger),
@@ -231,15 +232,15 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	s.newGRPC = func() *grpc.Server { return newGRPCServer(cfg, svc, s.health, calls, access, logger) }
 	s.rest = &http.Server{
 		Handler:           rest,
-		ConnContext:       connected,
+		ConnContext:       recordConnectTime,
 		ReadHeaderTimeout: cfg.headerTimeout,
-		// Both begin with the request and include the call. If ReadTimeout ends, net/http
-		// cancels the call.
+		// Both timeouts start when the request arrives, so they must include the time for the call itself. net/http
+		// cancels the call when ReadTimeout expires.
 		ReadTimeout:                  readBodyTimeout + cfg.MaxTimeout,
 		WriteTimeout:                 readBodyTimeout + cfg.MaxTimeout + writeSlack,
 		IdleTimeout:                  cfg.HTTPIdleTimeout,
 		TLSConfig:                    access.restTLS(),
-		MaxHeaderBytes:               4 * maxHeaderBytes, // above maxHeaderBytes we explain the limit ourselves
+		MaxHeaderBytes:               4 * maxHeaderBytes, // higher than our limit, so that checkHead can explain that limit
 		DisableGeneralOptionsHandler: true,               // restHandler answers OPTIONS *
 		ErrorLog:                     errorLog(logger, access.handshakes),
 	}
@@ -257,7 +258,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	return s, nil
 }
 
-// Listen opens the three ports, or none of them if one fails.
+// Listen opens the gRPC, REST and admin ports. If any of them fails, it leaves none open.
 func (s *Server) Listen() error {
 	listen := s.cfg.Listen
 	if listen == nil {
@@ -271,6 +272,7 @@ func (s *Server) Listen() error {
 		{"REST", "http.address", s.cfg.HTTPAddress, &s.restListener},
 		{"admin", "admin.address", s.cfg.AdminAddress, &s.adminListener},
 	}
+
 	for i, p := range ports {
 		l, err := listen("tcp", p.address)
 		if err != nil {
@@ -286,11 +288,12 @@ func (s *Server) Listen() error {
 		}
 		*p.listener = l
 	}
+
 	for _, p := range ports {
 		s.logger.Info("listening", "protocol", p.name, "address", (*p.listener).Addr().String())
 	}
 	s.logger.Info("limits for all calls in flight", "calls", s.cfg.MaxCallsInFlight, "memory_bytes", s.cfg.MaxMemory)
-	s.warn()
+	s.warnInsecure()
 	return nil
 }
 

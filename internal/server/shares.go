@@ -14,9 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// shares divides the limits, so that nobody starves lookups. The lookups of one cluster leave memory for other
-// clusters. Inspections (lists, verdicts, explanations, and any new RPC) get a part of the places and of
-// the memory, and wait for their turn (turns.go).
+// shares divides the limits on calls, so that nothing can starve lookups. The lookups for one cluster must leave memory
+// for the other clusters. Inspections (lists, verdicts, explanations, and any new RPC) get only a share of the calls in
+// flight and of the memory, and wait for their turn (turns.go).
 //
 //	calls                                of MaxCallsInFlight    of MaxMemory
 //	all inspections, running or waiting  a quarter
@@ -28,24 +28,24 @@ import (
 // With several clusters, each cluster gets half of the shares in the first two rows.
 type shares struct {
 	limits         *limiter
-	several        bool // clusters
+	several        bool // there is more than one cluster
 	defaultTimeout time.Duration
 	clusters       sync.Map // name to *clusterShare
 
-	places  quota // of all inspections
-	waiting quota // memory of inspections that wait
-	kept    quota // memory of lists that the service keeps
+	slots   quota // the number of inspections in all clusters, running or waiting
+	waiting quota // the memory of the inspections that are waiting for their turn
+	kept    quota // the memory of the lists that the service keeps for later pages
 
-	// The memory of the inspections that run, in all clusters.
+	// These quotas limit the memory of the running lists, and of all other running inspections, across all clusters.
 	runningLists, runningOthers quota
 }
 
-// clusterShare is what one cluster uses. Lists have their own queue, because a broker that hangs delays all of them,
-// and people open them at that moment. Verdicts and explanations must still get through.
+// A clusterShare tracks what the calls to one cluster are using. Lists have their own queue, because a hung broker
+// delays all lists, just when people are most likely to ask for them. Verdicts and explanations must still get through.
 type clusterShare struct {
-	lookups    atomic.Int64 // memory
-	places     quota        // of inspections
-	listPlaces quota        // the part of places that lists may have
+	lookups   atomic.Int64 // the memory of the lookups in flight, in bytes
+	slots     quota        // the number of inspections, running or waiting
+	listSlots quota        // how many of those inspections are lists
 
 	lists, others *queue
 }
@@ -55,7 +55,7 @@ func newShares(cfg Config, limits *limiter) *shares {
 		limits:         limits,
 		several:        cfg.Clusters != nil && cfg.Clusters.Several(),
 		defaultTimeout: cfg.DefaultTimeout,
-		places:         quota{max: max(1, int64(cfg.MaxCallsInFlight)/4)},
+		slots:          quota{max: max(1, int64(cfg.MaxCallsInFlight)/4)},
 		waiting:        quota{max: cfg.MaxMemory / 8},
 		kept:           quota{max: cfg.MaxMemory / 4},
 		runningLists:   quota{max: cfg.MaxMemory / 4},
@@ -71,41 +71,45 @@ func (s *shares) of(cluster string) *clusterShare {
 	if s.several {
 		parts = 2
 	}
-	places := max(1, s.places.max/parts)
+	slots := max(1, s.slots.max/parts)
 	share, _ := s.clusters.LoadOrStore(cluster, &clusterShare{
-		places:     quota{max: places},
-		listPlaces: quota{max: max(1, places/2)},
-		lists:      newQueue(s.limits.memory.max/8, &s.runningLists),
-		others:     newQueue(s.limits.memory.max/4/parts, &s.runningOthers),
+		slots:     quota{max: slots},
+		listSlots: quota{max: max(1, slots/2)},
+		lists:     newQueue(s.limits.memory.max/8, &s.runningLists),
+		others:    newQueue(s.limits.memory.max/4/parts, &s.runningOthers),
 	})
 	return share.(*clusterShare)
 }
 
-// sharing admits a call to its share. The permit keeps the share until the response is written.
+// sharing admits a call only if it fits into its share of the limits, and makes an inspection wait for its turn. The
+// call holds its part of the share until its permit is released.
 func sharing(s *shares) step {
-	reserve := service.Reserve(s.keep)
+	reserve := service.Reserve(s.reserveKeptList)
 	return step{
 		unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			record := recordOf(ctx)
 			switch req.(type) {
-			case *coordsvcv1.ListBrokersRequest, *coordsvcv1.ListClustersRequest: // operators need them most if a cluster stalls
+			case *coordsvcv1.ListBrokersRequest, *coordsvcv1.ListClustersRequest: // exempt: operators need them most in an outage
 				return handler(ctx, req)
 			}
 			if record.permit == nil {
 				return handler(ctx, req)
 			}
+
 			if service.IsLookup(req) {
 				if err := s.admitLookup(record.permit, record.cluster); err != nil {
 					return nil, err
 				}
 				return handler(ctx, req)
 			}
+
 			timeout := s.timeoutOf(ctx, req)
 			ends := time.Now().Add(timeout)
 			call := &inspection{shares: s, memory: &record.permit.memory}
 			record.permit.leaveShare = call.release
 			record.waits = new(waits.Record)
 			ctx = waits.With(ctx, record.waits)
+
 			admitted := waits.Begin(ctx, waits.Wait{Cause: waits.Turn})
 			err := call.admit(ctx, s.of(record.cluster), req, timeout/2)
 			admitted()
@@ -113,7 +117,8 @@ func sharing(s *shares) step {
 				record.permit.endShare()
 				return nil, err
 			}
-			if call.waited { // the time counts for the timeout
+
+			if call.waited { // the wait for a turn counts against the call's timeout
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithDeadline(ctx, ends)
 				defer cancel()
@@ -123,8 +128,8 @@ func sharing(s *shares) step {
 	}
 }
 
-// admitLookup refuses a lookup if its cluster already has more memory than remains for the others.
-// service.Clusters divides the places in the same way.
+// admitLookup refuses a lookup if the other lookups for its cluster already hold more memory than is still free.
+// service.Clusters divides the calls in flight among the clusters by the same rule.
 func (s *shares) admitLookup(p *permit, cluster string) error {
 	if !s.several {
 		return nil
@@ -139,7 +144,7 @@ func (s *shares) admitLookup(p *permit, cluster string) error {
 	return nil
 }
 
-// timeoutOf returns the time that a call has, as the service finds it.
+// timeoutOf returns the timeout of a call, computed in the same way as in the service.
 func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
 	timeout, most := s.defaultTimeout, s.limits.maxTimeout
 	if ends, ok := ctx.Deadline(); ok {
@@ -151,18 +156,19 @@ func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
 	return min(timeout, most)
 }
 
-// keep implements service.Reserve.
-func (s *shares) keep(bytes int64) (release func()) {
+// reserveKeptList implements service.Reserve. It reserves memory for a list that the service keeps for later pages, and
+// returns nil if that memory is not free.
+func (s *shares) reserveKeptList(bytes int64) (release func()) {
 	if !s.kept.take(bytes) {
 		return nil
 	}
 	memory := &reservation{of: s.limits.memory}
 	if memory.take(bytes) != nil {
-		s.kept.give(bytes)
+		s.kept.release(bytes)
 		return nil
 	}
 	return func() {
 		memory.release()
-		s.kept.give(bytes)
+		s.kept.release(bytes)
 	}
 }

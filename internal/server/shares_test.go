@@ -155,10 +155,10 @@ func TestKeptListsGetAQuarterOfTheMemory(t *testing.T) {
 	cfg.MaxMemory = 400
 	limits := newLimiter(cfg)
 	s := newShares(cfg, limits)
-	release := s.keep(100)
+	release := s.reserveKeptList(100)
 	require.EqualValues(t, 100, limits.memory.used.Load())
-	require.Nil(t, s.keep(1))
+	require.Nil(t, s.reserveKeptList(1))
 	release()
 	require.Zero(t, limits.memory.used.Load())
-	require.NotNil(t, s.keep(1))
+	require.NotNil(t, s.reserveKeptList(1))
 }

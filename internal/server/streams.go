@@ -9,12 +9,11 @@ import (
 	"google.golang.org/grpc/peer"
 )
 
-// streamsPerConnection limits the open health and reflection streams of a connection. A
-// client needs one or two. Each takes memory while it is open, and health needs no
-// authentication.
+// streamsPerConnection limits the open health and reflection streams of a connection. A client needs only one or two.
+// There is a limit because each open stream takes memory, and anybody can open a health stream without authentication.
 const streamsPerConnection = 16
 
-// checksPerConnection limits the health checks whose message has not arrived.
+// checksPerConnection limits the health checks on one connection whose request has not fully arrived yet.
 const checksPerConnection = 32
 
 // openStreams counts the streams of each connection, by the client's address.

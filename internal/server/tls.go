@@ -20,20 +20,20 @@ import (
 // always work.
 type TLS struct {
 	Enabled bool
-	// CertFile has the certificate and the intermediate certificates, KeyFile the private key.
+	// CertFile contains the certificate and any intermediate certificates, and KeyFile contains the private key.
 	CertFile, KeyFile string
-	// ClientCAFile has the CAs of client certificates. If it is set, every client needs one.
+	// ClientCAFile contains the CAs for client certificates. If it is set, every client must present a certificate.
 	ClientCAFile string
 }
 
-// tlsMaterial is the content of the files.
+// tlsMaterial is what parseTLS builds from the certificate file and the key file.
 type tlsMaterial struct {
 	grpc, rest *tls.Config
 	leaf       *x509.Certificate
 }
 
-// loadTLS reads the files. If they are wrong, it returns an error, because a server without
-// the requested TLS must not start.
+// loadTLS reads the certificate and the key. It returns an error if they are missing or invalid, because the server must
+// not start without the TLS that was asked for.
 func loadTLS(cfg TLS, logger *slog.Logger) (*reload.Value[tlsMaterial], error) {
 	files := []reload.File{{Setting: "tls.cert-file", Path: cfg.CertFile}, {Setting: "tls.key-file", Path: cfg.KeyFile}}
 	for _, file := range files {
@@ -79,8 +79,8 @@ func warnUnusable(certificate tls.Certificate, logger *slog.Logger) {
 	}
 }
 
-// current returns a tls.Config that uses the current files for each new connection.
-func (a *access) current(pick func(*tlsMaterial) *tls.Config) *tls.Config {
+// reloadingTLSConfig returns a tls.Config that gives each new connection the most recently loaded certificate and CAs.
+func (a *access) reloadingTLSConfig(pick func(*tlsMaterial) *tls.Config) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
@@ -100,10 +100,10 @@ func (a *access) grpcCredentials() credentials.TransportCredentials {
 	if a.tls == nil {
 		return insecure.NewCredentials()
 	}
-	return loggedHandshakes{credentials.NewTLS(a.current(func(m *tlsMaterial) *tls.Config { return m.grpc })), a.handshakes}
+	return loggedHandshakes{credentials.NewTLS(a.reloadingTLSConfig(func(m *tlsMaterial) *tls.Config { return m.grpc })), a.handshakes}
 }
 
-// loggedHandshakes logs why a gRPC client never made a call. net/http does the same for REST.
+// loggedHandshakes logs the failed TLS handshakes of gRPC clients. For REST clients, httpErrors does that.
 type loggedHandshakes struct {
 	credentials.TransportCredentials
 	log *handshakeLog
@@ -117,18 +117,18 @@ func (l loggedHandshakes) ServerHandshake(c net.Conn) (net.Conn, credentials.Aut
 	return secured, info, err
 }
 
-// restTLS returns nil if TLS is off.
+// restTLS returns the TLS configuration of the REST port, or nil if TLS is off.
 func (a *access) restTLS() *tls.Config {
 	if a.tls == nil {
 		return nil
 	}
-	return a.current(func(m *tlsMaterial) *tls.Config { return m.rest })
+	return a.reloadingTLSConfig(func(m *tlsMaterial) *tls.Config { return m.rest })
 }
 
 // Certificate is the server's certificate.
 type Certificate struct {
 	NotAfter time.Time // when it expires
-	Loaded   time.Time // since when the server uses it
+	Loaded   time.Time // when the server began to use it
 }
 
 // Certificate returns the certificate in use. If TLS is off, ok is false.
@@ -139,8 +139,8 @@ func (s *Server) Certificate() (c Certificate, ok bool) {
 	return Certificate{NotAfter: s.access.tls.Get().leaf.NotAfter, Loaded: s.access.tls.Status().Loaded}, true
 }
 
-// ReloadErrors returns, by setting, why the server cannot use a changed file or the keys of
-// an OIDC issuer. It then uses the previous ones. Files that are in use have a nil error.
+// ReloadErrors returns the errors of the latest reload of each file and of an OIDC issuer's keys, by setting. The error
+// is nil if the reload succeeded. After an error, the server keeps using the previous contents.
 func (s *Server) ReloadErrors() map[string]error {
 	errs := s.access.auth.Errors()
 	if s.access.tls != nil {

@@ -11,12 +11,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// maxStatusBytes limits a status in gRPC trailers. gRPC clients in Java and Python accept
-// 8 KiB of trailers by default. If there are more, they report another error.
+// maxStatusBytes limits the size of a status in gRPC trailers. gRPC clients in Java and Python accept 8 KiB of trailers
+// by default. If they get more, they report an error of their own instead of our status.
 const maxStatusBytes = 4 << 10
 
-// fitTrailers returns s, with shorter texts and fewer field violations if it is too long.
-// The message may take three quarters of the space.
+// fitTrailers returns s if it fits into maxStatusBytes, and otherwise a copy with shorter texts and fewer field
+// violations. The message may take up to three quarters of the space.
 func fitTrailers(s *status.Status) *status.Status {
 	if sizeInTrailers(s) <= maxStatusBytes {
 		return s
@@ -33,8 +33,8 @@ func fitTrailers(s *status.Status) *status.Status {
 	}
 }
 
-// sizeInTrailers returns the size of grpc-message, which is percent-encoded, and of
-// grpc-status-details-bin, which has the message again.
+// sizeInTrailers returns how many bytes s takes in two trailers: grpc-message, which is percent-encoded, and
+// grpc-status-details-bin, which contains the message again.
 func sizeInTrailers(s *status.Status) int {
 	size := base64.RawStdEncoding.EncodedLen(proto.Size(s.Proto()))
 	for _, b := range []byte(s.Message()) {
@@ -46,8 +46,8 @@ func sizeInTrailers(s *status.Status) int {
 	return size
 }
 
-// withShorterDetails cuts each text in the details of s to maxText bytes, and keeps a
-// quarter as many field violations.
+// withShorterDetails returns a copy of s with the given message. It cuts each text in the details to maxText bytes, and
+// keeps at most maxText/4 field violations.
 func withShorterDetails(s *status.Status, message string, maxText int) *status.Status {
 	var details []protoadapt.MessageV1
 	for _, detail := range s.Details() {
@@ -69,6 +69,7 @@ func withShorterDetails(s *status.Status, message string, maxText int) *status.S
 			details = append(details, detail)
 		}
 	}
+
 	shorter, err := status.New(s.Code(), message).WithDetails(details...)
 	if err != nil {
 		return status.New(s.Code(), message)

@@ -12,45 +12,50 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// maxRunning is the number of calls of one queue that run at a time.
+// maxRunning is the maximum number of inspections from one queue that run at the same time.
 const maxRunning = 16
 
-// A queue gives inspections of one cluster their turns.
+// A queue makes the inspections of one cluster take turns, so that those running at the same time stay within a memory
+// limit.
 type queue struct {
-	turns   *semaphore.Weighted // memory of the calls that run
-	size    int64               // of turns
-	running *quota              // shared with the other clusters
+	turns   *semaphore.Weighted // each running call holds a weight that is based on its memory
+	size    int64               // the capacity of turns, in bytes
+	running *quota              // the memory of the running calls of this kind, in all clusters
 }
 
 func newQueue(size int64, running *quota) *queue {
 	return &queue{turns: semaphore.NewWeighted(size), size: size, running: running}
 }
 
-// An inspection records what one call holds of the shares. It must be released, also if admit fails.
+// An inspection records the slots, the turn and the memory that one call holds. It must be released, even if admit
+// fails.
 type inspection struct {
 	shares *shares
-	memory *reservation // of the call's permit
+	memory *reservation // the reservation in the call's permit
 	waited bool
 
-	places  []*quota
+	slots   []*quota
 	queue   *queue
-	weight  int64 // of its turn; 0 without one
-	request int64 // the part of memory that the call keeps after its turn
-	running int64 // its part of queue.running
+	weight  int64 // the weight that the call holds of queue.turns; 0 until it has its turn
+	request int64 // the memory for the request itself, which stays reserved after the turn
+	running int64 // how much of queue.running the call holds
 }
 
-// admit waits at most for timeout until the call may run, and reserves its memory.
+// admit waits until the call may run, but no longer than timeout, and then reserves the call's memory.
 func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeout time.Duration) error {
 	i.queue = c.others
-	places := []*quota{&c.places, &i.shares.places}
+	slots := []*quota{&c.slots, &i.shares.slots}
 	if service.IsList(req) {
 		i.queue = c.lists
-		places = append(places, &c.listPlaces)
+		slots = append(slots, &c.listSlots)
 	}
-	if err := i.takePlaces(places); err != nil {
+	if err := i.takeSlots(slots); err != nil {
 		return err
 	}
-	if find, ok := req.(*coordsvcv1.FindCoordinatorsRequest); ok { // memoryOf counts the keys, and a call that waits has no rows yet
+
+	// Free the memory that was reserved per key. A waiting call has no results yet, and memoryOf counts the keys again
+	// for the time when the call runs.
+	if find, ok := req.(*coordsvcv1.FindCoordinatorsRequest); ok {
 		i.memory.shrink(max(0, i.memory.taken-memoryPerKey*int64(len(find.GetKeys()))))
 	}
 	i.request = i.memory.taken
@@ -59,28 +64,29 @@ func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeou
 		return limitError(codes.ResourceExhausted, "REQUEST_TOO_LARGE", LimitMemory, all.max, fmt.Sprintf(
 			"the call needs %d bytes, more than three quarters of the %d for all calls (setting %s); add memory%s", need, all.max, LimitMemory, i.memory.orFewerKeys()))
 	}
+
 	if err := i.takeTurn(ctx, need, timeout); err != nil {
 		return err
 	}
 	return i.takeMemory(need)
 }
 
-func (i *inspection) takePlaces(places []*quota) error {
-	for _, of := range places {
+func (i *inspection) takeSlots(slots []*quota) error {
+	for _, of := range slots {
 		if !of.take(1) {
 			most := i.shares.limits.inFlight.max
 			return overloaded("INSPECTION_CALLS", LimitCallsInFlight, int64(most), fmt.Sprintf(
 				"lists, checks and explanations have used up their share of the %d calls in flight (setting %s), "+
 					"and the rest is reserved for lookups; retry in a second; if this persists, call less often, or add instances if Kafka responds quickly", most, LimitCallsInFlight))
 		}
-		i.places = append(i.places, of)
+		i.slots = append(i.slots, of)
 	}
 	return nil
 }
 
 func (i *inspection) takeTurn(ctx context.Context, need int64, timeout time.Duration) error {
 	q := i.queue
-	weight := min(max(need, q.size/maxRunning), q.size) // a larger call runs alone
+	weight := min(max(need, q.size/maxRunning), q.size) // a call that needs more than the queue's capacity runs alone
 	i.waited = !q.turns.TryAcquire(weight)
 	if i.waited {
 		if err := i.wait(ctx, weight, timeout); err != nil {
@@ -95,11 +101,11 @@ func (i *inspection) wait(ctx context.Context, weight int64, timeout time.Durati
 	if !i.shares.waiting.take(i.request) {
 		return i.memory.full("INSPECTION_QUEUE", "queued lists, checks and explanations have used up their share of the memory for calls")
 	}
-	defer i.shares.waiting.give(i.request)
-	soon, cancel := context.WithTimeout(ctx, timeout)
+	defer i.shares.waiting.release(i.request)
+	waitCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	switch {
-	case i.queue.turns.Acquire(soon, weight) == nil:
+	case i.queue.turns.Acquire(waitCtx, weight) == nil:
 		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -110,7 +116,7 @@ func (i *inspection) wait(ctx context.Context, weight int64, timeout time.Durati
 
 func (i *inspection) takeMemory(need int64) error {
 	running := i.queue.running
-	part := min(need, running.max) // a larger call runs alone
+	part := min(need, running.max) // a call that needs more than the whole quota runs alone
 	if !running.take(part) {
 		return i.memory.full("INSPECTION_MEMORY", "similar calls to other clusters have used up their share of the memory for calls")
 	}
@@ -118,15 +124,15 @@ func (i *inspection) takeMemory(need int64) error {
 	return i.memory.take(need - i.request)
 }
 
-// release returns the turn after all memory. The next call starts as soon as it has the turn, and it would be refused
-// if it still saw the memory of this one.
+// release gives back everything that the call holds. It frees the memory before the turn, because the next call starts
+// as soon as it gets the turn, and would be refused if this call's memory were still reserved.
 func (i *inspection) release() {
 	if i.weight > 0 {
 		i.memory.shrink(i.request)
-		i.queue.running.give(i.running)
+		i.queue.running.release(i.running)
 		i.queue.turns.Release(i.weight)
 	}
-	for _, of := range i.places {
-		of.give(1)
+	for _, of := range i.slots {
+		of.release(1)
 	}
 }

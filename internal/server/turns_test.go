@@ -56,7 +56,7 @@ func TestAQueuedCallNeverSeesTheMemoryOfTheOneBefore(t *testing.T) {
 	}
 	callers.Wait()
 	require.Zero(t, s.limits.memory.used.Load())
-	require.Zero(t, s.places.used.Load())
+	require.Zero(t, s.slots.used.Load())
 }
 
 func TestListsLeaveRoomForVerdicts(t *testing.T) {
@@ -81,7 +81,7 @@ func TestListsLeaveRoomForVerdicts(t *testing.T) {
 
 func TestListsLeavePlacesForVerdicts(t *testing.T) {
 	s := sharesWith(1<<30, false)
-	s.places.max = 4
+	s.slots.max = 4
 	var err error
 	for err == nil {
 		_, err = inspect(t, s, "", new(coordsvcv1.ListKeysRequest), 0, 0)
