@@ -1,4 +1,5 @@
-// Package consoletest serves the console with clusters in every state, all in this process.
+// Package consoletest serves the console for tests. It runs coordsvc and simulated Kafka clusters in many different
+// states, all in the test's process.
 package consoletest
 
 import (
@@ -25,23 +26,23 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// The tokens of token:oncall, who may see all keys and topics, and of token:billing, who may see the keys that
-// start with billing-.
+// These are the bearer tokens of two callers. token:oncall may see all keys and topics, and token:billing may see only
+// the keys that start with "billing-".
 const (
 	OnCall  = "oncall-0123456789abcdef0123456789abcdef"
 	Billing = "billing-0123456789abcdef0123456789abcdef"
 )
 
-// Hostile has names that must not change a page.
+// Hostile lists group names that could break a page or mislead its reader if the console displayed them unprocessed.
 var Hostile = []string{"<script>alert(37)</script>", "orders ", "\u202e1t-redro", "שלום-1", `it's "x" & $y;`, strings.Repeat("tenant-7f3a-", 2700)}
 
-// A Site is a running service.
+// A Site is a running coordsvc server with its simulated clusters.
 type Site struct {
-	// URL is that of the REST port.
+	// URL is the base URL of the REST port.
 	URL string
-	// Slow makes the lookups in the cluster "staging" wait while it is locked.
+	// Slow delays the FindCoordinator responses of the cluster "staging" for as long as a test holds the lock.
 	Slow sync.Mutex
-	// Hung does the same to all requests.
+	// Hung delays all responses of the cluster "staging" for as long as a test holds the write lock.
 	Hung sync.RWMutex
 }
 
@@ -89,7 +90,8 @@ func Start(t *testing.T, changes ...func(*server.Config)) *Site {
 	return site
 }
 
-// StartOutages serves the console with the clusters that Start leaves out, because few tests need them.
+// StartOutages is like Start, but serves other clusters: more kinds of outages, and very large clusters. Start leaves
+// them out, because few tests need them.
 func StartOutages(t *testing.T) *Site {
 	t.Helper()
 	twoDown := democluster.Scene("frozen")
@@ -113,6 +115,7 @@ func (s *Site) serve(t *testing.T, scenes []scene, changes ...func(*server.Confi
 		clusters.Add(scene.name, scene.start(t))
 		cfg.Auth.Clusters = append(cfg.Auth.Clusters, scene.name)
 	}
+
 	cfg.Clusters, cfg.DrainDelay, cfg.DefaultTimeout = clusters, 0, cfg.MaxTimeout
 	cfg.GRPCAddress, cfg.HTTPAddress, cfg.AdminAddress = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
 	cfg.Auth.TokenFile = File(t, "oncall:"+OnCall+"\nbilling:"+Billing+"\n")
@@ -120,6 +123,7 @@ func (s *Site) serve(t *testing.T, scenes []scene, changes ...func(*server.Confi
 	for _, change := range changes {
 		change(&cfg)
 	}
+
 	running, err := server.New(cfg, clusters, clusters.AnyReady, nil)
 	require.NoError(t, err)
 	require.NoError(t, running.Listen())
@@ -137,7 +141,8 @@ func File(t *testing.T, content string) string {
 	return path
 }
 
-// start returns when coordsvc has tried the cluster and knows its brokers.
+// start starts the scene's brokers, and returns a service for them. It waits until the pool has tried the bootstrap
+// addresses and discovered the brokers.
 func (s scene) start(t *testing.T) *service.CoordinatorService {
 	t.Helper()
 	network := kafkatest.NewNetwork()
@@ -146,6 +151,7 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 	s.layout.Alter = s.listUntil(&stopped)
 	brokers, err := democluster.Start(s.layout)
 	require.NoError(t, err)
+
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{s.addr(1), s.addr(3)}, DiscoverBrokers: true, Dial: network.DialContext})
 	require.NoError(t, err)
 	cluster.Start()
@@ -156,6 +162,7 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 		require.NoError(t, cluster.Close(ctx))
 		brokers.Close()
 	})
+
 	require.Eventually(t, func() bool {
 		for _, b := range cluster.Brokers() {
 			if b.LastError == nil && b.NodeID < 0 {
@@ -164,8 +171,9 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 		}
 		return true
 	}, time.Minute, time.Millisecond)
+
 	stopped.Store(true)
-	if s.name != "gone" && s.name != "cut-off" { // a broker that is cut off keeps listing itself
+	if s.name != "gone" && s.name != "cut-off" { // a broker that is cut off from the controllers keeps listing itself
 		require.Eventually(t, func() bool {
 			unknown := int32(1000)
 			_, _ = cluster.AcquireFor(t.Context(), pool.Want{Node: &unknown}) // makes the pool ask for Metadata now
@@ -183,11 +191,12 @@ func (s scene) host(node int32) string {
 
 func (s scene) addr(node int32) string { return net.JoinHostPort(s.host(node), strconv.Itoa(port)) }
 
-// stopping returns the brokers that coordsvc sees leave the cluster.
+// stopping returns the brokers that are listed at first and then disappear, so that coordsvc sees them leave the
+// cluster.
 func (s scene) stopping() []int32 {
 	switch s.name {
 	case "healing":
-		return []int32{4} // it has no replica
+		return []int32{4} // broker 4 has no replicas
 	case "cut-off":
 		return []int32{1}
 	default:
@@ -195,7 +204,7 @@ func (s scene) stopping() []int32 {
 	}
 }
 
-// listUntil adds the stopping brokers to Metadata until stopped is set.
+// listUntil returns a hook that adds the stopping brokers to Metadata responses until stopped is set.
 func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 	return func(from int32, resp kafkawire.Response) {
 		if s.layout.Alter != nil {
