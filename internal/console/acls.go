@@ -8,14 +8,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// maxNamedKeys is the number of keys that a command or a policy rule lists one by one.
+// maxNamedKeys is the maximum number of keys that a command, a policy rule or a form's summary lists individually.
 const maxNamedKeys = 5
 
-// lockout precedes a command that adds an ACL for many resources.
-const lockout = "If the brokers have allow.everyone.if.no.acl.found=true, grant access only by exact name, because " +
+// lockoutWarning is shown before a command that adds a prefix or wildcard ACL.
+const lockoutWarning = "If the brokers have allow.everyone.if.no.acl.found=true, grant access only by exact name, because " +
 	"a prefix or wildcard ACL locks other clients out of the resources that had no ACL before."
 
-// commonPrefix returns the longest start of all keys that ends in a separator, or "".
+// commonPrefix returns the longest prefix of all keys that ends in "-", "." or "_", or "" if there is none.
 func commonPrefix(keys []string) string {
 	first, last, n := slices.Min(keys), slices.Max(keys), 0
 	for n < len(first) && n < len(last) && first[n] == last[n] {
@@ -24,8 +24,8 @@ func commonPrefix(keys []string) string {
 	return first[:strings.LastIndexAny(first[:n], "-._")+1]
 }
 
-// grantFor returns the advice and the commands for results with the finding NOT_ALLOWED. The console
-// writes a command of its own only for a prefix.
+// grantFor returns the advice and the kafka-acls.sh commands for results with the finding NOT_ALLOWED. The commands come
+// from the API, unless there are so many that the console replaces them with one command for the keys' common prefix.
 func (p *page) grantFor(kind *keyKind, results []*result) (advice, command string) {
 	var keys, commands []string
 	for _, r := range results {
@@ -33,13 +33,14 @@ func (p *page) grantFor(kind *keyKind, results []*result) (advice, command strin
 			keys, commands = append(keys, r.GetKey()), appendNew(commands, command)
 		}
 	}
+
 	advice = "Grant the DESCRIBE permission to the principal that coordsvc uses"
 	switch {
 	case len(commands) == 0 || len(commands) == 1 && len(keys) == len(results):
 		advice = results[0].GetExplanation().GetAdvice()
 	case len(commands) > maxNamedKeys && len(keys) == len(results) && commonPrefix(keys) != "":
 		prefix := commonPrefix(keys)
-		return fmt.Sprintf("%s Otherwise, grant coordsvc DESCRIBE on all %ss that start with %s:", lockout, kind.Noun, shortName(prefix)),
+		return fmt.Sprintf("%s Otherwise, grant coordsvc DESCRIBE on all %ss that start with %s:", lockoutWarning, kind.Noun, shortName(prefix)),
 			p.grant("Describe", kind.aclOption, prefix, "--resource-pattern-type", "prefixed")
 	case len(commands) > maxNamedKeys || len(keys) < len(results):
 		commands = commands[:min(len(commands), maxNamedKeys)]
@@ -50,7 +51,8 @@ func (p *page) grantFor(kind *keyKind, results []*result) (advice, command strin
 	return advice, strings.Join(commands, "\n")
 }
 
-// grant returns "" if kafka-acls.sh cannot help.
+// grant returns the kafka-acls.sh command that allows coordsvc an operation on the resources, or "" if the cluster's
+// permissions aren't managed with that tool.
 func (p *page) grant(operation string, resources ...string) string {
 	if !p.brokersManageACLs() {
 		return ""
@@ -58,7 +60,8 @@ func (p *page) grant(operation string, resources ...string) string {
 	return shell.Line(slices.Concat(p.brokers.GetGrantCommand(), []string{"--operation", operation}, resources)...)
 }
 
-// isGrant reports whether a command has the placeholder for the principal of coordsvc.
+// isGrant reports whether a command grants an ACL to User:coordsvc, which is a placeholder for coordsvc's real
+// principal.
 func isGrant(command string) bool {
 	return strings.Contains(command, " --allow-principal User:coordsvc ")
 }

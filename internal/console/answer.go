@@ -15,22 +15,22 @@ const (
 	bad    tone = "bad"
 	locked tone = "locked" // a permission is missing
 	up     tone = "up"
-	// These are gray.
+	// The tones below are gray.
 	fine    tone = "fine"
 	info    tone = "info"
 	unknown tone = "unknown"
 	moves   tone = "moves"
 )
 
-// An answer is the right side of a page: one sentence, then what helps, then the evidence.
+// An answer is the part of a page that shows the result. It has a headline, then advice, and then the details.
 type answer struct {
 	Tone     tone
 	Verdict  string // the colored words before the headline
 	Headline headline
 	Cause    string
 	Effects  []string  // one line each, below the cause
-	Action   string    // stands between the headline and the effects
-	Alarm    bool      // tint the head, although it has no verdict
+	Action   string    // what to do, shown between the headline and the effects
+	Alarm    bool      // color the headline's background even though Verdict is empty
 	Checked  time.Time // zero if the page did not ask Kafka
 	Millis   int
 	Copies   *copies
@@ -40,7 +40,7 @@ type answer struct {
 	Notices   []notice
 	Unchecked *unchecked
 
-	// At most one kind of evidence is set.
+	// These fields hold the details. At most one of them is set.
 	Overview  *overview
 	Found     *foundKeys
 	Explained *explainedKey
@@ -53,20 +53,22 @@ type answer struct {
 	LinksLabel string
 	Links      []link
 
-	invitation bool           // the user has not asked anything yet
-	status     *status.Status // nil: 200
+	isEmptyForm bool           // the user has not asked anything yet
+	status      *status.Status // decides the HTTP status; nil means 200
 }
 
-// A headline is a sentence that may contain a name.
+// A headline is a sentence that may contain a name, such as a key, which the template marks up separately.
 type headline struct {
 	Before string
 	Name   *name
 	After  string
 }
 
-func say(text string) headline { return headline{Before: text} }
+func plainHeadline(text string) headline { return headline{Before: text} }
 
-func sayWith(before, text, after string) headline { return headline{before, shortName(text), after} }
+func headlineWithName(before, text, after string) headline {
+	return headline{before, shortName(text), after}
+}
 
 // Title returns the headline as plain text.
 func (a *answer) Title() string {
@@ -80,7 +82,7 @@ func (a *answer) Title() string {
 // A fix is a box that says what to do.
 type fix struct {
 	Title, Text, Command string
-	AboutCommand         string // stands between the advice of the API and a command that the console adds
+	AboutCommand         string // introduces a command that the console has added to the API's advice
 	LastResort           *fix
 }
 
@@ -94,7 +96,7 @@ type notice struct {
 
 type link struct{ Text, URL string }
 
-// A mark is a state as an icon and a word, because color alone is not enough.
+// A mark shows a state as an icon and a short text, because color alone is not enough.
 type mark struct {
 	Tone tone
 	Text string

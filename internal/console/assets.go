@@ -14,7 +14,7 @@ import (
 //go:embed assets templates
 var files embed.FS
 
-// templates parses them on first use, because the commands for the terminal do not need them.
+// templates returns the HTML templates. It parses them on first use, because the CLI commands don't need them.
 var templates = sync.OnceValue(func() *template.Template {
 	all := template.Must(template.New("page.html").Funcs(template.FuncMap{
 		"number": english.Number, "capitalized": english.Capitalized, "version": assetVersion, "words": commandWords, "isGrant": isGrant,
@@ -26,7 +26,7 @@ var templates = sync.OnceValue(func() *template.Template {
 	return all
 })
 
-// assetTypes has the content type of each file in assets.
+// assetTypes maps each file in assets to its content type.
 var assetTypes = map[string]string{
 	"console.css": "text/css; charset=utf-8",
 	"console.js":  "text/javascript; charset=utf-8",
@@ -41,9 +41,10 @@ func assetVersion(name string) string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// serveAsset needs no credentials, because the page that asks for them needs the files.
+// serveAsset serves a file from assets. It asks for no credentials, because the sign-in page needs these files too.
 func serveAsset(w http.ResponseWriter, r *http.Request, name string) {
-	if r.URL.Query().Get("v") == assetVersion(name) { // during an update, the page can come from another release
+	// Allow caching only if the version matches. During a rolling update, the page may have come from another release.
+	if r.URL.Query().Get("v") == assetVersion(name) {
 		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
 	}
 	w.Header().Set("Content-Type", assetTypes[name])

@@ -22,7 +22,7 @@ type brokersScreen struct {
 type brokerTable struct {
 	Rows []*brokerRow
 
-	shares [2]evenShare // as listedKinds
+	shares [2]evenShare // in the order of listedKinds
 	page   *page
 	sort   string
 }
@@ -32,14 +32,15 @@ type brokerRow struct {
 	Address, Rack, Release string
 	State, Verdict         mark
 	VerdictURL             string
-	Loads                  [2]load // as listedKinds
+	Loads                  [2]load // in the order of listedKinds
 
-	known   *coordsvcv1.Broker        // nil if coordsvc has no address
+	known   *coordsvcv1.Broker        // nil if coordsvc doesn't know the broker's address
 	health  *coordsvcv1.BrokerHealth  // nil if the broker is up, or has no replicas
 	running *coordsvcv1.RunningBroker // nil if Kafka does not list the broker
 }
 
-// A load is the number of keys of one kind that a broker coordinates. Positions are in percent of the column.
+// A load is the number of keys of one kind that a broker coordinates. It is drawn as a bar with one piece per partition.
+// The positions and widths of the pieces are percentages of the column's width.
 type load struct {
 	Count  link
 	Noun   string
@@ -51,18 +52,19 @@ type load struct {
 
 type piece struct{ X, Width float64 }
 
-// maxFewBrokers is the number of brokers that fit on a screen together with the problems and the advice.
+// maxFewBrokers is the number of brokers that fit into a browser window together with the problems and the advice.
 const maxFewBrokers = 12
 
-// Long reports whether the table would push the problems off the screen, so that they must come first.
+// Long reports whether the table would push the problems out of the window. The page then shows the problems first.
 func (t *brokerTable) Long() bool { return len(t.Rows) > maxFewBrokers }
 
-// HasBars reports whether the table needs its legend.
+// HasBars reports whether any broker has a load bar, in which case the table needs its legend.
 func (t *brokerTable) HasBars() bool {
 	return slices.ContainsFunc(t.Rows, func(row *brokerRow) bool { return row.Loads[0].keys+row.Loads[1].keys > 0 })
 }
 
-// EvenShares returns "795 groups and 180 transactional ids", or "" if the bars have no line.
+// EvenShares returns the even shares for the legend, such as "795 groups and 180 transactional ids", or "" if the bars
+// don't mark an even share.
 func (t *brokerTable) EvenShares() string {
 	var counts []string
 	for column, kind := range listedKinds {
@@ -73,17 +75,18 @@ func (t *brokerTable) EvenShares() string {
 	return english.And(counts)
 }
 
-// An evenShare is the number of keys that each running broker would have. Keys is 0 if that is not
-// known, or too small to compare with.
+// An evenShare is the number of keys that each running broker would coordinate if the keys were spread evenly. X is its
+// position on the load bars. Keys is 0 if the share is not known, or if comparing with it would be meaningless.
 type evenShare struct {
 	Keys int
 	X    float64
 }
 
-// Kafka places keys by a hash, so small numbers differ by chance.
+// Kafka assigns keys to partitions by hash, so small counts differ by chance, and the page shows no imbalance below
+// these thresholds.
 const (
 	minEvenShare = 10
-	// minExcess is the number of groups above an even share from which a broker can stand out.
+	// minExcess is how many groups above an even share a broker needs before the page calls it out.
 	minExcess = 20
 )
 
@@ -99,13 +102,14 @@ var (
 	stateDown         = mark{bad, "Down"}
 	stateStarting     = mark{warn, "Starting or stopping"}
 
-	// brokerStates has the mark for each value of BrokerHealth.state.
+	// brokerStates maps each value of BrokerHealth.state to its mark.
 	brokerStates = map[string]mark{"": stateUp, "CUT_OFF": stateCutOff, "DOWN": stateDown, "SILENT": stateUnresponsive, notChecked: stateNotChecked}
 
 	severity = map[tone]int{unknown: 1, warn: 2, bad: 3}
 )
 
-// stateOf returns the word for the state of a broker, which is the same on all pages. health is nil if the broker is up.
+// stateOf returns the mark for the state of a broker, so that all pages use the same words. health is nil if the broker
+// is up.
 func stateOf(health *coordsvcv1.BrokerHealth) mark {
 	if health.GetStarting() {
 		return stateStarting
@@ -113,7 +117,7 @@ func stateOf(health *coordsvcv1.BrokerHealth) mark {
 	return brokerStates[health.GetState()]
 }
 
-// brokerOrders has the values of the parameter sort.
+// brokerOrders maps each value of the URL parameter "sort" to the order of the table.
 var brokerOrders = map[string]struct {
 	direction string // for aria-sort
 	compare   func(a, b *brokerRow) int
@@ -133,32 +137,36 @@ func (s *brokersScreen) read(p *page) error {
 		return &refusalError{"There is no such column", "You can sort the table by " + english.Or(slices.Sorted(maps.Keys(brokerOrders)))}
 	}
 	err := p.fill(&s.req, "sort")
-	s.req.KeyType, s.req.Strict = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED, true // verdicts need all types
+	// The service computes verdicts only if the request is for all key types.
+	s.req.KeyType, s.req.Strict = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED, true
 	return err
 }
 
 func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	s.req.Timeout = verdictTimeout(ctx, &s.req)
-	longer, cancel := p.withOvertime(ctx)
+	longer, cancel := p.withExtraSecond(ctx)
 	defer cancel()
 	resp, err := p.api.ListPartitions(longer, &s.req)
 	if err != nil {
 		return nil, err
 	}
-	known, err := p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()}) // the call may have found a silent broker
+	// List the brokers again, because ListPartitions may have found that one of them doesn't respond.
+	known, err := p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()})
 	if err != nil {
 		return nil, err
 	}
+
 	table := &brokerTable{Rows: brokerRows(p, known, resp), page: p, sort: s.sort}
 	for column := range listedKinds {
 		table.addLoads(column, resp)
 	}
 	a := &answer{
-		Headline: say(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
+		Headline: plainHeadline(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
 		Notices:   slices.Concat(addressProblems(known), table.problems(resp.GetPartitions(), known), table.retired(known)),
 		Unchecked: p.unchecked(slices.Concat(known.GetGaps(), resp.GetGaps())),
 	}
 	a.addWarnings(resp.GetWarnings())
+
 	for _, row := range table.Rows {
 		if severity[row.State.Tone] > severity[a.Tone] {
 			a.Tone = row.State.Tone
@@ -175,13 +183,14 @@ func (p *page) brokerCopies(resp *coordsvcv1.ListBrokersResponse) *copies {
 	return &copies{"brokers", p.command("brokers", nil), p.curl("/v1/brokers", p.query()), resp}
 }
 
-// brokerRows includes the brokers that are down. Kafka names them only as replicas.
+// brokerRows returns a row for each broker, sorted by node id. That includes brokers that are down, which Kafka mentions
+// only in the replica lists of partitions.
 func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1.ListPartitionsResponse) (rows []*brokerRow) {
 	byNode := map[int32]*brokerRow{}
 	for _, node := range partitions(resp.GetPartitions()).collect((*partition).GetReplicas) {
 		byNode[node] = &brokerRow{Node: node}
 	}
-	for _, b := range known.GetBrokers() { // such a broker may have only replicas of other topics
+	for _, b := range known.GetBrokers() { // a broker that is down may have no replica of a coordinator partition
 		if b.GetNodeId() >= 0 && b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN {
 			byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId()}
 		}
@@ -192,11 +201,13 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	for _, b := range resp.GetBrokers() {
 		byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId(), running: b}
 	}
+
 	for _, b := range slices.Concat(known.GetDeparted(), known.GetBrokers()) {
 		if row := byNode[b.GetNodeId()]; row != nil {
 			row.known, row.Address, row.Rack, row.Release = b, address(b), b.GetRack(), strings.Replace(b.GetRelease(), " or later", "+", 1)
 		}
 	}
+
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		row := byNode[node]
 		row.health = healthOf(resp.GetBrokerHealth(), node)
@@ -215,7 +226,7 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	return rows
 }
 
-// healthOf returns nil if the list lacks the broker.
+// healthOf returns the entry of a broker in list, or nil if there is none.
 func healthOf(list []*coordsvcv1.BrokerHealth, node int32) *coordsvcv1.BrokerHealth {
 	if n := slices.IndexFunc(list, func(b *coordsvcv1.BrokerHealth) bool { return b.GetNodeId() == node }); n >= 0 {
 		return list[n]
@@ -269,10 +280,12 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 		highest = max(highest, all.ledBy(row.Node).keys())
 	}
 	percent := func(keys int) float64 { return math.Round(9900*float64(keys)/float64(highest)) / 100 }
-	if exact := exactShare(resp, kind); exact >= minEvenShare && allCounted(resp, kind) && t.allWork(resp) {
+
+	if exact := exactShare(resp, kind); exact >= minEvenShare && allCounted(resp, kind) && t.allHealthy(resp) {
 		share.Keys = int(math.Round(exact))
 		share.X = percent(share.Keys)
 	}
+
 	for _, row := range t.Rows {
 		l := load{Noun: kind.Noun, Share: share}
 		for _, part := range all.ledBy(row.Node) {
@@ -289,8 +302,9 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 	}
 }
 
-// allWork reports whether all brokers are up and no partition fails. Otherwise the balance is beside the point.
-func (t *brokerTable) allWork(resp *coordsvcv1.ListPartitionsResponse) bool {
+// allHealthy reports whether all brokers are up and no partition is failing. Only then is it worth showing how balanced
+// the load is.
+func (t *brokerTable) allHealthy(resp *coordsvcv1.ListPartitionsResponse) bool {
 	fails := func(p *partition) bool { return p.GetHealth() != "HEALTHY" && p.GetProblem() != "" }
 	return len(t.inState(stateUp)) == len(t.Rows) && !slices.ContainsFunc(resp.GetPartitions(), fails)
 }
@@ -309,7 +323,8 @@ func (t *brokerTable) inState(state mark) (nodes []int32) {
 	return nodes
 }
 
-// headline names each state, because "2 of 3 brokers are up" alone suggests that the third one is down.
+// headline says how many brokers are up. It also names the state of every other broker, because "2 of 3 brokers are up"
+// alone would suggest that the third is down.
 func (t *brokerTable) headline() string {
 	n := len(t.inState(stateUp))
 	switch {
@@ -341,9 +356,10 @@ func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string
 		return "The cluster has no groups yet."
 	case !allCounted(resp, groups):
 		return "The cluster has at least " + groups.count(total) + ", but coordsvc could not count the groups on every broker."
-	case !t.allWork(resp):
+	case !t.allHealthy(resp):
 		return ""
 	}
+
 	top := slices.MinFunc(t.Rows, brokerOrders["groups"].compare)
 	keys := top.Loads[0].keys
 	exact := exactShare(resp, groups)
@@ -362,7 +378,7 @@ type columnHead struct {
 	Column, Direction string // Direction is empty unless the table is sorted by this column
 }
 
-// Head returns the head of a column, which sorts by it.
+// Head returns the header of a column, which is a link that sorts the table by that column.
 func (t *brokerTable) Head(column, label string) columnHead {
 	head := columnHead{link: link{label, t.page.Link("brokers", "sort", column)}, Column: column}
 	if column == t.sort {

@@ -18,8 +18,9 @@ func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {
 	return notices
 }
 
-// troubles has the words for the other values of KeyPartition.health.
-var troubles = []struct {
+// healthNotices holds the text and the tone of the notice for each unhealthy value of KeyPartition.health, except for
+// the values that the problems method handles separately.
+var healthNotices = []struct {
 	health, predicate string
 	tone              tone
 }{
@@ -29,7 +30,7 @@ var troubles = []struct {
 	{notChecked, " may be unable to commit.", warn},
 }
 
-// problems returns one line for each current problem of a cluster, worst first.
+// problems returns a notice for each current problem of the cluster, worst first.
 func (t *brokerTable) problems(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	if lost := all.where(leaderless); lost != nil {
 		n := notice{
@@ -42,17 +43,19 @@ func (t *brokerTable) problems(all partitions, known *coordsvcv1.ListBrokersResp
 		list = append(list, n)
 	}
 	list = append(list, t.brokerProblems(all, known)...)
+
 	failing := all.where(func(p *partition) bool { return p.GetHealth() == commitsFail })
 	if failing != nil {
 		list = append(list, t.failingCommits(failing))
 	}
-	for _, trouble := range troubles {
+	for _, trouble := range healthNotices {
 		some := all.where(func(p *partition) bool { return p.GetHealth() == trouble.health && p.GetProblem() != "" })
 		if some != nil {
 			lead := "The keys in " + english.Count(len(some), "partition") + trouble.predicate
 			list = append(list, notice{Tone: trouble.tone, Lead: lead, Text: some.causes(), More: some[0].GetAdvice()})
 		}
 	}
+
 	catchingUp := func(p *partition) []int32 { return without(lagging(p), p.GetOffline()) }
 	behind := all.where(func(p *partition) bool {
 		return !leaderless(p) && len(catchingUp(p)) > 0 && !slices.Contains(failing, p)
@@ -60,12 +63,13 @@ func (t *brokerTable) problems(all partitions, known *coordsvcv1.ListBrokersResp
 	if behind != nil {
 		list = append(list, notice{Tone: warn, Lead: brokersAre(behind.collect(catchingUp), "out of sync"), Text: "This affects " + behind.names() + "."})
 	}
+
 	list = append(list, partitionWarnings(all)...)
 	slices.SortStableFunc(list, func(a, b notice) int { return severity[b.Tone] - severity[a.Tone] })
 	return list
 }
 
-// partitionWarnings returns one line for all partitions with the same warning.
+// partitionWarnings returns one notice for each distinct warning, which names the partitions that have that warning.
 func partitionWarnings(all partitions) (list []notice) {
 	var warnings []string
 	for _, p := range all {
@@ -81,14 +85,15 @@ func partitionWarnings(all partitions) (list []notice) {
 	return list
 }
 
-// brokerProblems returns one line for all brokers that Kafka has dropped, because a whole rack can fail,
-// and one line for each other broker that is not up.
+// brokerProblems returns the notices about brokers that are not up. Each broker gets its own notice, except that the
+// brokers that Kafka no longer lists share one, because a whole rack can fail at once.
 func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	var dropped []*brokerRow
 	for _, row := range t.Rows {
 		cause := sentence(row.health.GetCause())
 		switch {
-		case row.State == stateUp, row.State == stateCutOff && slices.Contains(cutOffBrokers(known), row.Node): // addressProblems has its line
+		// A broker that is up needs no notice, and addressProblems already reports the brokers in cutOffBrokers.
+		case row.State == stateUp, row.State == stateCutOff && slices.Contains(cutOffBrokers(known), row.Node):
 		case row.State == stateNotChecked:
 			list = append(list, notice{Tone: warn, Lead: fmt.Sprintf("coordsvc could not check broker %d.", row.Node), Text: cause, More: row.health.GetAdvice()})
 		case row.State == stateCutOff:
@@ -101,6 +106,7 @@ func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBroke
 			dropped = append(dropped, row)
 		}
 	}
+
 	if dropped != nil {
 		list = slices.Insert(list, 0, t.droppedBrokers(dropped, all))
 	}
@@ -124,7 +130,7 @@ func (r *brokerRow) stateSince() string {
 	state := strings.ToLower(r.State.Text)
 	failing := r.known.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN || r.known.GetState() == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT
 	if since := r.known.GetStateSince(); since != nil && failing {
-		return fmt.Sprintf("Broker %d has been %s since %s.", r.Node, state, clock(since.AsTime()))
+		return fmt.Sprintf("Broker %d has been %s since %s.", r.Node, state, formatTime(since.AsTime()))
 	}
 	return brokersAre([]int32{r.Node}, state)
 }
@@ -138,14 +144,14 @@ func (t *brokerTable) droppedBrokers(rows []*brokerRow, all partitions) notice {
 		Tone: bad, Lead: english.Form(len(down), rows[0].stateSince(), brokersAre(down, "down")),
 		More: checkProcess + " If the broker is running, it has lost contact with the controller, or it doesn't advertise the listener that coordsvc uses.",
 	}
-	if nodes := t.neededWithout(down, all); nodes != nil {
+	if nodes := t.mustStayUp(down, all); nodes != nil {
 		n.Text = english.Form(len(down), "Until it is back", "Until they are back") + ", don't stop broker " + english.Or(nodes) + "."
 	}
 	return n
 }
 
-// retired returns a note about the brokers that left in the last day, and have no replicas. Kafka doesn't report whether
-// they were removed on purpose.
+// retired returns a notice about the brokers that have left the cluster in the last 24 hours and have no replicas. The
+// notice is neutral, because Kafka doesn't report whether they were removed on purpose.
 func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 	var nodes []int32
 	for _, b := range known.GetDeparted() {
@@ -165,8 +171,9 @@ func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
 
-// neededWithout returns the brokers that share a partition with a broker that is down, and must not stop.
-func (t *brokerTable) neededWithout(down []int32, all partitions) (nodes []int32) {
+// mustStayUp returns the brokers that are not safe to stop, and are in-sync replicas of a partition that also has a
+// replica on one of the brokers in down.
+func (t *brokerTable) mustStayUp(down []int32, all partitions) (nodes []int32) {
 	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {
 		if row.running.GetVerdict() == coordsvcv1.OkToStopResponse_NOT_SAFE && slices.Contains(partners, row.Node) {

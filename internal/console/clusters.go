@@ -15,8 +15,9 @@ import (
 
 var errChooseCluster = status.Error(codes.InvalidArgument, "choose a cluster")
 
-// chooseCluster takes the first cluster only for a link without a question. A runbook that names
-// broker 2 but no cluster must not get the verdict of the wrong one.
+// chooseCluster sets p.Cluster from the parameter "cluster". If the URL names none of several clusters, the first
+// cluster is the default only if the URL has no other parameters. Otherwise a runbook's link that names broker 2 but no
+// cluster could show the verdict for the wrong cluster.
 func (p *page) chooseCluster() error {
 	wanted := p.params.Get("cluster")
 	i := slices.IndexFunc(p.clusters, func(c *coordsvcv1.Cluster) bool { return strings.EqualFold(c.GetName(), wanted) })
@@ -35,11 +36,11 @@ func (p *page) chooseCluster() error {
 
 func (p *page) whichCluster() *answer {
 	a := &answer{
-		Tone: warn, Headline: say("Which cluster do you mean?"), Cause: "This instance serves several clusters, and the link doesn't name one.",
+		Tone: warn, Headline: plainHeadline("Which cluster do you mean?"), Cause: "This instance serves several clusters, and the link doesn't name one.",
 		LinksLabel: "Continue in",
 	}
 	if wanted := p.params.Get("cluster"); wanted != "" {
-		a.Headline, a.Cause = sayWith("There is no cluster ", wanted, ""), ""
+		a.Headline, a.Cause = headlineWithName("There is no cluster ", wanted, ""), ""
 	}
 	for _, c := range p.Clusters() {
 		a.Links = append(a.Links, c.link)
@@ -47,7 +48,7 @@ func (p *page) whichCluster() *answer {
 	return a
 }
 
-// A clusterLink leads to the same question in a cluster.
+// A clusterLink is an entry of the cluster menu. It asks the current question in that cluster.
 type clusterLink struct {
 	link
 	Current, Reachable bool
@@ -72,7 +73,8 @@ func (p *page) Clusters() []clusterLink {
 	return links
 }
 
-// otherClusters returns the same question in the other reachable clusters.
+// otherClusters returns links that ask the current question in each of the other reachable clusters. before is put in
+// front of each link's text.
 func (p *page) otherClusters(before string) (links []link) {
 	for _, c := range p.Clusters() {
 		if !c.Current && c.Reachable {
@@ -84,7 +86,8 @@ func (p *page) otherClusters(before string) (links []link) {
 
 const unnamed = "(default)"
 
-// Name returns the name of the cluster. It is "" for the only cluster, if that has none.
+// Name returns the name of the page's cluster for display. An unnamed cluster is "(default)" among several clusters, and
+// "" if it is the only one.
 func (p *page) Name() string {
 	if p.Cluster != nil && len(p.clusters) > 1 {
 		return cmp.Or(p.Cluster.GetName(), unnamed)
@@ -92,7 +95,7 @@ func (p *page) Name() string {
 	return p.Cluster.GetName()
 }
 
-// In returns " in prod-eu", or "".
+// In returns the cluster as the end of a sentence, such as " in prod-eu", or "" if Name is empty.
 func (p *page) In() string {
 	if p.Name() == "" {
 		return ""
@@ -114,7 +117,7 @@ func withNode(brokers []*coordsvcv1.Broker, node int32) *coordsvcv1.Broker {
 	return nil
 }
 
-// nodes returns the node ids of the known brokers and of more, sorted.
+// nodes returns the node ids of the known brokers together with the ids in more, sorted and without duplicates.
 func (p *page) nodes(more ...int32) []int32 {
 	nodes := slices.Clone(more)
 	for _, b := range p.brokers.GetBrokers() {

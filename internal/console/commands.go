@@ -13,7 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// copies has the entries of "Copy as". The page omits an empty one.
+// copies holds what the "Copy as" buttons offer: a coordsvc command, a curl command, and the response as JSON. The page
+// omits the button for an empty text.
 type copies struct {
 	name, command, curl string
 	resp                proto.Message
@@ -24,7 +25,8 @@ type copyEntry struct {
 	Text  any // a string, or template.HTML
 }
 
-// Entries encodes the response only when the template needs it, so that the top of the page is sent first.
+// Entries returns the "Copy as" buttons. The response is encoded only here, when the template needs it, so that encoding
+// doesn't delay the top of the page.
 func (c *copies) Entries() []copyEntry {
 	return []copyEntry{{"coordsvc " + c.name, c.command}, {"curl", c.curl}, {"JSON", c.json()}}
 }
@@ -42,12 +44,13 @@ func (c *copies) json() template.HTML {
 	return template.HTML(elementText.Replace(string(body))) // elementText has escaped it
 }
 
-// command returns a command line of coordsvc that asks this service about this cluster. The command takes
-// its token from COORDSVC_TOKEN. It returns "" if the arguments cannot be passed: "-" means standard input.
+// command returns a coordsvc command line that asks this server about this page's cluster. The line contains no token,
+// because the command reads it from COORDSVC_TOKEN. The result is "" if an argument can't be passed on a command line,
+// such as the key "-", which would mean standard input.
 func (p *page) command(name string, args []string, flags ...string) string {
 	if cluster := p.Cluster.GetName(); cluster != "" {
 		flags = append([]string{"--cluster", cluster}, flags...)
-	} else if len(p.clusters) > 1 { // the user may have another current cluster
+	} else if len(p.clusters) > 1 { // the user's own settings may select another cluster
 		flags = append([]string{"--cluster="}, flags...)
 	}
 	flags = slices.Concat(flags, []string{"--server", p.serviceURL()})
@@ -73,7 +76,8 @@ func (p *page) serviceURL() string {
 	return scheme + p.r.Host + forwardedPrefix(p.r)
 }
 
-// flags returns the flag for this type of keys, and more.
+// flags returns the command-line flags that select this key type, followed by more. Groups are the default and need no
+// flag.
 func (k *keyKind) flags(more ...string) []string {
 	if k == groups {
 		return more
@@ -81,7 +85,8 @@ func (k *keyKind) flags(more ...string) []string {
 	return append([]string{"--type", strings.ToLower(k.Type.String())}, more...)
 }
 
-// curl returns a REST call. It reads the credentials from variables, so that the command can be shared.
+// curl returns the curl command for a REST call. The command reads the credentials from shell variables, so that it is
+// safe to share.
 func (p *page) curl(path string, params url.Values, options ...string) string {
 	line := "curl "
 	if p.Certificates {
@@ -93,7 +98,8 @@ func (p *page) curl(path string, params url.Values, options ...string) string {
 	return line + shell.Line(append([]string{p.serviceURL() + withQuery(path, params)}, options...)...)
 }
 
-// commandLines splits a box with several commands, because visible would show a line break as a label.
+// commandLines splits the text of a command box into lines. The template writes them one by one, because the function
+// visible would replace a line break with a label.
 func commandLines(commands string) []string { return strings.Split(commands, "\n") }
 
 type commandWord struct {
@@ -101,8 +107,8 @@ type commandWord struct {
 	Whole bool
 }
 
-// commandWords marks the words of a command that fit on a phone, so that the browser does not break
-// a line at their dashes.
+// commandWords splits a command into pieces for the template. A word with a dash is marked Whole, so that the browser
+// doesn't break the line at the dash, unless the word is too long for a phone's screen.
 func commandWords(command string) (words []commandWord) {
 	const longestWord, maxWords = 30, 100
 	for _, text := range strings.SplitAfterN(command, " ", maxWords) {

@@ -1,18 +1,32 @@
-// Package console serves the pages for operators under /console. It is a caller of the API: each
-// fact on a page comes from an RPC, which passes the same authentication, policy and limits as
-// any other call.
+// Package console serves the web pages for operators under /console. It is a client of the API: every fact on a page
+// comes from an RPC, which passes the same authentication, policy and limits as any other call.
 //
-// How a page is made (page.go):
+// # Terms
 //
-//  1. ListClusters authenticates the browser and fills the cluster menu.
+//   - A page is one request from a browser, and the HTML that is written for it.
+//   - A screen is one kind of page, such as lookup or ok-to-stop.
+//   - The question is what the user asks of a screen, through the URL or the form.
+//   - The answer is the part of a page that shows the result: a headline, advice and details.
+//   - A tone is an icon with its color, and a mark is a tone with a short text, such as "Down".
+//   - A notice is one line about a problem, and a fix is a box that says what to do.
+//
+// Three more words come from the API. A verdict is the result of OkToStop or IsWhole, a finding is the result of
+// explaining a key, and a gap is a fact that coordsvc could not check.
+//
+// # How a page is made
+//
+// page.go takes these steps:
+//
+//  1. A call of ListClusters authenticates the browser and fills the cluster menu.
 //  2. The screen reads its question from the URL or from the form.
-//  3. The screen makes its calls and returns an answer (answer.go). If it returns an error
-//     instead, failure.go makes the answer.
-//  4. The templates write the top bar, the question and the answer. If step 3 is slow, the
-//     first two do not wait for it. They show each invisible character as a label (visible.go).
+//  3. The screen makes its calls and returns an answer (answer.go). If it returns an error instead, failure.go makes the
+//     answer.
+//  4. The templates write the top bar, the question and the answer. If step 3 is slow, the top bar and the question are
+//     sent without waiting for it. The templates show each invisible character as a label, such as [U+202E]
+//     (visible.go).
 //
-// To add a screen, implement the interface screen in a file of its own, add its templates to
-// templates/, and add a row to screens. The start page (start.go) is the screen lookup without keys.
+// To add a screen, implement the interface screen in a file of its own, add its templates to templates/, and add a row
+// to screens. The start page (start.go) is what the lookup screen shows when it is given no keys.
 package console
 
 import (
@@ -30,23 +44,25 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// API is the service behind its access checks. Each context must come from the HTTP request, and
-// the calls of one request must not overlap. All errors are gRPC statuses.
+// API is the service, including its access checks. Every context passed to it must derive from the HTTP request's
+// context, and the calls for one HTTP request must not overlap. All errors are gRPC statuses.
 type API interface {
 	coordsvcv1.CoordinatorServiceServer
 
 	// WithAuthorization returns the context for calls with these values of the Authorization header.
 	WithAuthorization(ctx context.Context, authorization []string) context.Context
-	// Caller returns the name of the caller of the last call, or "".
+	// Caller returns the name of the authenticated caller in the latest call, or "".
 	Caller(ctx context.Context) string
-	// ReadBody reads the body within the limits of a call. A call must have succeeded before.
+	// ReadBody reads the body of the HTTP request, within the server's limits on size and memory. An RPC for this
+	// request must have succeeded first.
 	ReadBody(ctx context.Context) ([]byte, error)
-	// ReadQuery and WriteErrorHeader do the same as REST.
+	// ReadQuery parses a query as the REST API does. WriteErrorHeader writes the HTTP status and the headers that the
+	// REST API would send for an error.
 	ReadQuery(query string, request proto.Message) error
 	WriteErrorHeader(w http.ResponseWriter, s *status.Status)
 }
 
-// Config has the settings of the service that the pages depend on.
+// Config holds the settings of the service that the pages depend on.
 type Config struct {
 	// Tokens and Certificates report which credentials callers need, and Docs whether /docs exists.
 	Tokens, Certificates, Docs bool
@@ -55,15 +71,17 @@ type Config struct {
 	Logger                     *slog.Logger
 }
 
-// A screen is the question of one request, and the way to its answer.
+// A screen reads the question of one page and finds its answer. Each request gets a new screen value.
 type screen interface {
 	// read reads the question, and sets p.Form. It does not wait for Kafka.
 	read(p *page) error
-	// answer asks Kafka. It must not change p or the form, because the page may be showing them.
+	// answer makes the API calls that wait for Kafka. It must not change p or the form, because another goroutine may be
+	// rendering them.
 	answer(ctx context.Context, p *page) (*answer, error)
 }
 
-// screens has the screens by the end of their path, with the link of the top bar that they belong to.
+// screens lists the screens by the last segment of their path. tab is the link in the top bar that is highlighted for
+// the screen.
 var screens = map[string]struct {
 	tab string
 	new func() screen
@@ -85,18 +103,21 @@ const (
 // Serves reports whether a request is for the console. That includes a browser that opens /.
 func Serves(r *http.Request) bool {
 	if r.URL.Path == "/" {
-		return reads(r) && strings.Contains(r.Header.Get("Accept"), "text/html")
+		return isGetOrHead(r) && strings.Contains(r.Header.Get("Accept"), "text/html")
 	}
 	return r.URL.Path == root || strings.HasPrefix(r.URL.Path, root+"/")
 }
 
-func reads(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
+func isGetOrHead(r *http.Request) bool {
+	return r.Method == http.MethodGet || r.Method == http.MethodHead
+}
 
-// plainPath matches only paths that a browser can't take for another host.
+// plainPath matches only paths that a browser can't mistake for a link to another host, as it would with //host.
 var plainPath = regexp.MustCompile(`^(/[\w.~%:@+=-]+)+$`)
 
-// forwardedPrefix returns the path that proxies have removed. Each adds its part, as a header of its own or after a comma.
-// Some proxies repeat what the prefix already ends with, so such a part counts only once.
+// forwardedPrefix returns the path prefix that proxies have stripped from the URL, according to X-Forwarded-Prefix. Each
+// proxy adds its part, either in another header or after a comma. Some proxies repeat a part that the prefix already
+// ends with, so that part counts only once.
 func forwardedPrefix(r *http.Request) string {
 	var prefix strings.Builder
 	for part := range strings.SplitSeq(strings.Join(r.Header.Values("X-Forwarded-Prefix"), ","), ",") {
@@ -109,8 +130,8 @@ func forwardedPrefix(r *http.Request) string {
 	return prefix.String()
 }
 
-// startLink returns the link from / to the console. A relative link would leave a proxy's prefix if the browser's URL has
-// no final slash.
+// startLink returns the link from / to the console. The link is absolute if a proxy has reported its path prefix,
+// because a relative link would lose that prefix if the browser's URL has no trailing slash.
 func startLink(r *http.Request) string {
 	if prefix := forwardedPrefix(r); plainPath.MatchString(prefix) {
 		return prefix + root
@@ -132,13 +153,14 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Security-Policy", contentPolicy)
 	w.Header().Set("Referrer-Policy", "same-origin") // URLs contain keys
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+
 	p := newPage(h, w, r)
 	switch {
 	case r.URL.Path == "/":
 		p.redirect(strings.TrimSuffix(startLink(r)+"?"+r.URL.RawQuery, "?"))
-	case reads(r) && isAsset(p.Screen):
+	case isGetOrHead(r) && isAsset(p.Screen):
 		serveAsset(w, r, p.Screen)
-	case reads(r):
+	case isGetOrHead(r):
 		p.serve()
 	case r.Method != http.MethodPost:
 		w.Header().Set("Allow", "GET, HEAD, POST")

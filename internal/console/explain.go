@@ -16,7 +16,7 @@ import (
 type explainScreen struct{ keyForm }
 
 type explainedKey struct {
-	Whole     *name // set if the headline has cut the key
+	Whole     *name // the full key; set only if the headline shows it shortened
 	Partition string
 	Replicas  []replica
 	Facts     []fact
@@ -46,7 +46,7 @@ func (s *explainScreen) read(p *page) error { return s.readKeys(p, "key", 1) }
 
 func (s *explainScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if len(s.Keys) == 0 {
-		return p.invite("Why does a key have no coordinator?", "Enter a group or another key to see its partition, the replicas, and how to fix any problem.")
+		return p.emptyFormAnswer("Why does a key have no coordinator?", "Enter a group or another key to see its partition, the replicas, and how to fix any problem.")
 	}
 	return s.lookUp(ctx, p, func(results []*result) *answer { return s.show(p, results[0]) }), nil
 }
@@ -60,6 +60,7 @@ func (s *explainScreen) show(p *page, r *result) *answer {
 	if e.GetAdvice() != "" {
 		a.Fix = s.fix(p, r)
 	}
+
 	s.describe(p, a, e.GetDescription())
 	a.Unchecked = p.unchecked(e.GetGaps())
 	if warning := e.GetPartition().GetWarning(); warning != "" {
@@ -69,6 +70,7 @@ func (s *explainScreen) show(p *page, r *result) *answer {
 		a.Explained.Whole = wholeName(r.GetKey())
 		a.Explained.Whole.Bytes = len(r.GetKey())
 	}
+
 	if part := e.GetPartition(); part != nil {
 		a.Explained.Partition = partitions{part}.names()
 		for i := range part.GetReplicas() {
@@ -83,12 +85,13 @@ func (s *explainScreen) show(p *page, r *result) *answer {
 func keyHeadline(r *result) headline {
 	f := findingOf(r)
 	if f.works() {
-		return sayWith(fmt.Sprintf("Broker %d is the coordinator for ", r.GetCoordinator().GetNodeId()), r.GetKey(), "")
+		return headlineWithName(fmt.Sprintf("Broker %d is the coordinator for ", r.GetCoordinator().GetNodeId()), r.GetKey(), "")
 	}
-	return sayWith(f.before, r.GetKey(), f.one)
+	return headlineWithName(f.before, r.GetKey(), f.one)
 }
 
-// outlook says what may happen next to a key that works.
+// outlook returns a sentence about what may happen next to a key whose coordinator works, for example which broker would
+// take over.
 func outlook(part *partition) string {
 	if len(part.GetReplicas()) == 0 {
 		return ""
@@ -134,6 +137,7 @@ func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
 	case part.NextLeader != nil && node == part.GetNextLeader():
 		r.Role = "Next"
 	}
+
 	inSync := slices.Contains(part.GetInSync(), node)
 	offline := slices.Contains(part.GetOffline(), node)
 	switch {
@@ -143,7 +147,7 @@ func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
 		r.Sync = mark{info, "Was in sync before it failed"}
 	case inSync:
 		r.Sync = mark{info, "Still listed in the ISR"}
-	case offline: // from Kafka 4.1 on, it may still be complete
+	case offline: // from Kafka 4.1 on, this replica may still have all records, so don't say that it can't lead
 		r.Sync = mark{warn, "Out of sync"}
 	default:
 		r.Sync = mark{warn, "Out of sync, so it can't lead"}
@@ -162,12 +166,14 @@ func (s *explainScreen) facts(p *page, r *result) (facts []fact) {
 	add := func(label, text string) { facts = append(facts, fact{label, link{Text: text}}) }
 	e := r.GetExplanation()
 	part := e.GetPartition()
+
 	if c := r.GetCoordinator(); c != nil {
 		add("Address", address(c))
 		add("In client logs", "node "+decimal(math.MaxInt32-c.GetNodeId()))
 	} else if e.GetFinding() == noLeader {
 		add("Leader", "none")
 	}
+
 	switch {
 	case part == nil:
 	case part.RequiredInSync == nil:
@@ -175,6 +181,7 @@ func (s *explainScreen) facts(p *page, r *result) (facts []fact) {
 	default:
 		add("In-sync replicas", fmt.Sprintf("%d (commits need %d)", len(part.GetInSync()), part.GetRequiredInSync()))
 	}
+
 	switch {
 	case part == nil || s.Kind == shares:
 	case e.GetFinding() == noLeader:
@@ -187,7 +194,7 @@ func (s *explainScreen) facts(p *page, r *result) (facts []fact) {
 	return facts
 }
 
-// describe adds what the coordinator knows about the key itself.
+// describe adds to the answer what the coordinator reports about the key itself, such as a group's state and members.
 func (s *explainScreen) describe(p *page, a *answer, d *coordsvcv1.KeyDescription) {
 	if similar := d.GetSimilarKey(); similar != "" {
 		a.Links = []link{{"Explain " + shortName(similar).String(), p.Link("explain", "keyType", s.Kind.Type, "key", similar)}}
@@ -210,13 +217,14 @@ func (s *explainScreen) describe(p *page, a *answer, d *coordsvcv1.KeyDescriptio
 	a.Explained.MoreMembers = max(0, int(d.GetMemberCount())-len(d.GetMembers()))
 }
 
-// groupFacts returns the assignor and the topics of a group. Clients have chosen these texts.
+// groupFacts returns the assignor and the topics of a group. Kafka's clients choose these names, so they go through
+// shortName like any untrusted text.
 func groupFacts(d *coordsvcv1.KeyDescription) (facts []fact) {
 	if d.GetAssignor() != "" {
 		facts = append(facts, fact{"Assignor", link{Text: shortName(d.GetAssignor()).String()}})
 	}
 
-	if d.GetType() == "" || len(d.GetTopics()) == 0 { // the summary has the topics of a transaction
+	if d.GetType() == "" || len(d.GetTopics()) == 0 { // for a transaction, the summary already lists the topics
 		return facts
 	}
 
@@ -241,7 +249,7 @@ func (s *explainScreen) otherKind() *keyKind {
 func newMember(m *coordsvcv1.Member, work string) member {
 	row := member{Client: shortName(m.GetClientId()), Host: shortName(m.GetHost()), ID: shortName(cmp.Or(m.GetInstanceId(), m.GetMemberId()))}
 	if m.Partitions != nil {
-		row.Work = english.Count(int(m.GetPartitions()), work) // a phone shows no headings
+		row.Work = english.Count(int(m.GetPartitions()), work) // include the unit, because phones hide the column headers
 	}
 	if m.GetState() != "" {
 		row.State = &mark{warn, english.Capitalized(strings.ToLower(m.GetState()))}

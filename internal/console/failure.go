@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// failureHeadlines has the headlines of errors, by their cause, their reason or their gRPC code.
+// failureHeadlines maps an error's cause, reason or gRPC code to its headline. They are tried in that order.
 var failureHeadlines = map[string]string{
 	auth.CauseNoCredentials:      "Sign in",
 	auth.CauseExpiredToken:       "Your token has expired",
@@ -37,30 +37,31 @@ var failureHeadlines = map[string]string{
 	codes.NotFound.String():         "There is no such page",
 }
 
-// A refusalError is a mistake in a question for which a screen has its own headline.
+// A refusalError reports a mistake in the user's question, with a headline and advice that the screen has chosen.
 type refusalError struct{ headline, advice string }
 
 func (e *refusalError) Error() string { return e.headline }
 
-// GRPCStatus is for status.Convert.
+// GRPCStatus lets status.Convert treat the error as INVALID_ARGUMENT.
 func (e *refusalError) GRPCStatus() *status.Status {
 	return status.New(codes.InvalidArgument, e.advice)
 }
 
-// failure returns the answer for any error.
+// failure returns the answer that presents err to the user.
 func (p *page) failure(err error) *answer {
 	s, errorInfo := status.Convert(err), detail[errdetails.ErrorInfo](err)
 	cause := causeOf(err)
 	a := &answer{
 		Tone: bad, Cause: sentence(strings.TrimPrefix(s.Message(), "cluster "+p.Cluster.GetName()+": ")),
-		Headline: say(cmp.Or(failureHeadlines[cause], failureHeadlines[errorInfo.GetReason()], failureHeadlines[s.Code().String()], "The request failed")),
+		Headline: plainHeadline(cmp.Or(failureHeadlines[cause], failureHeadlines[errorInfo.GetReason()], failureHeadlines[s.Code().String()], "The request failed")),
 	}
+
 	var refusal *refusalError
 	switch {
 	case errors.Is(err, errChooseCluster):
 		a = p.whichCluster()
 	case errors.As(err, &refusal):
-		a.Tone, a.Headline = warn, say(refusal.headline)
+		a.Tone, a.Headline = warn, plainHeadline(refusal.headline)
 	case cause == auth.CauseNoCredentials && p.Tokens:
 		a.Tone, a.Cause, a.SignIn = "", "Use the same token as for the coordsvc API.", true
 	case cause == auth.CauseMalformed:
@@ -80,7 +81,7 @@ func (p *page) failure(err error) *answer {
 	return a
 }
 
-// detail returns a detail of the status of err, or nil.
+// detail returns the first detail of type T in the status of err, or nil.
 func detail[T any](err error) *T {
 	for _, d := range status.Convert(err).Details() {
 		if found, ok := d.(*T); ok {
@@ -100,7 +101,8 @@ func topicMissing(err error) bool {
 	return detail[errdetails.ErrorInfo](err).GetReason() == "INTERNAL_TOPIC_MISSING"
 }
 
-// withHeadline gives a headline to a wrong broker or partition. It returns other errors as they are.
+// withHeadline turns an error about an invalid broker or partition in the request into a refusalError with the given
+// headline. It returns other errors unchanged.
 func withHeadline(err error, headline string) error {
 	if list := violations(err); len(list) > 0 && (list[0].GetField() == "node_ids" || list[0].GetField() == "partitions") {
 		return &refusalError{headline, list[0].GetDescription()}
@@ -125,13 +127,14 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 			a.Refused = append(a.Refused, refusedKey{shortName(keys[i]), sentence(v.GetDescription())})
 		}
 	}
+
 	counts := detail[errdetails.ErrorInfo](err).GetMetadata()
 	n, _ := strconv.Atoi(cmp.Or(counts["denied"], counts["violations"]))
 	switch {
 	case blamed == nil:
 		return a
 	case a.status.Code() == codes.InvalidArgument:
-		a.Headline = say(english.Count(n, "key") + english.Form(n, " is", " are") + " not valid")
+		a.Headline = plainHeadline(english.Count(n, "key") + english.Form(n, " is", " are") + " not valid")
 		a.Cause = "coordsvc did not look up any of the keys."
 	default:
 		p.requestAccess(a, kind, keys, blamed, n)
@@ -142,7 +145,8 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess completes the answer if the policy denies n of the keys. The API has named the first ones.
+// requestAccess completes the answer to a lookup in which the policy denied n of the keys, and suggests a policy rule
+// that would allow them. named holds the denied keys that the error lists, which may be only the first few.
 func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n int) {
 	what := fmt.Sprintf("%d of %s", n, kind.count(len(keys)))
 	if n == len(keys) {
@@ -154,7 +158,8 @@ func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n i
 	if len(named) > maxNamedKeys {
 		named = []string{commonPrefix(named)}
 	}
-	a.Tone, a.Headline = locked, sayWith("", p.Caller, " is not allowed to look up "+what+p.In())
+
+	a.Tone, a.Headline = locked, headlineWithName("", p.Caller, " is not allowed to look up "+what+p.In())
 	a.Cause, a.SignIn = "No rule in the coordsvc policy grants this access.", p.Tokens
 	a.Fix = &fix{Title: "Request access", Text: "Send this rule to whoever runs coordsvc:", Command: p.policyRule(kind, named)}
 	if slices.Contains(named, "") {
@@ -163,11 +168,13 @@ func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n i
 	for i := range a.Refused {
 		a.Refused[i].Why = "Not allowed"
 	}
+
 	a.LinksLabel = "You can still"
 	a.Links = append([]link{{"see the brokers" + p.In(), p.Link("brokers")}}, p.otherClusters("try ")...)
 }
 
-// policyRule returns a policy file that allows everything that starts with one of the keys. YAML knows all escapes that Go writes.
+// policyRule returns the text of a policy file that lets the caller look up every key that starts with one of keys. It
+// quotes strings as Go does, which works because YAML understands all of Go's escapes.
 func (p *page) policyRule(kind *keyKind, keys []string) string {
 	var prefixes []string
 	for _, key := range keys {

@@ -21,7 +21,8 @@ type foundKeys struct {
 	Sections []foundSection
 }
 
-// A foundSection has the keys with the same cause. Problem is nil for the keys that work.
+// A foundSection is a part of the table whose keys all have the same finding and cause. Problem is nil in the section
+// for keys without a problem.
 type foundSection struct {
 	Problem *notice
 	Reason  string
@@ -31,7 +32,7 @@ type foundSection struct {
 
 type foundRow struct {
 	Key                      keyLink
-	Anchor                   string // of the first row of a broker
+	Anchor                   string // the HTML id that the chart links to; set on the first row of each broker
 	Node, Address, Partition string // empty if not known
 }
 
@@ -50,7 +51,8 @@ func (s *findScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}, "--read-only"), nil
 }
 
-// warningsOf returns a notice for each coordinator that the service warns of.
+// warningsOf returns a notice for each distinct warning in the results. A result has a warning if its coordinator is
+// probably down.
 func warningsOf(results []*result) (notices []notice) {
 	seen := map[string]bool{"": true}
 	for _, r := range results {
@@ -66,6 +68,7 @@ func (s *findScreen) headline(results []*result) headline {
 	if len(results) == 1 {
 		return keyHeadline(results[0])
 	}
+
 	var failed, troubled, missing, unchecked int
 	for _, r := range results {
 		switch name := findingOf(r).name; {
@@ -79,27 +82,30 @@ func (s *findScreen) headline(results []*result) headline {
 			troubled++
 		}
 	}
+
 	all := s.Kind.count(len(results))
 	switch {
 	case failed > 0:
-		return say(fmt.Sprintf("%d of %s %s no known coordinator", failed, all, english.Form(failed, "has", "have")))
+		return plainHeadline(fmt.Sprintf("%d of %s %s no known coordinator", failed, all, english.Form(failed, "has", "have")))
 	case troubled > 0:
-		return say(fmt.Sprintf("All %s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have")))
+		return plainHeadline(fmt.Sprintf("All %s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have")))
 	case missing > 0:
-		return say(fmt.Sprintf("All %s have a coordinator, but %d %s not exist", all, missing, english.Form(missing, "does", "do")))
+		return plainHeadline(fmt.Sprintf("All %s have a coordinator, but %d %s not exist", all, missing, english.Form(missing, "does", "do")))
 	case unchecked > 0:
-		return say(fmt.Sprintf("All %s have a coordinator, but coordsvc could not check %d", all, unchecked))
+		return plainHeadline(fmt.Sprintf("All %s have a coordinator, but coordsvc could not check %d", all, unchecked))
 	default:
-		return say("All " + all + " have a coordinator")
+		return plainHeadline("All " + all + " have a coordinator")
 	}
 }
 
-// byCause groups the results, failures first. Each group is sorted by broker, then as in the input.
+// byCause divides the results into sections with the same finding, cause and advice, failures first. Within a section,
+// the results are sorted by broker, and otherwise keep their order.
 func byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
 		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
-		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist { // this advice names the key
+		// The advice for these findings names the key, so don't compare it.
+		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist {
 			return order
 		}
 		return cmp.Or(order, cmp.Compare(x.GetAdvice(), y.GetAdvice()))
@@ -120,6 +126,7 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 	e := same[0].GetExplanation()
 	f := findingOf(same[0])
 	section := foundSection{Reason: cmp.Or(same[0].GetError().GetReason(), e.GetFinding()), State: f.state}
+
 	for _, r := range same {
 		row, anchor := foundRow{Key: keyLink{p, s.Kind, r.GetKey()}}, failedAnchor
 		if c := r.GetCoordinator(); c != nil {
@@ -133,6 +140,7 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 		}
 		section.Rows = append(section.Rows, row)
 	}
+
 	if f.name == serving {
 		return section
 	}
@@ -140,7 +148,7 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 		Tone: f.state.Tone, Lead: f.before + s.Kind.count(len(same)) + english.Form(len(same), f.one, f.many) + ".",
 		Text: causeFor(same[0]) + " " + e.GetAdvice(), Command: e.GetCommand(),
 	}
-	if f.name == doesNotExist { // the advice is about one key
+	if f.name == doesNotExist { // omit the advice, which applies only to the first key
 		section.Reason, section.Problem.Text = "", causeFor(same[0])
 	}
 	if f.name == notAllowed {

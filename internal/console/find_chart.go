@@ -16,7 +16,8 @@ type chartBar struct {
 	Node   string // empty for the failed keys
 	Anchor string
 	Keys   int
-	// Width is that of a piece, which the stylesheet shrinks in proportion. Height is that of a column.
+	// Width applies if the bar is drawn as a piece, and the stylesheet scales all pieces down in proportion. Height
+	// applies if it is drawn as a column.
 	Width, Height int
 }
 
@@ -30,13 +31,14 @@ const (
 
 func brokerAnchor(node int32) string { return "broker-" + decimal(node) }
 
-// newChart returns nil for a single key.
+// newChart returns the chart of the results, or nil if there is only one key.
 func newChart(p *page, results []*result) *chart {
 	if len(results) == 1 {
 		return nil
 	}
+
 	perBroker, failed := map[int32]int{}, 0
-	states := map[int32]mark{} // of the brokers that are not up
+	states := map[int32]mark{} // the states of the brokers that are not up
 	for _, r := range results {
 		if c := r.GetCoordinator(); c != nil {
 			perBroker[c.GetNodeId()]++
@@ -47,11 +49,13 @@ func newChart(p *page, results []*result) *chart {
 			states[health.GetNodeId()] = stateOf(health)
 		}
 	}
+
 	c, nodes := new(chart), slices.Sorted(maps.Keys(perBroker))
 	if len(nodes) > maxPieces {
 		down := slices.DeleteFunc(slices.Sorted(maps.Keys(states)), func(node int32) bool { return states[node] != stateDown })
 		c.Columns, c.Note, nodes = true, brokersAre(down, "down"), p.nodes(append(nodes, down...)...)
 	}
+
 	if failed > 0 {
 		c.Bars = append(c.Bars, chartBar{Anchor: failedAnchor, Keys: failed})
 	}
@@ -60,6 +64,7 @@ func newChart(p *page, results []*result) *chart {
 		c.Bars = append(c.Bars, chartBar{Node: decimal(node), Anchor: brokerAnchor(node), Keys: perBroker[node]})
 		highest = max(highest, perBroker[node])
 	}
+
 	for i := range c.Bars {
 		bar := &c.Bars[i]
 		bar.Width, bar.Height = chartWidth*bar.Keys/len(results), max(1, columnHeight*bar.Keys/highest)

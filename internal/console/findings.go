@@ -5,11 +5,12 @@ import (
 	"slices"
 )
 
-// A finding has the console's words for one value of Explanation.finding.
+// A finding holds the console's wording for one value of Explanation.finding.
 type finding struct {
 	name  string
 	state mark
-	// The sentence about keys with this finding is: before, the keys, and one or many.
+	// These make up the sentence about keys with this finding: before, then the key or the number of keys, and then one
+	// (singular) or many (plural).
 	before, one, many string
 }
 
@@ -21,13 +22,15 @@ const (
 	notChecked  = "NOT_CHECKED"
 	serving     = "SERVING"
 
-	// These are SERVING in the API, with a description or a partition that says more.
+	// These findings exist only in the console. The API reports SERVING for them, and findingOf tells them apart by the
+	// key's description and its partition.
 	doesNotExist = "does not exist"
 	hasProblem   = "has a problem"
 	hasWarning   = "has a warning"
 )
 
-// findings are in the order in which Find shows them. The first one stands for all that are not listed.
+// findings lists the findings in the order in which the lookup screen shows them. The first entry is the fallback for
+// any finding that is not listed.
 var findings = []finding{
 	{"", mark{bad, "Not served"}, "", " is not served", " are not served"},
 	{noLeader, mark{bad, "No coordinator"}, "", " has no coordinator", " have no coordinator"},
@@ -48,14 +51,14 @@ var findings = []finding{
 	{name: serving, state: mark{fine, "Found"}},
 }
 
-// works reports whether the clients of a key work now.
+// works reports whether clients can currently use a key with this finding.
 func (f finding) works() bool { return f.name == serving || f.name == hasWarning }
 
 func findingIndex(name string) int {
 	return max(0, slices.IndexFunc(findings, func(f finding) bool { return f.name == name }))
 }
 
-// findingOf returns the words for a result.
+// findingOf returns the entry of findings that applies to a result.
 func findingOf(r *result) finding {
 	name, d := r.GetExplanation().GetFinding(), r.GetExplanation().GetDescription()
 	switch {
@@ -70,7 +73,7 @@ func findingOf(r *result) finding {
 	return findings[findingIndex(name)]
 }
 
-// causeFor returns what is wrong with a key, without its name.
+// causeFor returns the text that says what is wrong with a key. The text doesn't repeat the key's name.
 func causeFor(r *result) string {
 	e := r.GetExplanation()
 	switch similar := e.GetDescription().GetSimilarKey(); {

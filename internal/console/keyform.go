@@ -14,10 +14,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// maxRows is the number of keys on one page.
+// maxRows is the maximum number of keys on one page.
 const maxRows = 500
 
-// A keyForm is the question of Find and of Explain.
+// A keyForm is the question of the lookup and explain screens.
 type keyForm struct {
 	Text         string
 	Keys         []string
@@ -28,8 +28,9 @@ type keyForm struct {
 	req coordsvcv1.FindCoordinatorsRequest
 }
 
-// readKeys reads the keys from the parameter field. A form has one key per line. A URL has one per
-// parameter, so that it can name any key.
+// readKeys reads up to limit distinct keys from the parameters "keys" and "key", and stores them under the parameter
+// named field for links to this page. A form sends one key per line. A URL has one key per parameter, so it can also
+// name a key that contains a line break.
 func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	given := slices.Concat(p.params["keys"], p.params["key"])
 	f.Text, f.Limit, f.Kinds = strings.Join(given, "\n"), limit, allKinds
@@ -37,6 +38,7 @@ func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	if p.r.Method == http.MethodPost {
 		keys = lines(f.Text)
 	}
+
 	seen, extra := map[string]bool{}, 0
 	for key := range keys {
 		switch {
@@ -47,6 +49,7 @@ func (f *keyForm) readKeys(p *page, field string, limit int) error {
 			seen[key], f.Keys = true, append(f.Keys, key)
 		}
 	}
+
 	p.params.Del("key")
 	p.params.Del("keys")
 	err := p.fill(&f.req)
@@ -57,12 +60,14 @@ func (f *keyForm) readKeys(p *page, field string, limit int) error {
 		return &refusalError{"Remove " + english.Count(extra, "line"),
 			fmt.Sprintf("This page accepts at most %s. For more, use coordsvc %s or the API.", english.Count(limit, "key"), p.Screen)}
 	}
+
 	f.req.Keys, f.req.KeyType, f.req.Explain, p.params[field] = f.Keys, f.Kind.Type, true, f.Keys
 	p.Summary = f.summary()
 	return err
 }
 
-// lines returns the lines that are not blank. It keeps the blanks around a key, because Kafka does.
+// lines returns the lines of text that are not blank. It keeps spaces around a key, because Kafka treats them as part of
+// the key.
 func lines(text string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for line := range strings.FieldsFuncSeq(strings.TrimPrefix(text, "\ufeff"), func(r rune) bool { return r == '\n' || r == '\r' }) {
@@ -87,7 +92,8 @@ func (f *keyForm) summary() string {
 // maxCommandBytes is a little less than Linux accepts in one argument.
 const maxCommandBytes = 100 << 10
 
-// lookUp explains the keys. show makes the answer from the results.
+// lookUp looks up the form's keys with explanations, and calls show to make the answer from the results. flags are added
+// to the command that the page offers for copying.
 func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.CoordinatorResult) *answer, flags ...string) *answer {
 	resp, err := p.api.FindCoordinators(ctx, &f.req)
 	if err != nil {
@@ -102,7 +108,7 @@ func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.C
 		a.Notices = append(a.Notices, notice{Tone: warn, Lead: subject + " " + w.Problem + ".", Text: sentence(w.Advice)})
 	}
 	if len(f.Text) <= maxCommandBytes {
-		body, _ := apicodec.MarshalJSON(&f.req) // the lookup has checked the keys
+		body, _ := apicodec.MarshalJSON(&f.req) // can't fail, because the lookup has validated the keys
 		curl := p.curl("/v1/coordinators:find", nil, "-H", "Content-Type: application/json", "-d", string(body))
 		a.Copies = &copies{p.Screen, p.command(p.Screen, f.Keys, f.Kind.flags(flags...)...), curl, resp}
 	}

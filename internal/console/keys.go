@@ -15,10 +15,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// largestPage is the limit of ListKeys.
+// largestPage is the largest page size that ListKeys accepts.
 const largestPage = 10_000
 
-// keysScreen lists the keys behind a number.
+// keysScreen lists groups or transactional ids, optionally filtered by broker, partition, name and state. The key counts
+// on other pages link to it.
 type keysScreen struct {
 	Kind       *keyKind
 	Kinds      []*keyKind
@@ -27,12 +28,10 @@ type keysScreen struct {
 	Contains   string
 	States     string
 
-	// A page token only leads forward. So the screen divides the list into parts, which begin at a token, and shows
-	// a part in several pages. req asks only for the keys up to the wanted page, because the call holds memory for
-	// all of them while it waits for Kafka.
+	// the number of keys in a part
 	req  coordsvcv1.ListKeysRequest
 	part int32 // keys
-	page int   // from 1, in the part
+	page int   // the number of the wanted page within the part, starting at 1
 }
 
 type keyList struct {
@@ -60,7 +59,7 @@ func (s *keysScreen) read(p *page) error {
 	err := p.fill(&s.req, "page")
 	s.part = cmp.Or(s.req.GetPageSize(), largestPage)
 	s.req.NodeIds, s.req.Partitions = distinct(s.req.GetNodeIds()), distinct(s.req.GetPartitions())
-	s.req.States = words(s.req.GetStates())
+	s.req.States = splitWords(s.req.GetStates())
 	s.Contains, s.States = s.req.GetContains(), strings.Join(s.req.GetStates(), ", ")
 	s.Kind, s.Kinds = kindOf(s.req.GetKeyType()), listedKinds
 	s.Boxes, s.Partitions = p.checkboxes(s.req.GetNodeIds()), strings.Join(p.params["partitions"], ", ")
@@ -75,7 +74,7 @@ func (s *keysScreen) read(p *page) error {
 	return err
 }
 
-// selection returns " on broker 2 in partition 43", or "".
+// selection describes the filters in words, such as " on broker 2 in partition 43". It returns "" if there are none.
 func (s *keysScreen) selection() (text string) {
 	if nodes := s.req.GetNodeIds(); len(nodes) > 0 {
 		text = " on " + nameBrokers(nodes)
@@ -100,12 +99,13 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if s.Kind == shares {
 		return nil, &refusalError{"Kafka cannot list " + plural, "Choose groups or transactional ids."}
 	}
+
 	resp, err := p.api.ListKeys(ctx, &s.req)
 	if causeOf(err) == "TOPIC_CANNOT_BE_CREATED" {
-		return &answer{Tone: warn, Headline: say("No " + plural + " yet"), Cause: status.Convert(err).Message()}, nil
+		return &answer{Tone: warn, Headline: plainHeadline("No " + plural + " yet"), Cause: status.Convert(err).Message()}, nil
 	}
 	if topicMissing(err) {
-		return &answer{Headline: say("No " + plural + " yet"), Cause: "Kafka tries to create their internal topic when a client first needs it. " +
+		return &answer{Headline: plainHeadline("No " + plural + " yet"), Cause: "Kafka tries to create their internal topic when a client first needs it. " +
 			"If a client is already waiting, look up its id on the Overview page to find out why."}, nil
 	}
 	if err != nil {
@@ -116,11 +116,12 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		}
 		return nil, withHeadline(err, "coordsvc cannot list these "+plural)
 	}
-	a := &answer{Headline: say(s.count(resp) + cmp.Or(s.selection(), p.In())), Unchecked: p.unchecked(resp.GetGaps())}
+
+	a := &answer{Headline: plainHeadline(s.count(resp) + cmp.Or(s.selection(), p.In())), Unchecked: p.unchecked(resp.GetGaps())}
 	if resp.GetIncomplete() {
 		a.Tone = warn
 	}
-	resp.Keys = s.turnTo(p, a, resp)
+	resp.Keys = s.paginate(p, a, resp)
 	a.Copies = s.copies(p, resp)
 	if len(resp.GetKeys()) > 0 {
 		a.Keys = &keyList{Kind: s.Kind}
@@ -131,13 +132,14 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	return a, nil
 }
 
-// turnTo returns the keys of the wanted page, or of the last one if the list has become shorter. It
-// adds the links to the other pages.
-func (s *keysScreen) turnTo(p *page, a *answer, resp *coordsvcv1.ListKeysResponse) []*coordsvcv1.CoordinatedKey {
+// paginate returns the keys of the wanted page, or of the last page if the list has become shorter. It also adds the
+// page number and the links to other pages to the answer.
+func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysResponse) []*coordsvcv1.CoordinatedKey {
 	keys, token, next := resp.GetKeys(), s.req.GetPageToken(), resp.GetNextPageToken()
 	current := min(s.page, pagesFor(len(keys)))
-	full := len(keys) == int(s.req.GetPageSize()) // long names end a response early
+	full := len(keys) == int(s.req.GetPageSize()) // false if long names made the service end the response early
 	partGoesOn := next != "" && full && len(keys) < int(s.part)
+
 	add := func(text, token string, number int) {
 		params := s.query(p, token)
 		params.Set("page", strconv.Itoa(number))
@@ -154,8 +156,10 @@ func (s *keysScreen) turnTo(p *page, a *answer, resp *coordsvcv1.ListKeysRespons
 	} else if next != "" {
 		add("Next page", next, 1)
 	}
+
 	switch {
-	case token != "", next != "" && len(resp.GetGaps()) > 0: // the total counts keys that the policy hides
+	// The page number is unknown after a page token, and with gaps the total may count keys that the policy hides.
+	case token != "", next != "" && len(resp.GetGaps()) > 0:
 		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":
 		a.Cause = fmt.Sprintf("Page %d of %d, sorted by name.", current, pagesFor(int(resp.GetTotalSize())))

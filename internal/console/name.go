@@ -9,19 +9,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// A name is hostile text, prepared so that a reader sees every character of it.
+// A name is untrusted text, such as a key or a client id, prepared so that the reader can see every character in it.
 type name struct {
 	text  string
-	Bytes int // the size of a name that was cut, else 0
+	Bytes int // the original length in bytes if the name was shortened, else 0
 }
 
-// A namePart is text, or the label of a character that would be invisible.
+// A namePart is either plain text or, if Boxed is set, the label of a character that would be invisible.
 type namePart struct {
 	Text  string
 	Boxed bool
 }
 
-// A name above maxNameRunes keeps so many characters of its start and of its end.
+// A name longer than maxNameRunes is shortened to its first keptStart and its last keptEnd characters.
 const maxNameRunes, keptStart, keptEnd = 64, 24, 12
 
 func shortName(text string) *name {
@@ -36,7 +36,8 @@ func shortName(text string) *name {
 
 func wholeName(text string) *name { return &name{text: strings.ToValidUTF8(text, "\ufffd")} }
 
-// Plain returns the name if it needs no box, else "". Templates write that much faster than Parts.
+// Plain returns the name if none of its characters needs a label, and otherwise "". Templates try it first, because it
+// is much faster than ranging over Parts.
 func (n *name) Plain() string {
 	if keytext.HasInvisible(n.text) {
 		return ""
@@ -44,13 +45,15 @@ func (n *name) Plain() string {
 	return n.text
 }
 
-// Parts returns no slice, because a key can have 32,767 invisible characters.
+// Parts splits the name into plain text and labels for invisible characters. It returns an iterator instead of a slice,
+// because a key can have up to 32,767 invisible characters.
 func (n *name) Parts() iter.Seq[namePart] {
 	return func(yield func(namePart) bool) {
 		if n.text == "" {
 			yield(namePart{"(empty key)", true})
 			return
 		}
+
 		start := 0
 		for i, r := range n.text {
 			var label string
@@ -84,7 +87,8 @@ func (n *name) String() string {
 	return text.String()
 }
 
-// A keyLink leads to Explain. It makes its URL only while the page is written, because keys can be long.
+// A keyLink links a key to its explain screen. It builds the URL only when the template asks for it, because keys can be
+// long.
 type keyLink struct {
 	page *page
 	kind *keyKind

@@ -20,8 +20,8 @@ type page struct {
 	Config
 
 	Screen, Tab string
-	// Base leads from the URL of the page to /console/. All links are relative, because a proxy may
-	// add a path prefix.
+	// Base is the relative path from this page to /console/. All links are relative, because a proxy may add a path
+	// prefix.
 	Base    string
 	Caller  string
 	Cluster *coordsvcv1.Cluster // nil if the caller or the cluster is not known
@@ -34,13 +34,13 @@ type page struct {
 
 	api      API
 	w        http.ResponseWriter
-	r        *http.Request // its context has the caller's credentials
+	r        *http.Request // its context carries the caller's credentials
 	params   url.Values
 	timeout  time.Duration
 	clusters []*coordsvcv1.Cluster
-	brokers  *coordsvcv1.ListBrokersResponse // as the page began; nil on the start page
+	brokers  *coordsvcv1.ListBrokersResponse // the brokers before the screen made its calls; nil on the start page
 
-	staleSession bool // the header has signed the caller in
+	staleSession bool // the session's token was refused, but the Authorization header was accepted
 }
 
 func newPage(h *handler, w http.ResponseWriter, r *http.Request) *page {
@@ -55,15 +55,17 @@ func newPage(h *handler, w http.ResponseWriter, r *http.Request) *page {
 }
 
 func (p *page) serve() {
-	if p.Screen == "sign-in" || p.Screen == "sign-out" { // from the browser's history
+	if p.Screen == "sign-in" || p.Screen == "sign-out" { // a GET of these form targets comes from the browser's history
 		p.redirect(p.Base + "lookup")
 		return
 	}
+
 	s, err := p.open()
 	if err != nil {
 		p.fail(err)
 		return
 	}
+
 	if p.r.Method == http.MethodPost {
 		if link := p.Self(); len(link) <= maxLinkBytes {
 			p.redirect(link)
@@ -72,20 +74,22 @@ func (p *page) serve() {
 		p.Long = true
 		p.w.Header().Set("Cache-Control", "private, no-cache") // with no-store, the Back button leads to an error
 	}
-	if a, topSent := p.askPatiently(s); topSent {
+
+	if a, topSent := p.askOrSendTop(s); topSent {
 		p.render("answer", a)
 	} else {
 		p.write(a)
 	}
 }
 
-// open returns the screen with its question.
+// open authenticates the browser, chooses the cluster, and returns the requested screen after it has read its question.
 func (p *page) open() (screen, error) {
 	all, err := p.authenticate()
 	p.Caller, p.clusters = p.api.Caller(p.r.Context()), all.GetClusters()
 	if err != nil {
 		return nil, err
 	}
+
 	if err := cmp.Or(p.readParams(), p.chooseCluster()); err != nil {
 		return nil, err
 	}
@@ -93,6 +97,7 @@ func (p *page) open() (screen, error) {
 	if !ok {
 		return nil, status.Error(codes.NotFound, "the console has the pages lookup, explain, brokers, ok-to-stop and keys")
 	}
+
 	if p.IsStart() {
 		s := new(startScreen)
 		return s, s.read(p)
@@ -104,18 +109,19 @@ func (p *page) open() (screen, error) {
 	return s, s.read(p)
 }
 
-// listBrokers leaves out their health, which each page takes from its own answer.
+// listBrokers lists the cluster's brokers without their health, because each screen gets the health from its own calls.
 func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
 	return p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName(), OmitHealth: true})
 }
 
-// slowAfter is how long the top of a page waits for the answer.
+// slowAfter is how long a page waits for the answer before it sends the top bar and the question without it.
 const slowAfter = 300 * time.Millisecond
 
-// askPatiently returns the answer. If that is slow, it sends the top of the page meanwhile, with the
-// HTTP status 200.
-func (p *page) askPatiently(s screen) (a *answer, topSent bool) {
-	if p.unreachable() && !p.params.Has("timeout") { // the cluster may be back, but the operator should not wait long to hear that it is not
+// askOrSendTop returns the screen's answer. If the answer takes longer than slowAfter, it sends the top of the page in
+// the meantime, which fixes the HTTP status at 200.
+func (p *page) askOrSendTop(s screen) (a *answer, topSent bool) {
+	// Try an unreachable cluster only briefly. It may be back, but if not, the operator should hear that quickly.
+	if p.isUnreachable() && !p.params.Has("timeout") {
 		return p.ask(s, slowAfter), false
 	}
 	sent := make(chan struct{})
@@ -141,7 +147,7 @@ func (p *page) ask(s screen, timeout time.Duration) *answer {
 	if err != nil {
 		a = p.failure(err)
 	}
-	if !a.invitation {
+	if !a.isEmptyForm {
 		a.Checked, a.Millis = began.UTC(), max(1, int(time.Since(began).Milliseconds()))
 	}
 	return a
@@ -157,7 +163,7 @@ func (p *page) write(a *answer) {
 	p.render("answer", a)
 }
 
-// render writes one half of the page. a is nil while the page waits for it.
+// render writes one half of the page, either "top" or "answer". a is nil if the top is sent before the answer is ready.
 func (p *page) render(half string, a *answer) {
 	data := struct {
 		Page   *page
@@ -171,11 +177,11 @@ func (p *page) render(half string, a *answer) {
 	_ = out.Flush() // an error means that the browser has gone
 }
 
-// redirect keeps the link relative, unlike http.Redirect.
+// redirect redirects the browser to link. Unlike http.Redirect, it leaves a relative link relative.
 func (p *page) redirect(link string) {
 	p.w.Header().Set("Location", link)
 	p.w.WriteHeader(http.StatusSeeOther)
 }
 
 // Timeout returns how long the page waits for Kafka, in words.
-func (p *page) Timeout() string { return inWords(p.timeout) }
+func (p *page) Timeout() string { return formatDuration(p.timeout) }

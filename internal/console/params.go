@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// maxLinkBytes is the size of a URL that proxies and chat programs accept.
+// maxLinkBytes is the longest URL that proxies and chat programs can be expected to accept.
 const maxLinkBytes = 4 << 10
 
 // readParams reads the query, and the form of a POST.
@@ -30,12 +30,14 @@ func (p *page) readParams() (err error) {
 		}
 		text += "&" + string(body)
 	}
+
 	if p.params, err = url.ParseQuery(strings.ReplaceAll(text, ";", "%3B")); err != nil {
 		return status.Errorf(codes.InvalidArgument, "cannot read the query: %s; write a percent sign as %%25", err)
 	}
+
 	for _, name := range []string{"nodeIds", "ignoreBrokers", "partitions"} { // people write 1,4
 		if p.params.Has(name) {
-			p.params[name] = words(p.params[name])
+			p.params[name] = splitWords(p.params[name])
 			if len(p.params[name]) > maxNumbers {
 				delete(p.params, name)
 				return status.Errorf(codes.InvalidArgument, "%s has more than %d numbers", name, maxNumbers)
@@ -45,7 +47,7 @@ func (p *page) readParams() (err error) {
 	return nil
 }
 
-// maxNumbers limits the brokers and the partitions in a question.
+// maxNumbers limits how many broker ids or partition numbers one parameter may list.
 const maxNumbers = 1000
 
 type request interface {
@@ -53,7 +55,8 @@ type request interface {
 	GetTimeout() *durationpb.Duration
 }
 
-// fill fills req from the parameters as REST does, except from those that the screen reads itself.
+// fill sets the fields of req from the page's parameters, as the REST API would, and takes the page's timeout from req.
+// It skips the parameters in except, which the screen reads itself.
 func (p *page) fill(req request, except ...string) error {
 	params := maps.Clone(p.params)
 	for _, name := range except {
@@ -68,14 +71,16 @@ func (p *page) fill(req request, except ...string) error {
 	return nil
 }
 
-// withOvertime returns a context that ends a second after ctx, so that a verdict which has used up the page's time can
-// still confirm a good answer. Its request must have a verdictTimeout.
-func (p *page) withOvertime(ctx context.Context) (context.Context, context.CancelFunc) {
+// withExtraSecond returns a context that ends one second after ctx. That gives the service time to confirm a good
+// verdict even if the first check has used up the page's timeout. The request must carry the real timeout, from
+// verdictTimeout.
+func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))
 }
 
-// verdictTimeout returns the timeout that the URL has given to a request, or else the time that ctx has left.
+// verdictTimeout returns the timeout that the URL has set in req, or else the time that is left until the deadline of
+// ctx.
 func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
 	if given := req.GetTimeout(); given != nil {
 		return given
@@ -88,7 +93,8 @@ func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
 // Self returns the link to this page.
 func (p *page) Self() string { return p.link(p.Screen, p.params) }
 
-// Action returns where the form of this page goes. The form has no field for the timeout.
+// Action returns the URL that this page's form is submitted to. The URL carries a custom timeout, because the form has
+// no field for it.
 func (p *page) Action() string {
 	if p.timeout != p.DefaultTimeout {
 		return p.Link(p.Screen, "timeout", p.params.Get("timeout"))
@@ -96,7 +102,8 @@ func (p *page) Action() string {
 	return p.Link(p.Screen)
 }
 
-// Link returns the link to a screen in this cluster. pairs are as for query.
+// Link returns the link to a screen for this page's cluster. pairs are alternating names and values of further
+// parameters.
 func (p *page) Link(screen string, pairs ...any) string { return p.link(screen, p.query(pairs...)) }
 
 func (p *page) link(screen string, params url.Values) string {
@@ -107,7 +114,8 @@ func withQuery(path string, params url.Values) string {
 	return strings.TrimSuffix(path+"?"+params.Encode(), "?")
 }
 
-// query returns the cluster and further parameters. Each pair is a name, and a value or a list of numbers.
+// query returns URL parameters that name this page's cluster. pairs adds further parameters, as alternating names and
+// values. A []int32 value repeats its parameter for each number.
 func (p *page) query(pairs ...any) url.Values {
 	params := url.Values{}
 	if cluster := p.Cluster.GetName(); cluster != "" {

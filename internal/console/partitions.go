@@ -42,12 +42,12 @@ func (list partitions) keys() (n int) {
 	return n
 }
 
-// notCounted reports whether the result of keys may be too low.
+// notCounted reports whether the keys of any partition could not be counted, so that list.keys() may be too low.
 func (list partitions) notCounted() bool {
 	return slices.ContainsFunc(list, (*partition).GetKeysNotCounted)
 }
 
-// collect returns the numbers that of returns for any partition, sorted.
+// collect calls of for each partition, and returns all the numbers, sorted and without duplicates.
 func (list partitions) collect(of func(*partition) []int32) (numbers []int32) {
 	for _, p := range list {
 		numbers = append(numbers, of(p)...)
@@ -59,7 +59,8 @@ func (list partitions) indexes() []int32 {
 	return list.collect(func(p *partition) []int32 { return []int32{p.GetPartition()} })
 }
 
-// contents returns "51 groups and 3 transactional ids". Without known keys it counts the partitions.
+// contents describes the keys in the partitions, such as "51 groups and 3 transactional ids". If no keys are known, it
+// gives the number of partitions instead.
 func (list partitions) contents() string {
 	var counts []string
 	for _, kind := range listedKinds {
@@ -75,14 +76,14 @@ func (list partitions) contents() string {
 
 const maxNamedPartitions = 3
 
-// names returns "__consumer_offsets-4, -9, -11 and 5 more".
+// names names the first few partitions and counts the rest, as in "__consumer_offsets-4, -9, -11 and 5 more".
 func (list partitions) names() string {
 	var names []string
 	for i, p := range list[:min(len(list), maxNamedPartitions)] {
 		topic := p.GetTopic()
 		if i > 0 && topic == list[i-1].GetTopic() {
 			topic = ""
-		} else if i > 1 { // too long for one line
+		} else if i > 1 { // another topic name would make the text too long for one line
 			break
 		}
 		names = append(names, topic+"-"+decimal(p.GetPartition()))
@@ -93,7 +94,8 @@ func (list partitions) names() string {
 	return strings.Join(names, ", ")
 }
 
-// causes returns the problem of the first partition, with the names of all that have it.
+// causes describes the problem of the first partition. It names the partitions with the same problem, and counts the
+// rest.
 func (list partitions) causes() string {
 	alike := list.where(func(p *partition) bool { return p.GetProblem() == list[0].GetProblem() })
 	text := alike.names() + ": " + list[0].GetProblem()

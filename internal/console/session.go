@@ -12,8 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// A session is the caller's own token in cookies. So every instance accepts it, and it expires when
-// the token does. A browser keeps 4 KB per cookie, and a JWT can have 16 KB.
+// A session is just the caller's own token, stored in cookies. So every instance accepts it, and it expires when the
+// token does. The token is split over several cookies, because a browser keeps only 4 KB per cookie, and a JWT can be 16
+// KB long.
 const (
 	cookieBytes = 3800
 	maxCookies  = 5
@@ -35,7 +36,8 @@ func sessionToken(r *http.Request) string {
 	return token
 }
 
-// authorization prefers the session to the header, which a proxy may set for its own purposes.
+// authorization returns the credentials of a request, as values of an Authorization header. It prefers the session's
+// token to the real header, which a proxy may set for its own purposes.
 func authorization(r *http.Request) []string {
 	if token := sessionToken(r); token != "" {
 		return []string{"Bearer " + token}
@@ -43,7 +45,8 @@ func authorization(r *http.Request) []string {
 	return r.Header.Values("Authorization")
 }
 
-// authenticate returns the clusters. If the session is stale, it tries the header, and keeps it if it works.
+// authenticate checks the credentials by calling ListClusters, and returns the response. If the call fails with the
+// session's token, it tries the Authorization header. If that works, the page uses the header for its other calls too.
 func (p *page) authenticate() (*coordsvcv1.ListClustersResponse, error) {
 	all, err := p.api.ListClusters(p.r.Context(), &coordsvcv1.ListClustersRequest{})
 	header := p.r.Header.Values("Authorization")
@@ -62,13 +65,14 @@ func (p *page) authenticate() (*coordsvcv1.ListClustersResponse, error) {
 // SignedIn reports whether the browser has a valid session.
 func (p *page) SignedIn() bool { return p.Caller != "" && sessionToken(p.r) != "" && !p.staleSession }
 
-// setSession replaces the token. The cookies have no Path, so the browser takes the directory of
-// this request: /console, with the prefix of a proxy.
+// setSession stores token in the session cookies, or deletes them if token is empty. The cookies have no Path, so the
+// browser uses the directory of this request, which is /console with any prefix that a proxy adds.
 func (p *page) setSession(token string) {
 	for part := range maxCookies {
 		cookie := &http.Cookie{
 			Name: cookieName(part), Value: token[:min(len(token), cookieBytes)],
-			HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: p.encrypted(), // with Strict, a link in a runbook arrives signed out
+			// With SameSite=Strict, a user who follows a link from a runbook would arrive signed out.
+			HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: p.encrypted(),
 		}
 		token = token[len(cookie.Value):]
 		if cookie.Value == "" {
@@ -112,7 +116,7 @@ func (p *page) signOut() {
 	p.redirect(p.Base + "lookup")
 }
 
-// Next returns where a sign-in leads. It is always a screen of the console.
+// Next returns the link that the browser goes to after signing in. It always leads to a screen of the console.
 func (p *page) Next() string {
 	screen, query := p.Screen, p.r.URL.RawQuery
 	if screen == "sign-in" {

@@ -28,22 +28,23 @@ func (s *startScreen) read(p *page) error {
 	return p.fill(&s.req, "keyType", "key_type")
 }
 
-func (s *startScreen) answer(ctx context.Context, shown *page) (*answer, error) {
+func (s *startScreen) answer(ctx context.Context, original *page) (*answer, error) {
 	s.req.Timeout = verdictTimeout(ctx, &s.req)
-	longer, cancel := shown.withOvertime(ctx)
+	longer, cancel := original.withExtraSecond(ctx)
 	defer cancel()
-	resp, err := shown.api.IsWhole(longer, &s.req)
-	p := shown.withBrokers()
+	resp, err := original.api.IsWhole(longer, &s.req)
+	p := original.withBrokers()
 	switch status.Code(err) {
 	case codes.OK:
 	case codes.ResourceExhausted, codes.PermissionDenied:
 		a := p.failure(err)
-		a.Tone, a.Headline, a.status = warn, say("coordsvc could not check the cluster"), nil // the form may still work
+		// Send the HTTP status 200, because lookups through the form may still work.
+		a.Tone, a.Headline, a.status = warn, plainHeadline("coordsvc could not check the cluster"), nil
 		return a, nil
 	default:
 		return p.failure(err), nil
 	}
-	a := &answer{Tone: wholeTone(resp), Headline: say(strings.TrimSuffix(resp.GetSummary().GetHeadline(), "."))}
+	a := &answer{Tone: wholeTone(resp), Headline: plainHeadline(strings.TrimSuffix(resp.GetSummary().GetHeadline(), "."))}
 	a.Alarm = a.Tone != good
 	a.addSummary(resp)
 
@@ -53,14 +54,15 @@ func (s *startScreen) answer(ctx context.Context, shown *page) (*answer, error) 
 	if a.Fix != nil && resp.GetWaitingHelps() {
 		a.Fix.offerToWait(p.command("is-whole", names, append(flags, "--wait", "10m")...), "the cluster has been healthy")
 	}
-	a.raiseAction(resp.GetSummary().GetAction())
+	a.moveActionUp(resp.GetSummary().GetAction())
 	a.Overview = p.overview(ctx, resp)
 	a.Unchecked = p.unchecked(slices.Concat(resp.GetGaps(), a.Overview.gaps))
 	return a, nil
 }
 
-// withBrokers returns a copy of the page with the current state of the brokers, if that arrives in time.
-// ListBrokers can wait for a sick Kafka, so the start page does not call it before it has sent the form.
+// withBrokers returns a copy of the page that includes the current list of brokers, if that arrives within slowAfter.
+// Other pages list the brokers before they send anything. The start page does it later, because ListBrokers can be slow
+// when Kafka is unhealthy, and must not delay the form.
 func (p *page) withBrokers() *page {
 	ctx, cancel := context.WithTimeout(p.r.Context(), slowAfter)
 	defer cancel()

@@ -11,12 +11,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// An overview has the brokers, the coordinator partitions and some groups of a cluster, for the start page.
+// An overview shows a cluster's brokers, its coordinator partitions and some of its groups on the start page.
 type overview struct {
-	// Brokers get a card each. In a large cluster, the brokers that are up are in Others instead.
+	// Each entry of Brokers gets its own tile. In a large cluster, the brokers that are up are in Others instead, which
+	// is a folded list.
 	Brokers, Others []brokerTile
 	Partitions      *partitionChart
-	// Rebalancing is a heading. Groups are the first rebalancing groups or, with IsSample, the first of all groups.
+	// Rebalancing is a sentence that says how many groups are rebalancing, and Groups lists the first few of them. If
+	// IsSample is set, none is rebalancing, and Groups lists the cluster's first few groups instead.
 	Rebalancing string
 	Groups      []keyRow
 	IsSample    bool
@@ -29,24 +31,27 @@ type brokerTile struct {
 	Node          int32
 	Address, Rack string
 	State         mark
-	Groups        link // no text if the number is not known
+	Groups        link // the broker's number of groups; its Text is empty if that is not known
 	StopURL       string
 }
 
-// Nobody has asked for the overview, so it must be cheap.
+// These limits keep the overview cheap, because the start page loads it without being asked.
 const (
 	overviewTimeout = 2 * time.Second
-	// maxListedTwice is the number of groups up to which the brokers list them again, for their states.
+	// maxListedTwice is the most groups that a cluster may have for the overview to list them a second time, after
+	// counting them, to find the groups that are rebalancing.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
-	// maxSampled is the number of groups up to which the brokers list them a third time, for a sample.
+	// maxSampled is the most groups that a cluster may have for the overview to list them a third time, to show a few
+	// examples.
 	maxSampled  = 5_000
 	shownSample = 5
 )
 
 var rebalancingStates = []string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}
 
-// overview sends nothing to Kafka if the verdict has used up the time of the page.
+// overview builds the overview for the start page. It sends nothing to Kafka if IsWhole has already used up the page's
+// timeout.
 func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) *overview {
 	ctx, cancel := context.WithTimeout(ctx, overviewTimeout)
 	defer cancel()
@@ -65,10 +70,11 @@ func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) 
 	var rebalancing *coordsvcv1.ListKeysResponse
 	if counts != nil && ctx.Err() == nil && all.keys() <= maxListedTwice {
 		req := &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), States: rebalancingStates, PageSize: shownRebalancing}
-		rebalancing, _ = p.api.ListKeys(ctx, req) // after an error, the page has the link instead
+		rebalancing, _ = p.api.ListKeys(ctx, req) // after an error, the page shows a link to this list instead
 	}
 	if rebalancing != nil {
-		if rebalancing.GetTotalSize() > 0 || !whole.GetOutage() { // that none is rebalancing would sound like good news
+		// In an outage, "No group is rebalancing" would sound like good news, so it is left out.
+		if rebalancing.GetTotalSize() > 0 || !whole.GetOutage() {
 			o.addRebalancing(p, rebalancing)
 		}
 		o.gaps = append(o.gaps, rebalancing.GetGaps()...)
@@ -79,14 +85,16 @@ func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) 
 		o.Links = slices.Insert(o.Links, 0, link{"All groups that are rebalancing", p.link("keys", params)})
 	}
 	if rebalancing != nil && o.Groups == nil && whole.GetWhole() && all.keys() > 0 && all.keys() <= maxSampled {
-		sample, _ := p.api.ListKeys(ctx, &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), PageSize: shownSample}) // the page is complete without it
+		// Ignore an error, because the page is complete without these examples.
+		sample, _ := p.api.ListKeys(ctx, &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), PageSize: shownSample})
 		o.addGroups(p, sample)
 		o.IsSample = o.Groups != nil
 	}
 	return o
 }
 
-// countGroups returns nil and a gap if it fails. With a key type, the service computes no verdicts.
+// countGroups lists the partitions of __consumer_offsets with their group counts. If that fails, it returns nil and a
+// gap that says why. The request names a key type, which spares the service from computing verdicts.
 func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsResponse, []*coordsvcv1.Gap) {
 	const fact = "how many groups each broker coordinates"
 	if ctx.Err() != nil {
@@ -99,7 +107,8 @@ func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsRespo
 	return resp, resp.GetGaps()
 }
 
-// brokerTiles takes nil for counts.
+// brokerTiles returns a tile for each broker, including those that are down. counts is nil if the groups could not be
+// counted.
 func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coordsvcv1.IsWholeResponse) (tiles []brokerTile) {
 	all := partitions(counts.GetPartitions())
 	var missing []int32
@@ -107,10 +116,11 @@ func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coo
 		missing = append(missing, b.GetNodeId())
 	}
 	for _, reason := range whole.GetReasons() {
-		if reasonStates[reason.GetName()] == stateDown { // the question may name a broker that has no replicas
+		if reasonStates[reason.GetName()] == stateDown { // the URL may name a broker without replicas
 			missing = append(missing, reason.GetBrokers()...)
 		}
 	}
+
 	for _, node := range p.nodes(missing...) {
 		tile := brokerTile{Node: node, Address: address(p.broker(node)), Rack: p.broker(node).GetRack(), State: p.tileState(node, whole)}
 		if tile.State == stateUp {
@@ -127,7 +137,7 @@ func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coo
 	return tiles
 }
 
-// reasonStates has the state of the brokers that a reason names.
+// reasonStates maps the name of a verdict's reason to the state that is shown for the brokers in that reason.
 var reasonStates = map[string]mark{
 	"BROKER_DOWN": stateDown,
 	"DISK_FAILED": {bad, "Disk failed"},
@@ -141,7 +151,8 @@ func (p *page) tileState(node int32, whole *coordsvcv1.IsWholeResponse) mark {
 		return mark{info, "Ignored"}
 	case health != nil:
 		return stateOf(health)
-	case p.broker(node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN: // it has no replica that coordsvc can see
+	// BrokerHealth omits a broker that is down if coordsvc sees no replica on it.
+	case p.broker(node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
 		return stateDown
 	}
 	for _, reason := range whole.GetReasons() {

@@ -29,7 +29,7 @@ var (
 	columnUnderReplicated = mark{info, "Under-replicated"}
 	columnHealthy         = mark{fine, "Healthy"}
 
-	// columnKinds has the order of the legend.
+	// columnKinds lists the kinds of columns in the order of the legend.
 	columnKinds = []mark{columnUnavailable, columnCommitsFail, stateNotChecked, columnUnderReplicated, columnHealthy}
 )
 
@@ -48,11 +48,12 @@ func columnKind(p *partition) mark {
 	}
 }
 
-// newPartitionChart returns nil without partitions.
+// newPartitionChart returns the chart of the partitions, or nil if there are none.
 func newPartitionChart(all partitions) *partitionChart {
 	if len(all) == 0 {
 		return nil
 	}
+
 	c := &partitionChart{Topic: all[0].GetTopic()}
 	highest := 1
 	for _, p := range all {
@@ -61,6 +62,7 @@ func newPartitionChart(all partitions) *partitionChart {
 	for _, p := range all {
 		c.Columns = append(c.Columns, newPartitionColumn(p, highest))
 	}
+
 	for _, kind := range columnKinds {
 		same := all.where(func(p *partition) bool { return columnKind(p) == kind })
 		if same == nil {

@@ -24,16 +24,16 @@ type stopScreen struct {
 	req coordsvcv1.OkToStopRequest
 }
 
-// IgnoresQuorum returns the state of the checkbox.
+// IgnoresQuorum reports whether the form's checkbox for ignoring the controller quorum is checked.
 func (s *stopScreen) IgnoresQuorum() bool { return s.req.GetIgnoreQuorum() }
 
-// IgnoresPartitionCount returns the state of the checkbox.
+// IgnoresPartitionCount reports whether the form's checkbox for ignoring the partition count is checked.
 func (s *stopScreen) IgnoresPartitionCount() bool { return s.req.GetIgnorePartitionCount() }
 
-// HasExceptions reports whether the form must show them.
+// HasExceptions reports whether the question tells the verdict to ignore anything. The form then unfolds those fields.
 func (s *stopScreen) HasExceptions() bool { return exceptionFlags(&s.req) != nil }
 
-// IgnoredTopics, IgnoredBrokers and Hosts return the texts of fields.
+// IgnoredTopics, IgnoredBrokers and Hosts return the contents of the form's text fields.
 func (s *stopScreen) IgnoredTopics() string { return strings.Join(s.req.GetIgnoreTopics(), ",") }
 
 func (s *stopScreen) IgnoredBrokers() string {
@@ -53,7 +53,7 @@ type stopEffects struct {
 	Flow    *flow
 	AtRisk  []keyAtRisk
 	AllKeys []link
-	// Covered says what the verdict rests on.
+	// Covered is a sentence that says which partitions, topics and controllers the verdict has checked.
 	Covered string
 }
 
@@ -62,11 +62,13 @@ type keyAtRisk struct {
 	Fate mark
 }
 
-// checkboxes returns one for each broker.
+// checkboxes returns a checkbox for each known broker and each id in checked.
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
-		hasLeft := withNode(p.brokers.GetDeparted(), node) != nil && !p.unreachable() // if coordsvc has lost all brokers, the form must stay usable
+		// The form disables the checkbox of a broker that has left, but it must stay usable if coordsvc can't reach any
+		// broker.
+		hasLeft := withNode(p.brokers.GetDeparted(), node) != nil && !p.isUnreachable()
 		neverSeen := b != nil && b.GetHost() == ""
 		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || hasLeft})
 	}
@@ -75,8 +77,9 @@ func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 
 func (s *stopScreen) read(p *page) error {
 	err := p.fill(&s.req)
-	s.req.Strict, s.req.IgnoreTopics = true, words(s.req.GetIgnoreTopics())
-	s.req.Hosts = slices.DeleteFunc(words(s.req.GetHosts()), func(word string) bool { // the field also takes ids
+	s.req.Strict, s.req.IgnoreTopics = true, splitWords(s.req.GetIgnoreTopics())
+	// The form's hosts field also accepts node ids.
+	s.req.Hosts = slices.DeleteFunc(splitWords(s.req.GetHosts()), func(word string) bool {
 		node, err := strconv.ParseInt(word, 10, 32)
 		if err == nil {
 			s.req.NodeIds = append(s.req.NodeIds, int32(node))
@@ -84,10 +87,12 @@ func (s *stopScreen) read(p *page) error {
 		return err == nil
 	})
 	s.req.NodeIds = distinct(s.req.GetNodeIds())
+
 	s.Boxes, p.Form = p.checkboxes(s.req.GetNodeIds()), s
 	if len(s.req.GetNodeIds()) > 0 {
 		p.Summary = "Stop " + nameBrokers(s.req.GetNodeIds())
 	}
+
 	racks := map[string][]int32{}
 	for _, node := range p.nodes() {
 		if b := p.broker(node); b.GetRack() != "" {
@@ -102,24 +107,27 @@ func (s *stopScreen) read(p *page) error {
 	return err
 }
 
-// words splits texts at commas and blanks.
-func words(texts []string) []string {
+// splitWords splits texts at commas and white space.
+func splitWords(texts []string) []string {
 	return strings.Fields(strings.ReplaceAll(strings.Join(texts, " "), ",", " "))
 }
 
 func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	names := slices.Concat(decimals(s.req.GetNodeIds()), s.req.GetHosts())
 	if len(names)+len(s.req.GetRacks()) == 0 {
-		return p.invite("Is it safe to stop these brokers?", "Choose the brokers that you want to stop at the same time.")
+		return p.emptyFormAnswer("Is it safe to stop these brokers?", "Choose the brokers that you want to stop at the same time.")
 	}
+
 	flags := verdictFlags(&s.req)
 	for _, rack := range s.req.GetRacks() {
 		flags = append(flags, shell.Flag("--rack", strings.ReplaceAll(rack, ",", `\,`))...) // the flag splits its value at commas
 	}
+
 	s.req.Timeout = verdictTimeout(ctx, &s.req)
-	longer, cancel := p.withOvertime(ctx)
+	longer, cancel := p.withExtraSecond(ctx)
 	defer cancel()
 	resp, err := p.api.OkToStop(longer, &s.req)
+
 	subject := "these brokers"
 	if err == nil {
 		subject = nameNodes(resp)
@@ -127,9 +135,10 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		subject = nameBrokers(s.req.GetNodeIds())
 	}
 	a := &answer{
-		Headline: say(" to stop " + subject),
+		Headline: plainHeadline(" to stop " + subject),
 		Copies:   &copies{"ok-to-stop", p.command("ok-to-stop", names, flags...), p.curl("/v1/brokers:okToStop", s.query(p)), resp},
 	}
+
 	if causeOf(err) == "NO_BROKER_REMAINS" {
 		a.Tone, a.Verdict, a.Cause = bad, "NOT SAFE", "No broker would remain, so no key would have a coordinator."
 		a.Links = []link{{"All groups", p.Link("keys")}, {"All brokers", p.Link("brokers")}}
@@ -138,17 +147,18 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if err != nil {
 		return nil, withHeadline(err, english.Capitalized(subject)+" cannot be stopped")
 	}
+
 	all := partitions(resp.GetPartitions())
 	showVerdict(a, resp, p.command("ok-to-stop", names, append(flags, "--wait", "10m")...))
 	a.Stop = &stopEffects{
-		Topics: newAffectedTopics(resp.GetTopics(), resp.GetNodeIds()), Flow: newFlow(p, resp), Covered: covered(resp),
+		Topics: newAffectedTopics(resp.GetTopics(), resp.GetNodeIds()), Flow: newFlow(p, resp), Covered: describeCoverage(resp),
 	}
 	gaps := a.Stop.addKeysAtRisk(ctx, p, all.withFate(coordsvcv1.Fate_NO_COORDINATOR, coordsvcv1.Fate_COMMITS_FAIL))
 	a.Unchecked = p.unchecked(slices.Concat(resp.GetGaps(), gaps))
 	return a, nil
 }
 
-// query returns the question as REST takes it.
+// query returns the question as query parameters for the REST API.
 func (s *stopScreen) query(p *page) url.Values {
 	params := p.verdictQuery(&s.req)
 	params["racks"] = s.req.GetRacks()
@@ -162,10 +172,12 @@ func nameNodes(resp *coordsvcv1.OkToStopResponse) string {
 	return nameBrokers(resp.GetNodeIds())
 }
 
-// showVerdict adds the verdict with its summary. wait is the command that waits for SAFE.
+// showVerdict adds the verdict and its summary to the answer. wait is the command line that waits until the verdict is
+// SAFE.
 func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	a.Cause = sentence(resp.GetSummary().GetCause())
 	a.addSummary(resp)
+
 	switch resp.GetVerdict() {
 	case coordsvcv1.OkToStopResponse_SAFE:
 		a.Tone, a.Verdict = good, "SAFE"
@@ -175,36 +187,38 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 			Command: wait,
 		}
 		if len(resp.GetNotChecked()) > 0 {
-			a.Tone, a.Headline = warn, say(" to stop "+nameNodes(resp)+", as far as coordsvc can tell")
+			a.Tone, a.Headline = warn, plainHeadline(" to stop "+nameNodes(resp)+", as far as coordsvc can tell")
 		}
 	case coordsvcv1.OkToStopResponse_WAIT:
-		a.Tone, a.Verdict, a.Headline = warn, "WAIT", say(" before you stop "+nameNodes(resp))
+		a.Tone, a.Verdict, a.Headline = warn, "WAIT", plainHeadline(" before you stop "+nameNodes(resp))
 	case coordsvcv1.OkToStopResponse_NOT_SAFE:
 		a.Tone, a.Verdict = bad, "NOT SAFE"
 	default:
 		showUnknown(a, resp)
 	}
+
 	if a.Fix != nil && resp.GetWaitingHelps() {
 		a.Fix.offerToWait(wait, "it has been safe to stop "+nameNodes(resp))
 	}
 }
 
-// showUnknown is as firm as the command if coordsvc knows of a fault, such as a lost quorum.
+// showUnknown completes the answer for the verdict UNKNOWN. If one of the reasons is a known fault, such as a lost
+// controller quorum, the page shows the summary's headline as an alarm, because the word UNKNOWN would understate it.
 func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 	a.Tone = warn
 
 	worst := slices.IndexFunc(resp.GetReasons(), (*coordsvcv1.StopReason).GetKnown)
 	if worst < 0 {
 		a.Verdict = "UNKNOWN"
-		a.Headline = say(" whether " + nameNodes(resp) + " may stop")
-		if cause := resp.GetSummary().GetCause(); cause != "" { // in this cause, "it" can mean coordsvc
+		a.Headline = plainHeadline(" whether " + nameNodes(resp) + " may stop")
+		if cause := resp.GetSummary().GetCause(); cause != "" { // the cause may refer to coordsvc as "it", so name coordsvc first
 			a.Cause = "coordsvc cannot tell, because " + cause + "."
 		}
 		return
 	}
 
 	a.Alarm = true
-	a.Headline = say(strings.TrimSuffix(resp.GetSummary().GetHeadline(), "."))
+	a.Headline = plainHeadline(strings.TrimSuffix(resp.GetSummary().GetHeadline(), "."))
 	a.Cause = ""
 	if resp.GetReasons()[worst].GetVerdict() != coordsvcv1.OkToStopResponse_WAIT {
 		a.Tone = bad
@@ -213,7 +227,8 @@ func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 
 const shownAtRisk = 8
 
-// addKeysAtRisk adds the first groups in the partitions, active ones first.
+// addKeysAtRisk adds links to all keys in the partitions atRisk, and a table of up to shownAtRisk of their groups,
+// active groups first. It returns the gaps that came up while listing the groups.
 func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partitions) []*coordsvcv1.Gap {
 	for _, kind := range listedKinds {
 		if n := atRisk.of(kind).keys(); n > 0 {
@@ -223,6 +238,7 @@ func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partiti
 	if atRisk = atRisk.of(groups); atRisk.keys() == 0 {
 		return nil
 	}
+
 	list, err := p.api.ListKeys(ctx, &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), Partitions: atRisk.indexes(), PageSize: largestPage})
 	if err != nil {
 		return []*coordsvcv1.Gap{{Fact: "the names of the groups at risk", Cause: status.Convert(err).Message()}}
@@ -235,6 +251,7 @@ func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partiti
 		}
 		e.AtRisk = append(e.AtRisk, row)
 	}
+
 	idle := map[string]int{"Empty": 1, "Dead": 2}
 	slices.SortStableFunc(e.AtRisk, func(a, b keyAtRisk) int {
 		return cmp.Or(idle[a.State]-idle[b.State], severity[b.Fate.Tone]-severity[a.Fate.Tone])

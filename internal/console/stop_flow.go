@@ -9,11 +9,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// A flow shows where the keys of stopping brokers go: a box, and a ribbon to each row of a table.
+// A flow is a diagram of where the keys of the stopping brokers go. A box stands for those brokers, and a ribbon leads
+// from the box to each row of a table of outcomes.
 type flow struct {
 	Rows                      []flowRow
 	Who, Verb                 string
-	Moves                     bool // another broker takes over in some row
+	Moves                     bool // in at least one row, another broker takes over
 	Height, BoxTop, BoxHeight int
 }
 
@@ -22,30 +23,32 @@ type flowRow struct {
 	Note                 string
 	Groups, Transactions link
 	Partitions           int
-	Ribbon               string // an SVG path; empty if the brokers only follow these partitions
+	Ribbon               string // an SVG path; empty if the stopping brokers lead none of these partitions
 	EndTop, Thickness    int
 
 	led partitions
 }
 
-// Sizes in pixels. rowHeight is also in the stylesheet.
+// These sizes are in pixels. rowHeight must match the stylesheet.
 const (
 	rowHeight, minBoxHeight    = 56, 48
 	minThickness, maxThickness = 3, 40
 )
 
-// newFlow returns a row for each outcome, or nil if there is none to show.
+// newFlow returns a diagram with one row for each outcome of the stop, or nil if there is no outcome to show.
 func newFlow(p *page, resp *coordsvcv1.OkToStopResponse) *flow {
 	shown := outcomes.Shown(resp)
 	if len(shown) == 0 {
 		return nil
 	}
+
 	nodes := without(resp.GetNodeIds(), resp.GetControllers())
 	f := &flow{Who: english.Form(len(nodes), "Broker "+decimal(nodes[0]), english.Count(len(nodes), "broker")), Verb: english.Form(len(nodes), "stops", "stop")}
 	byName := map[string]*partition{}
 	for _, part := range resp.GetPartitions() {
 		byName[part.GetTopic()+"-"+decimal(part.GetPartition())] = part
 	}
+
 	for _, o := range shown {
 		var list partitions
 		for _, name := range o.GetPartitions() {
@@ -94,8 +97,10 @@ func (f *flow) drawRibbons() {
 			total += row.Thickness
 		}
 	}
+
 	f.Height, f.BoxHeight = rowHeight*len(f.Rows), max(minBoxHeight, total)
 	f.BoxTop = (f.Height - f.BoxHeight) / 2
+
 	start := (f.Height - total) / 2
 	for i := range f.Rows {
 		if row := &f.Rows[i]; row.led != nil {

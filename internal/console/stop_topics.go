@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// affectedTopics is the table of the topics that speak against a stop.
+// affectedTopics is the table of the topics that a stop would harm, or that are already in trouble.
 type affectedTopics struct {
 	Rows []affectedTopic
 	More int
@@ -41,7 +41,8 @@ func newAffectedTopics(topics *coordsvcv1.UserTopics, stopping []int32) *affecte
 	return table
 }
 
-// exampleOf counts the in-sync replicas of one partition: after the stop if the stop causes the effect, and otherwise now.
+// exampleOf returns a sentence about how many replicas of the topic's example partition are in sync. If the stop causes
+// the problem, that is the number after the stop. If the problem already exists, it is the current number.
 func exampleOf(t *coordsvcv1.AffectedTopic, stopping []int32) string {
 	verb := "has"
 	inSync := t.GetInSync()
@@ -60,8 +61,9 @@ func exampleOf(t *coordsvcv1.AffectedTopic, stopping []int32) string {
 	return example
 }
 
-// covered says what a verdict rests on.
-func covered(resp *coordsvcv1.OkToStopResponse) string {
+// describeCoverage returns a sentence that says which partitions, topics and controllers a verdict has checked, or "" if
+// it has checked none.
+func describeCoverage(resp *coordsvcv1.OkToStopResponse) string {
 	var parts []string
 	if n := len(resp.GetPartitions()); n > 0 {
 		parts = append(parts, english.Count(n, "coordinator partition"))

@@ -8,27 +8,31 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// unchecked is the line that says what coordsvc could not check. It unfolds to the reasons.
+// unchecked is the line that says what coordsvc could not check. The user can expand it to see the reasons.
 type unchecked struct {
 	Tone    tone
 	Facts   string
 	Reasons []notice
 }
 
-// maxNamedFacts is the number of facts that the folded line names.
+// maxNamedFacts is the maximum number of unchecked facts that the line names before it is expanded.
 const maxNamedFacts = 2
 
 // NeedsGrant reports whether a reason has a command that grants a missing permission.
 func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 
-// unchecked has one reason for all gaps that the same change closes. It returns nil without gaps.
+// unchecked builds the "Could not check" line from gaps, or returns nil if there is nothing to show. Gaps that have the
+// same cause, or that the same grant would fix, share one reason.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap *coordsvcv1.Gap) bool {
-		return gap.GetInSummary() && gap.GetMissingAcl() == nil // the summary has no command that grants a permission
+		// Drop a gap that the verdict's summary already reports, unless it needs an ACL, because the summary lacks the
+		// command that grants it.
+		return gap.GetInSummary() && gap.GetMissingAcl() == nil
 	})
 	if len(gaps) == 0 {
 		return nil
 	}
+
 	facts := factsOf(gaps)
 	u := &unchecked{Tone: unknown, Facts: strings.Join(facts[:min(len(facts), maxNamedFacts)], "; ")}
 	if more := len(facts) - maxNamedFacts; more > 0 {
@@ -37,6 +41,7 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	if slices.ContainsFunc(gaps, needsAttention) {
 		u.Tone = warn
 	}
+
 	var remedies []string
 	byRemedy := map[string][]*coordsvcv1.Gap{}
 	for _, gap := range gaps {
@@ -46,16 +51,17 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 		}
 		remedies, byRemedy[remedy] = appendNew(remedies, remedy), append(byRemedy[remedy], gap)
 	}
+
 	for _, remedy := range remedies {
 		same := byRemedy[remedy]
 		n := notice{Text: sentence(remedy), Command: commandsOf(same)}
-		if len(remedies) > 1 || len(facts) > maxNamedFacts { // otherwise the folded line has said it all
+		if len(remedies) > 1 || len(facts) > maxNamedFacts { // otherwise the collapsed line already names all facts
 			n.Lead = sentence(strings.Join(factsOf(same), "; ") + ":")
 		}
 		if remedy == grantTopics {
 			n.Command = p.grantOnTopics(same)
-			if slices.ContainsFunc(same, needsWildcard) { // other remedies have the warning of the service
-				n.Text += " " + lockout
+			if slices.ContainsFunc(same, needsWildcard) { // for other ACLs, the service's own text includes this warning
+				n.Text += " " + lockoutWarning
 			}
 		}
 		if n.Command != "" {
@@ -66,8 +72,9 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	return u
 }
 
-// needsAttention is false for facts that many healthy clusters never show. If trouble hides such a fact, the trouble
-// has a notice of its own.
+// needsAttention reports whether a gap deserves a warning icon. Gaps of the kinds SERVING and PARTITION_COUNT don't,
+// unless an ACL is missing, because many healthy clusters have them. If a real problem causes such a gap, that problem
+// gets its own notice.
 func needsAttention(gap *coordsvcv1.Gap) bool {
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil
@@ -75,7 +82,7 @@ func needsAttention(gap *coordsvcv1.Gap) bool {
 
 func needsWildcard(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl().GetResourceName() == "*" }
 
-// commandsOf returns the commands of the service, one per line.
+// commandsOf returns the distinct commands that the service suggests for the gaps, one per line.
 func commandsOf(gaps []*coordsvcv1.Gap) string {
 	var commands []string
 	for _, gap := range gaps {
@@ -86,7 +93,7 @@ func commandsOf(gaps []*coordsvcv1.Gap) string {
 	return strings.Join(commands, "\n")
 }
 
-// grantTopics names both permissions, because a verdict needs both.
+// grantTopics is the advice for missing topic ACLs. It names both permissions, because a verdict needs both.
 const grantTopics = "grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on each topic, even if it does not exist yet"
 
 func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
@@ -100,10 +107,10 @@ func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
 	return facts
 }
 
-// grantOnTopics returns one command for gaps that lack ACLs on topics.
+// grantOnTopics returns a single kafka-acls.sh command that grants the topic ACLs that are missing in all of the gaps.
 func (p *page) grantOnTopics(gaps []*coordsvcv1.Gap) string {
 	args := []string{"--operation", "DescribeConfigs"}
-	if n := slices.IndexFunc(gaps, needsWildcard); n >= 0 { // it covers the other topics
+	if n := slices.IndexFunc(gaps, needsWildcard); n >= 0 { // a wildcard ACL covers all other topics too
 		gaps = gaps[n : n+1]
 	}
 	for _, gap := range gaps {

@@ -14,9 +14,10 @@ import (
 
 var errUnreachable = status.Error(codes.Unavailable, "no broker has responded recently")
 
-// unreachable reports whether the cluster was known to fail when the page began. Right after a start, the error of
-// the cluster may be that of one dead address, while coordsvc is still connecting to the other brokers.
-func (p *page) unreachable() bool {
+// isUnreachable reports whether the cluster was already known to be unreachable when the page began. The cluster's last
+// error is not enough to tell. Right after coordsvc starts, that error may come from one dead address, while coordsvc is
+// still connecting to the other brokers.
+func (p *page) isUnreachable() bool {
 	hasFailed := !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil && !slices.ContainsFunc(p.brokers.GetBrokers(), mayRespond)
 	return hasFailed || p.brokers != nil && allDown(p.brokers)
 }
@@ -29,18 +30,19 @@ func allDown(list *coordsvcv1.ListBrokersResponse) bool {
 	return !slices.ContainsFunc(list.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetState() != coordsvcv1.BrokerState_BROKER_STATE_DOWN })
 }
 
-// invite returns the answer next to an empty form.
-func (p *page) invite(headline, text string) (*answer, error) {
-	if p.unreachable() {
+// emptyFormAnswer returns the answer that invites the user to fill in an empty form, or an error if the cluster is
+// unreachable.
+func (p *page) emptyFormAnswer(headline, text string) (*answer, error) {
+	if p.isUnreachable() {
 		return nil, errUnreachable
 	}
 	return &answer{
-		Headline: say(headline), Cause: text, invitation: true,
+		Headline: plainHeadline(headline), Cause: text, isEmptyForm: true,
 		LinksLabel: "You can also", Links: []link{{"see which brokers are safe to stop", p.Link("brokers")}, {"list all groups", p.Link("keys")}},
 	}, nil
 }
 
-// An addressList says what is wrong with each address of a cluster.
+// An addressList says what is wrong with each broker address of a cluster.
 type addressList struct {
 	Rows []addressRow
 	Try  fix
@@ -51,20 +53,23 @@ type addressRow struct {
 	Error                 mark
 }
 
-// addAddresses completes the answer for a call that got no response from Kafka.
+// addAddresses completes the answer for a call that got no response from Kafka, by listing each broker address with its
+// last error.
 func (p *page) addAddresses(a *answer) *answer {
 	now, err := p.listBrokers()
 	if err != nil {
 		now = p.brokers
 	}
+
 	if allDown(now) || !p.Cluster.GetReachable() {
-		a.status, a.Headline = status.Convert(errUnreachable), say("No broker"+p.In()+" is responding")
+		a.status, a.Headline = status.Convert(errUnreachable), plainHeadline("No broker"+p.In()+" is responding")
 		a.Cause = "coordsvc has not reached any broker since it started."
 		if last := p.Cluster.GetLastResponse(); last != nil {
-			a.Cause = "coordsvc last reached a broker at " + clock(last.AsTime()) + "."
+			a.Cause = "coordsvc last reached a broker at " + formatTime(last.AsTime()) + "."
 		}
 		a.Cause += " It keeps trying to connect."
 	}
+
 	a.Notices, a.Addresses = append(a.Notices, addressProblems(now)...), new(addressList)
 	var addrs []string
 	for _, b := range now.GetBrokers() {
@@ -74,6 +79,7 @@ func (p *page) addAddresses(a *answer) *answer {
 		a.Addresses.Rows = append(a.Addresses.Rows, newAddressRow(b))
 		addrs = append(addrs, address(b))
 	}
+
 	a.Addresses.Try = fix{
 		Title:   "Try it from your machine",
 		Text:    "Add --command-config if the brokers need TLS or a login. If the command works, the problem is between coordsvc and Kafka.",
@@ -88,7 +94,7 @@ func newAddressRow(b *coordsvcv1.Broker) addressRow {
 	row := addressRow{Address: address(b), Error: mark{warn, "No error yet"}, Check: "Check the broker's load, and any firewalls and network policies."}
 	if e := b.GetLastError(); e != nil && !b.GetReachable() {
 		row.Error, row.Check = mark{bad, sentence(e.GetCause())}, sentence(e.GetAdvice())
-		row.Tried = inWords(time.Since(e.GetTime().AsTime())) + " ago"
+		row.Tried = formatDuration(time.Since(e.GetTime().AsTime())) + " ago"
 	}
 	return row
 }

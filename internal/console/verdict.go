@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// This file has the parts that the answers of OkToStop and IsWhole share.
+// This file contains the code that the ok-to-stop screen and the start page share, because both show a verdict.
 
 type verdictRequest interface {
 	GetNodeIds() []int32
@@ -27,7 +27,7 @@ type verdictResponse interface {
 	GetWarnings() []string
 }
 
-// exceptionFlags returns the exceptions as the terminal takes them.
+// exceptionFlags returns the --ignore-* flags of the CLI that correspond to a request.
 func exceptionFlags(req verdictRequest) (flags []string) {
 	if topics := req.GetIgnoreTopics(); len(topics) > 0 {
 		flags = append(flags, shell.Flag("--ignore-topic", strings.Join(topics, ","))...)
@@ -44,7 +44,7 @@ func exceptionFlags(req verdictRequest) (flags []string) {
 	return flags
 }
 
-// verdictFlags returns the options of a request as the terminal takes them.
+// verdictFlags returns the CLI flags that correspond to the options of a request.
 func verdictFlags(req verdictRequest) []string {
 	if req.GetStrict() {
 		return append([]string{"--strict"}, exceptionFlags(req)...)
@@ -52,7 +52,7 @@ func verdictFlags(req verdictRequest) []string {
 	return exceptionFlags(req)
 }
 
-// verdictQuery returns a request as REST takes it.
+// verdictQuery returns a request as query parameters for the REST API.
 func (p *page) verdictQuery(req verdictRequest) url.Values {
 	params := p.query("nodeIds", req.GetNodeIds(), "ignoreBrokers", req.GetIgnoreBrokers())
 	params["hosts"] = req.GetHosts()
@@ -69,7 +69,8 @@ func (p *page) verdictQuery(req verdictRequest) url.Values {
 	return params
 }
 
-// addSummary adds everything that follows the cause: the effects, the action, the exceptions and the warnings.
+// addSummary adds the parts of a verdict that the page shows below the cause: the effects, the action to take, what was
+// ignored, and the warnings.
 func (a *answer) addSummary(resp verdictResponse) {
 	summary := resp.GetSummary()
 	a.Effects = summary.GetEffects()
@@ -78,7 +79,8 @@ func (a *answer) addSummary(resp verdictResponse) {
 		if last := summary.GetLastResort(); last != nil {
 			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 		}
-		if ignored := resp.GetIgnored().GetSummary(); ignored != "" { // the cause of a good answer names them
+		// Only a verdict with reasons needs this notice. Otherwise the summary already says what was ignored.
+		if ignored := resp.GetIgnored().GetSummary(); ignored != "" {
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
 		}
 	}
@@ -91,8 +93,9 @@ func (a *answer) addWarnings(warnings []string) {
 	}
 }
 
-// raiseAction moves the action right under the headline, so that a phone shows it on the first screen.
-func (a *answer) raiseAction(action string) {
+// moveActionUp moves the recommended action out of the fix box to just below the headline, so that it is visible on a
+// phone without scrolling.
+func (a *answer) moveActionUp(action string) {
 	if a.Fix == nil {
 		return
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// exactText is the value of a form field. It keeps its invisible characters, because the browser sends it back.
+// exactText is the value of a form field, which visible leaves unchanged. The value must keep its invisible characters,
+// because the browser sends it back.
 type exactText string
 
 func exact(text string) exactText { return exactText(text) }
@@ -27,12 +28,13 @@ func visible(value any) any {
 	return wholeName(text).String()
 }
 
-// addVisible appends "| visible" to every action that writes a value, so that no template can forget it.
-// html/template adds its own escapes in the same way, and later.
+// addVisible appends "| visible" to every template action that writes a value, so that no template can forget it.
+// html/template later appends its own escaping functions in the same way, so they run after visible.
 func addVisible(list *parse.ListNode) {
 	if list == nil {
 		return
 	}
+
 	for _, node := range list.Nodes {
 		var branch parse.BranchNode
 		switch node := node.(type) {
@@ -48,6 +50,7 @@ func addVisible(list *parse.ListNode) {
 		case *parse.WithNode:
 			branch = node.BranchNode
 		}
+
 		addVisible(branch.List)
 		addVisible(branch.ElseList)
 	}

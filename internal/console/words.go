@@ -13,11 +13,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// A keyKind has the words for one type of keys.
+// A keyKind holds the wording for one key type.
 type keyKind struct {
 	Type       coordsvcv1.KeyType
 	Noun, Hint string
-	aclOption  string // of kafka-acls.sh; empty if ACLs do not name such keys
+	aclOption  string // the kafka-acls.sh option for this key type; empty if ACLs can't name such keys
 }
 
 var (
@@ -35,7 +35,8 @@ func kindOf(t coordsvcv1.KeyType) *keyKind {
 
 func (k *keyKind) count(n int) string { return english.Count(n, k.Noun) }
 
-// sentence turns a message of the API into a sentence. It keeps the case of a name at its start.
+// sentence turns a message from the API into a sentence, with a capital letter and a final period. It doesn't capitalize
+// a first word that looks like a name, such as coordsvc or a host.
 func sentence(message string) string {
 	first, _, _ := strings.Cut(message, " ")
 	if first != "coordsvc" && strings.Trim(first, "abcdefghijklmnopqrstuvwxyz") == "" {
@@ -70,7 +71,7 @@ func linkManual(message string) (parts []link) {
 	return append(parts, link{Text: message[end:]})
 }
 
-// maxNamedBrokers is the number of brokers above which a sentence counts them.
+// maxNamedBrokers is the maximum number of brokers that a sentence names. If there are more, it gives only their number.
 const maxNamedBrokers = 4
 
 func nameBrokers(nodes []int32) string {
@@ -88,7 +89,7 @@ func brokersAre(nodes []int32, state string) string {
 	return sentence(english.Brokers(nodes) + english.Form(len(nodes), " is ", " are ") + state)
 }
 
-func inWords(d time.Duration) string {
+func formatDuration(d time.Duration) string {
 	switch {
 	case d < time.Second:
 		return fmt.Sprintf("%d ms", d.Milliseconds())
@@ -99,8 +100,8 @@ func inWords(d time.Duration) string {
 	}
 }
 
-// clock returns a time, with its date if it is not recent.
-func clock(t time.Time) string {
+// formatTime formats t as a time of day in UTC, and adds the date if t is more than 12 hours ago.
+func formatTime(t time.Time) string {
 	if time.Since(t) > 12*time.Hour {
 		return t.UTC().Format("15:04:05 UTC on 2 January")
 	}
@@ -128,7 +129,7 @@ func decimals(numbers []int32) []string {
 	return texts
 }
 
-// atLeast returns a number that may be too low.
+// atLeast formats a count. If the count is incomplete, the result is "≥ n", or "unknown" if n is 0.
 func atLeast(n int, incomplete bool) string {
 	switch {
 	case !incomplete:
