@@ -5,10 +5,10 @@ import (
 	"sync"
 )
 
-// bufferPool keeps buffers of 2^i bytes for messages.
+// bufferPool reuses message buffers. bySize[i] holds the buffers with a capacity of 2^i bytes.
 type bufferPool struct{ bySize [21]sync.Pool }
 
-// Buffers lends the buffers for gRPC messages.
+// Buffers is the pool of buffers for gRPC messages.
 var Buffers bufferPool
 
 // Get implements [mem.BufferPool]. The buffer may contain old data.

@@ -1,6 +1,6 @@
-// Package apicodec encodes the messages of the API as JSON and as protobuf. REST, the console and
-// the terminal write the same JSON.
+// Package apicodec encodes the messages of the API as JSON and as protobuf. REST, the console and the CLI all use it, so
+// they write the same JSON.
 //
-// It writes the responses to lookups by hand, because they can be long. A new field in such a
-// response goes into json.go and protobuf.go.
+// Responses to lookups can be long, so they have hand-written encoders that avoid reflection. If you add a field to such
+// a response, also add it to json.go and protobuf.go.
 package apicodec

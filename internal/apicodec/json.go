@@ -12,19 +12,20 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// jsonOut writes zero values, so that a caller reads "failed": 0, but no null.
+// jsonOut includes fields with zero values, so that a caller sees "failed": 0. It omits unset messages instead of
+// writing null.
 var jsonOut = protojson.MarshalOptions{EmitDefaultValues: true}
 
-// MarshalJSON returns m in the JSON of REST responses, without a newline at the end.
-// The same message always gives the same text. protojson alone adds random spaces.
+// MarshalJSON encodes m as JSON in the format of REST responses, without a trailing newline. The same message always
+// gives the same text, which is not true of protojson, because it adds random spaces.
 func MarshalJSON(m proto.Message) ([]byte, error) {
-	if text, ok := appendAnswer(make([]byte, 0, answerSize(m)), m); ok {
+	if text, ok := appendLookupJSON(make([]byte, 0, estimateJSONSize(m)), m); ok {
 		return text, nil
 	}
 	return marshalAny(m)
 }
 
-// marshalAny is MarshalJSON by protojson.
+// marshalAny encodes any message with protojson, and removes the spaces.
 func marshalAny(m proto.Message) ([]byte, error) {
 	loose, err := jsonOut.Marshal(m)
 	if err != nil {
@@ -37,14 +38,14 @@ func marshalAny(m proto.Message) ([]byte, error) {
 	return tight.Bytes(), nil
 }
 
-// protojson takes about 75 ms and 160,000 allocations for a response with 10,000 results,
-// twenty times as much as protobuf. So we write the responses to lookups by hand, with the
-// same bytes as protojson (jsonOut, compacted). A fuzz test compares them, and another test
-// fails if a field is missing here. protojson writes all other messages, and text that is
-// not UTF-8.
+// protojson takes about 75 ms and 160,000 allocations for a response with 10,000 results, twenty times as much as
+// protobuf. So the code below encodes the responses to lookups by hand, and produces the same bytes as marshalAny. A
+// fuzz test compares the two, and another test fails if a field is missing here. All other messages, and responses that
+// contain invalid UTF-8, are left to marshalAny.
 
-// appendAnswer appends m as JSON. If it does not know the type, it returns dst and false.
-func appendAnswer(dst []byte, m proto.Message) (_ []byte, ok bool) {
+// appendLookupJSON appends a lookup's response, or a single result, as JSON. It returns dst and false if m has another
+// type, or contains invalid UTF-8.
+func appendLookupJSON(dst []byte, m proto.Message) (_ []byte, ok bool) {
 	w := jsonWriter{buf: dst}
 	switch m := m.(type) {
 	case *coordsvcv1.FindCoordinatorsResponse:
@@ -62,23 +63,24 @@ func appendAnswer(dst []byte, m proto.Message) (_ []byte, ok bool) {
 	return w.buf, true
 }
 
-// resultSize is the approximate size of a result in JSON, without its key.
-const resultSize = 160
+// jsonResultSize is the approximate size of a result in JSON, without its key.
+const jsonResultSize = 160
 
-// answerSize estimates the size of m in JSON, so that a long response needs one allocation.
-func answerSize(m proto.Message) int {
+// estimateJSONSize estimates the size of m in JSON, so that a long response needs only one allocation.
+func estimateJSONSize(m proto.Message) int {
 	resp, ok := m.(*coordsvcv1.FindCoordinatorsResponse)
 	if !ok {
-		return 2 * resultSize
+		return 2 * jsonResultSize
 	}
-	size := resultSize
+	size := jsonResultSize
 	for _, r := range resp.GetResults() {
-		size += resultSize + len(r.GetKey()) + len(r.GetError().GetMessage())
+		size += jsonResultSize + len(r.GetKey()) + len(r.GetError().GetMessage())
 	}
 	return size
 }
 
-// jsonWriter appends JSON to buf. The comma before a member is part of its name.
+// jsonWriter appends JSON to buf. The name argument of its methods is written as it is, so it includes the punctuation,
+// as in `,"host":`.
 type jsonWriter struct {
 	buf     []byte
 	notUTF8 bool
@@ -147,7 +149,7 @@ func (w *jsonWriter) result(m *coordsvcv1.CoordinatorResult) {
 	w.raw(`}`)
 }
 
-// explanation leaves the work to protojson: explained answers are rare and short.
+// explanation encodes m with protojson, which is fast enough, because responses with explanations are rare and short.
 func (w *jsonWriter) explanation(m *coordsvcv1.Explanation) {
 	text, err := marshalAny(m)
 	w.notUTF8 = w.notUTF8 || err != nil

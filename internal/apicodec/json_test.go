@@ -15,7 +15,7 @@ import (
 func requireAsProtojson(t *testing.T, m proto.Message) {
 	t.Helper()
 	want, err := marshalAny(m)
-	got, ok := appendAnswer([]byte("before "), m)
+	got, ok := appendLookupJSON([]byte("before "), m)
 	if err != nil { // text that is not UTF-8
 		require.False(t, ok)
 		require.Equal(t, "before ", string(got))

@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// Protobuf encodes and decodes protobuf like gRPC's own codec, with two differences: it writes
-// long responses without reflection, and does not clear buffers before use. Together they
-// save a quarter of a call with a thousand keys (docs/adr/0008-long-answers-by-hand.md).
+// Protobuf is a gRPC codec that differs from the default codec in two ways: it writes long responses without reflection,
+// and it does not clear buffers before use. With protobuf-go's encoder, a call with 10,000 keys takes about a quarter
+// more CPU time (docs/adr/0008-long-answers-by-hand.md).
 type Protobuf struct{}
 
 // Name implements [encoding.CodecV2].
@@ -23,12 +23,12 @@ func (Protobuf) Name() string { return "proto" }
 
 // Marshal implements [encoding.CodecV2].
 func (Protobuf) Marshal(v any) (mem.BufferSlice, error) {
-	if isRare(v) {
+	if hasRareFields(v) {
 		return marshalAnyProto(v)
 	}
 	switch m := v.(type) {
 	case *coordsvcv1.FindCoordinatorsResponse:
-		b := Buffers.Get(encodedSize(m))
+		b := Buffers.Get(estimateProtoSize(m))
 		w := protoWriter{buf: (*b)[:0]}
 		w.findResponse(m)
 		*b = w.buf
@@ -54,8 +54,9 @@ func marshalAnyProto(v any) (mem.BufferSlice, error) {
 	return mem.BufferSlice{mem.SliceBuffer(b)}, nil
 }
 
-// isRare reports whether v has explanations, a warning or a hint. The encoder leaves such a response to protobuf.
-func isRare(v any) bool {
+// hasRareFields reports whether v is a FindCoordinatorsResponse with an explanation, a warning or a hint. protoWriter
+// doesn't write those fields, so Marshal leaves such a response to proto.Marshal.
+func hasRareFields(v any) bool {
 	m, ok := v.(*coordsvcv1.FindCoordinatorsResponse)
 	isRareResult := func(r *coordsvcv1.CoordinatorResult) bool {
 		return r != nil && (r.Explanation != nil || r.Warning != nil)
@@ -71,30 +72,31 @@ func (Protobuf) Unmarshal(data mem.BufferSlice, v any) error {
 	}
 	b := data.MaterializeToBuffer(&Buffers)
 	defer b.Free()
-	return proto.Unmarshal(b.ReadOnlyData(), m) // which copies the strings
+	return proto.Unmarshal(b.ReadOnlyData(), m) // Unmarshal copies the strings, so the buffer can be freed
 }
 
-// rowSize is the approximate size of a result in protobuf, without its key.
-const rowSize = 80
+// protoResultSize is the approximate size of a result in protobuf, without its key.
+const protoResultSize = 80
 
-// encodedSize estimates the size of a response. A buffer that is too small grows, and does
-// not return to the pool.
-func encodedSize(m *coordsvcv1.FindCoordinatorsResponse) int {
-	size := rowSize
+// estimateProtoSize estimates the encoded size of a response. If the estimate is too low, the buffer has to grow, and
+// may then be lost to the pool.
+func estimateProtoSize(m *coordsvcv1.FindCoordinatorsResponse) int {
+	size := protoResultSize
 	for _, row := range m.GetResults() {
-		size += rowSize + len(row.GetKey()) + len(row.GetError().GetMessage())
+		size += protoResultSize + len(row.GetKey()) + len(row.GetError().GetMessage())
 	}
 	return size
 }
 
-// protoWriter appends protobuf to buf, with the same bytes as protobuf-go. A test fails if
-// it lacks a field of coordinators.proto.
+// protoWriter appends protobuf to buf, and produces the same bytes as protobuf-go. A test fails if coordinators.proto
+// gets a field that this encoder doesn't know.
 type protoWriter struct {
 	buf     []byte
 	notUTF8 bool
 }
 
-// The wire types in the tag of a field. The tag has one byte for the numbers up to 15.
+// These are protobuf's wire types. A field's tag is its number<<3 | its wire type, which fits into one byte for field
+// numbers up to 15.
 const (
 	varint = 0
 	sized  = 2 // strings and messages, which start with their length
@@ -112,7 +114,7 @@ func (w *protoWriter) result(row *coordsvcv1.CoordinatorResult) {
 	w.string(1<<3|sized, row.GetKey())
 	w.int32(4<<3|varint, row.GetApiVersion())
 	w.string(5<<3|sized, row.GetAnsweredBy())
-	switch outcome := row.GetOutcome().(type) { // at the end, as in protobuf-go
+	switch outcome := row.GetOutcome().(type) { // protobuf-go also writes the oneof last
 	case *coordsvcv1.CoordinatorResult_Coordinator:
 		w.coordinator(outcome.Coordinator)
 	case *coordsvcv1.CoordinatorResult_Error:
@@ -138,8 +140,8 @@ func (w *protoWriter) lookupError(e *coordsvcv1.LookupError) {
 	w.end(begin)
 }
 
-// begin starts a message with one byte for its length. end writes the length, and moves the
-// message if the length needs more bytes.
+// begin starts a nested message, leaves one byte for its length, and returns the offset to pass to end. end writes the
+// length, and moves the message if the length needs more bytes.
 func (w *protoWriter) begin(tag byte) (begin int) {
 	w.buf = append(w.buf, tag, 0)
 	return len(w.buf)
@@ -158,7 +160,7 @@ func (w *protoWriter) end(begin int) {
 	protowire.AppendVarint(w.buf[:begin-1], uint64(size))
 }
 
-// string omits the empty string, as varint omits zero.
+// string writes a string field. It omits an empty string, just as varint omits zero.
 func (w *protoWriter) string(tag byte, s string) {
 	if s == "" {
 		return
@@ -168,7 +170,7 @@ func (w *protoWriter) string(tag byte, s string) {
 	w.buf = append(protowire.AppendVarint(w.buf, uint64(len(s))), s...)
 }
 
-// int32 writes a negative number as an int64, in ten bytes.
+// int32 writes an int32 field. As protobuf requires, a negative number is extended to 64 bits, so it takes ten bytes.
 func (w *protoWriter) int32(tag byte, v int32) {
 	w.varint(tag, uint64(int64(v))) // protobuf uses two's complement
 }

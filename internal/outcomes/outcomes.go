@@ -1,4 +1,5 @@
-// Package outcomes chooses the outcomes of a stop that the command and the console show.
+// Package outcomes chooses which outcomes of an ok-to-stop response to show, so that the CLI and the console agree. An
+// outcome is a set of coordinator partitions that stopping the brokers would affect in the same way.
 package outcomes
 
 import (
@@ -7,8 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// Shown returns all outcomes of a safe stop that keeps the quorum. Otherwise it returns only those that fail, because the
-// next leader may be down, or Kafka may be unable to elect it.
+// Shown returns the outcomes to show. If the stop is safe and keeps the controller quorum, that is all of them.
+// Otherwise it is only the outcomes in which keys lose their coordinator or can't commit. The rest could promise too
+// much, because the next leader may be down, or Kafka may be unable to elect it.
 func Shown(resp *coordsvcv1.OkToStopResponse) []*coordsvcv1.StopOutcome {
 	if resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE && !resp.GetBreaksQuorum() {
 		return resp.GetOutcomes()
