@@ -5,23 +5,24 @@ const (
 	iamTokenHandler = "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler"
 )
 
-// aws translates the options of Amazon's library in a login module. Without them, coordsvc would
-// log in as someone else.
+// aws translates the login module options of Amazon's MSK IAM library. They choose the profile and the role, so ignoring
+// them would make coordsvc log in as someone else.
 func (t *translator) aws(module string) {
 	const aws = "kafka.sasl.aws."
 	t.jaas(module)
-	profile := t.value(aws+"profile", option("awsProfileName"))
-	role := t.value(aws+"role-arn", option("awsRoleArn"))
-	t.value(aws+"role-session-name", option("awsRoleSessionName"))
-	t.value(aws+"role-external-id", option("awsRoleExternalId"))
-	t.value(aws+"sts-region", option("awsStsRegion"))
+	profile := t.setValue(aws+"profile", option("awsProfileName"))
+	role := t.setValue(aws+"role-arn", option("awsRoleArn"))
+	t.setValue(aws+"role-session-name", option("awsRoleSessionName"))
+	t.setValue(aws+"role-external-id", option("awsRoleExternalId"))
+	t.setValue(aws+"sts-region", option("awsStsRegion"))
 	if role && t.has(option("awsRoleAccessKeyId")) && t.has(option("awsRoleSecretAccessKey")) {
-		t.value(aws+"role-access-key-id", option("awsRoleAccessKeyId"))
-		t.text(aws+"role-secret-access-key-file", option("awsRoleSecretAccessKey"))
-		t.text(aws+"role-session-token-file", option("awsRoleSessionToken"))
+		t.setValue(aws+"role-access-key-id", option("awsRoleAccessKeyId"))
+		t.setInline(aws+"role-secret-access-key-file", option("awsRoleSecretAccessKey"))
+		t.setInline(aws+"role-session-token-file", option("awsRoleSessionToken"))
 	}
 	if profile || role {
-		t.find(option("awsAddDefaultProviders")) // coordsvc then never falls back to other credentials
+		// Only mark the option as used: with a profile or a role, coordsvc never falls back to other credentials.
+		t.find(option("awsAddDefaultProviders"))
 	}
 	if profile && role {
 		t.warn(t.entries[option("awsProfileName")], "coordsvc logs in as the role of awsRoleArn, but Java's client tries the profile first; remove one of them so that both use the same identity")

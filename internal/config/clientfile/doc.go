@@ -3,11 +3,18 @@
 // Kafka's tools take as --command-config, and those of librdkafka and kcat. ReadJAAS reads the
 // Kerberos login in a JAAS file.
 //
-// It ignores settings that a lookup does not need. A login that coordsvc does not support is an
-// error. Any other setting of TLS or of the login that the translation does not use gets a
-// warning (unused.go), and so does a value that looks like a mistake (doubts.go).
+// It ignores configs that a lookup doesn't need, but a login that coordsvc doesn't support is an error. Any other TLS or
+// login config that goes unused gets a warning (unused.go), and so does a value that looks like a mistake (doubts.go).
 //
-// Secrets and certificates in the file stay there. For a password, Read returns the setting
-// kafka.sasl.password-file with the path of the file itself. Whoever opens that path gets the
+// Secrets and certificates that are written in the file itself are not copied into the settings. For a password, Read
+// sets kafka.sasl.password-file to the path of the properties file. The code that opens that path later gets the
 // password from File.Text, so a changed password needs no restart.
+//
+// # Terms
+//
+//   - An entry is a name and its value as the file has them. The translator turns entries into settings.
+//   - A login is the SASL configuration of a client.
+//   - An option is a name=value pair of the login module in sasl.jaas.config. Options become entries too.
+//   - A reference is a placeholder such as ${file:PATH:KEY}, which one of Kafka's config providers resolves.
+//   - A dialect is the syntax of either the Java client or librdkafka.
 package clientfile

@@ -12,12 +12,12 @@ var (
 	nextSetting  = regexp.MustCompile(`(bootstrap\.servers|client\.id|security\.protocol|(sasl|ssl)\.[a-z.]+)\s*=`)
 )
 
-// doubtAbout returns the likely mistake in a value that we use, or "". Kafka's clients use such a
-// value as it is, and so do we.
+// doubtAbout returns a warning if an entry's value looks like a mistake, or "". It is only a warning, because Kafka's
+// clients use such a value as it is, and so does coordsvc.
 func doubtAbout(e entry) string {
 	isPath := strings.HasSuffix(e.key, ".location")
 	switch {
-	case e.key == jaasConfig && !e.lostBackslash: // we look at each option
+	case e.key == jaasConfig && !e.lostBackslash: // its options are checked one by one
 		return ""
 	case e.lostBackslash && isPath:
 		return "the path has lost its backslashes; write / in their place"

@@ -13,36 +13,38 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// This file has the translator's steps: it finds an entry, gives a setting, or reports a mistake.
+// This file has the translator's basic operations: finding an entry, producing a setting, and reporting a mistake.
 
 const jaasConfig = "sasl.jaas.config"
 
-// optionPrefix begins the names under which the options of the login module are entries. No name in
-// a file has a blank.
+// optionPrefix is prepended to the name of a login module's option to store it as an entry. It contains spaces, so it
+// can't collide with a name in the file.
 const optionPrefix = jaasConfig + " option "
 
 func option(name string) string { return optionPrefix + name }
 
-// find returns the first of the entries that has a value, and marks it as used. Later entries count
-// as used only if they have the same value.
+// find returns the first of the named entries that has a value, with its references resolved, and marks it as used. The
+// other named entries count as used only if they have the same value.
 func (t *translator) find(names ...string) (entry, bool) {
 	i := slices.IndexFunc(names, t.has)
 	if i < 0 {
 		return entry{}, false
 	}
+
 	written := t.entries[names[i]]
 	for _, name := range names {
 		t.used[name] = t.used[name] || t.entries[name].value == written.value
 	}
+
 	e := written
-	if e.invalid {
+	if e.badEscape {
 		t.fail(e, `it has a \u without four hexadecimal digits; write each backslash twice`)
 	}
-	if !strings.HasPrefix(e.key, optionPrefix) { // the login is resolved as a whole
+	if !strings.HasPrefix(e.key, optionPrefix) { // an option was already resolved as part of sasl.jaas.config
 		e = t.resolve(e)
 	}
 	if runsIntoSecret(e) {
-		t.fail(e, runsOn)
+		t.fail(e, runsIntoSecretReason)
 	}
 	if doubt := doubtAbout(e); doubt != "" {
 		t.warn(e, "%s", doubt)
@@ -52,7 +54,8 @@ func (t *translator) find(names ...string) (entry, bool) {
 
 func (t *translator) has(name string) bool { return t.entries[name].value != "" }
 
-// fail reports the first mistake of an entry. Later ones often follow from it.
+// fail records a mistake in an entry. It keeps only the first mistake of each entry, because later ones often follow
+// from it.
 func (t *translator) fail(at entry, format string, args ...any) {
 	key := cmp.Or(at.variable, at.key)
 	if len(t.mistakes) < maxMessages && !slices.ContainsFunc(t.mistakes, func(earlier *Error) bool { return earlier.Key == key }) {
@@ -60,7 +63,7 @@ func (t *translator) fail(at entry, format string, args ...any) {
 	}
 }
 
-// maxMessages is more than the clients have settings for TLS and for one login.
+// maxMessages limits the number of mistakes, and of warnings. No real client file has this many TLS and login configs.
 const maxMessages = 100
 
 func (t *translator) warn(at entry, format string, args ...any) {
@@ -69,36 +72,38 @@ func (t *translator) warn(at entry, format string, args ...any) {
 	}
 }
 
-func (t *translator) give(path, value string, from entry) {
+func (t *translator) set(path, value string, from entry) {
 	key := strings.TrimPrefix(from.key, jaasConfig+" ")
 	t.file.Settings = append(t.file.Settings, Setting{Path: path, Value: value, Key: key, Line: from.line, Variable: from.variable})
 }
 
-// The next three functions give a setting the first of the named entries, and report whether there is one.
+// The next three functions translate the first of the named entries to the setting at path. They report whether there
+// was such an entry.
 
-func (t *translator) value(path string, names ...string) bool {
+func (t *translator) setValue(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if ok {
-		t.give(path, e.value, e)
+		t.set(path, e.value, e)
 	}
 	return ok
 }
 
-// text is for a secret or a certificate in the file itself. path is that of the setting for its file.
-func (t *translator) text(path string, names ...string) bool {
+// setInline translates a secret or a certificate that is written inline. It points the file setting at path to the
+// properties file itself, and keeps the value for File.Text.
+func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {
 		t.file.texts[path] = e.value
-		t.give(path, t.path, e)
+		t.set(path, t.path, e)
 	}
 	return ok
 }
 
-// location is for the path of a file. It begins at the working directory, as with Kafka's clients.
-func (t *translator) location(path string, names ...string) bool {
+// setLocation translates the path of a file. As in Kafka's clients, a relative path starts at the working directory.
+func (t *translator) setLocation(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if ok {
-		t.give(path, absolute(e.value), e)
+		t.set(path, absolute(e.value), e)
 	}
 	return ok
 }
@@ -111,9 +116,9 @@ func absolute(path string) string {
 	return path
 }
 
-// usable returns the content of the file that an entry names. Earlier releases ignored these
-// entries, and their files must keep loading. So a missing file gets only a warning.
-func (t *translator) usable(e entry) ([]byte, bool) {
+// readOptionalFile returns the content of the file that an entry names. An unreadable file gets only a warning, so that
+// the rest of the properties file still loads. A file that is too large is a mistake.
+func (t *translator) readOptionalFile(e entry) ([]byte, bool) {
 	path := absolute(e.value)
 	content, err := reload.Read(path)
 	switch {

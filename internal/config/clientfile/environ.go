@@ -10,7 +10,8 @@ import (
 // oauth.client.id, the library takes OAUTH_CLIENT_ID, then the variable oauth.client.id, and only
 // then the option in the file.
 
-// strimziOptions are the options that decide who logs in or whom we trust, besides the extensions.
+// strimziOptions lists the options that decide who logs in, or which server is trusted. The SASL extensions matter too,
+// but their names vary, so they are found by the prefix strimziExtension.
 var strimziOptions = []string{
 	"oauth.token.endpoint.uri", "oauth.client.id", "oauth.client.secret", "oauth.scope", "oauth.audience",
 	"oauth.access.token", "oauth.access.token.location", "oauth.refresh.token", "oauth.refresh.token.location",
@@ -28,8 +29,8 @@ type Variable struct {
 	option, value string
 }
 
-// Variables returns the variables that change the login for the client of this file. environ has
-// the form of os.Environ.
+// Variables returns the environment variables that would change the login if Strimzi's client read this file. environ
+// has the form of os.Environ.
 func (f *File) Variables(environ []string) []Variable {
 	set := make(map[string]string)
 	for _, variable := range environ {
@@ -42,16 +43,19 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Only for the check of the host name is an empty value not the same as none.
+		// Keep a variable if it differs from the file, unless the file doesn't set the option and the variable only asks
+		// for what coordsvc does anyway. An empty value is the same as an unset option, except for the endpoint
+		// identification algorithm, where it turns off the host name check.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
-			(f.overridable[option] != "" || !slices.Contains(asWeDo[option], strings.ToLower(value))) {
+			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})
 		}
 	}
 	return found
 }
 
-// useVariables puts the variables in the place of the options, if the file has Strimzi's handler.
+// useVariables overrides options with t.variables, and records which options can be overridden. It does nothing unless
+// the file uses Strimzi's callback handler.
 func (t *translator) useVariables() {
 	if !t.isStrimzi() {
 		return

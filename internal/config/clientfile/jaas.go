@@ -11,7 +11,8 @@ type login struct {
 	class   string
 	options map[string]string
 	written map[string]string // the values of the options with their quotes and escapes
-	// remaining is the number of bytes from the class to the end of the text.
+	// remaining is the number of bytes from the class name to the end of the text. ReadJAAS computes the line number
+	// from it.
 	remaining int
 }
 
@@ -20,15 +21,15 @@ var className = regexp.MustCompile(`^[A-Za-z_$][\w$]*(\.[A-Za-z_$][\w$]*)+$`)
 // parseJAAS reads CLASS FLAG name=value ... ; as Kafka does. Its errors never quote the text,
 // which contains the password.
 //
-// Kafka cuts or refuses a value without quotes if it has other characters than letters, digits,
-// "-", "_", "$" and ".". We read the whole value.
+// Kafka truncates or rejects an unquoted value that contains anything but letters, digits, "-", "_", "$" and ".".
+// parseJAAS is more lenient, and reads the whole value.
 func parseJAAS(text string) (*login, error) {
 	s := &jaasScanner{rest: text}
 	if strings.HasPrefix(strings.TrimSpace(text), `"`) || strings.HasPrefix(strings.TrimSpace(text), "'") {
 		return nil, errors.New("remove the quotes around the whole value")
 	}
 	found, err := s.module()
-	if err == nil && s.next() != 0 {
+	if err == nil && s.peek() != 0 {
 		return nil, errors.New("there is text after the semicolon; put a value that contains a semicolon in quotes, and give only one login module")
 	}
 	return found, err
@@ -36,15 +37,16 @@ func parseJAAS(text string) (*login, error) {
 
 // module reads one login module with its semicolon.
 func (s *jaasScanner) module() (*login, error) {
-	s.next()
+	s.peek()
 	remaining := len(s.rest)
 	class, err := s.word()
 	switch {
 	case err != nil:
 		return nil, err
-	case s.next() == '{' || strings.HasSuffix(class, "{"):
+	case s.peek() == '{' || strings.HasSuffix(class, "{"):
 		return nil, errors.New("give only the login module, without the name and the braces around it")
 	}
+
 	flag, err := s.word()
 	if err != nil {
 		return nil, err
@@ -57,9 +59,10 @@ func (s *jaasScanner) module() (*login, error) {
 	if !className.MatchString(class) { // it may be a misplaced password
 		return nil, errors.New("it does not begin with the class of a login module")
 	}
+
 	found := &login{class: class, options: make(map[string]string), written: make(map[string]string), remaining: remaining}
 	for {
-		switch s.next() {
+		switch s.peek() {
 		case ';':
 			s.rest = s.rest[1:]
 			return found, nil
@@ -79,11 +82,11 @@ func (s *jaasScanner) module() (*login, error) {
 // jaasScanner reads the text from left to right.
 type jaasScanner struct {
 	rest    string
-	written string // the value of the last option, as it stands in the text
+	written string // the value of the last option, with its quotes and escapes
 }
 
-// next skips blanks and comments, and returns the next byte, or 0 at the end.
-func (s *jaasScanner) next() byte {
+// peek skips whitespace and comments, and returns the next byte, or 0 at the end.
+func (s *jaasScanner) peek() byte {
 	for {
 		s.rest = strings.TrimLeft(s.rest, " \t\r\n\f")
 		switch {
@@ -101,7 +104,7 @@ func (s *jaasScanner) next() byte {
 
 // skip consumes the next byte if it is c, and reports whether it was.
 func (s *jaasScanner) skip(c byte) bool {
-	if s.next() != c {
+	if s.peek() != c {
 		return false
 	}
 	s.rest = s.rest[1:]
@@ -110,7 +113,7 @@ func (s *jaasScanner) skip(c byte) bool {
 
 // word returns the text up to the next blank or semicolon, or the text in quotes.
 func (s *jaasScanner) word() (string, error) {
-	if c := s.next(); c == '"' || c == '\'' {
+	if c := s.peek(); c == '"' || c == '\'' {
 		return s.quoted(c)
 	}
 	end := strings.IndexAny(s.rest, "; \t\r\n\f")
@@ -128,19 +131,19 @@ func (s *jaasScanner) option() (name, value string, err error) {
 		return "", "", errors.New("an option is not name=value; put a value that contains spaces or quotes in quotes")
 	}
 	name, s.rest = s.rest[:end], s.rest[end:]
-	if s.next() != '=' {
+	if s.peek() != '=' {
 		return "", "", errors.New("an option is not name=value; put a value that contains spaces in quotes")
 	}
 	s.rest = s.rest[1:]
-	s.next()
+	s.peek()
 	before := s.rest
 	value, err = s.word()
 	s.written = before[:len(before)-len(s.rest)]
 	return name, value, err
 }
 
-// escapes are the characters that have another meaning after a backslash. Any other character
-// stands for itself.
+// escapes maps the letter after a backslash to the control character that it stands for. Any other character after a
+// backslash stands for itself.
 var escapes = map[byte]byte{'a': 7, 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t', 'v': 11}
 
 // quoted reads a text in quotes with the escapes of Java's StreamTokenizer.
@@ -158,6 +161,7 @@ func (s *jaasScanner) quoted(quote byte) (string, error) {
 			text.WriteByte(c)
 			continue
 		}
+
 		i++
 		c = s.rest[i]
 		if c >= '0' && c <= '7' {
@@ -174,7 +178,8 @@ func (s *jaasScanner) quoted(quote byte) (string, error) {
 	return "", errors.New("the quotes are not closed")
 }
 
-// octal returns the character of up to three octal digits, at most \377, and the number of digits.
+// octal decodes an octal escape of up to three digits, at most \377. It returns the character and the number of digits
+// used.
 func octal(digits string) (code rune, length int) {
 	most := 2
 	if digits[0] <= '3' {

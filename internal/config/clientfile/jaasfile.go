@@ -16,10 +16,11 @@ const clientBlock = "KafkaClient"
 func ReadJAAS(content []byte) (*File, []*Error) {
 	text, err := decode(content)
 	if err != nil {
-		return nil, notText(err)
+		return nil, decodeMistakes(err)
 	}
 	text = lineEnds.Replace(text)
 	lineAt := func(remaining int) int { return 1 + strings.Count(text[:len(text)-remaining], "\n") }
+
 	s := &jaasScanner{rest: text}
 	modules, err := s.clientModules()
 	if err != nil {
@@ -28,10 +29,11 @@ func ReadJAAS(content []byte) (*File, []*Error) {
 	if modules == nil {
 		return nil, []*Error{{Reason: "has no block " + clientBlock + " { ... }; with a login module"}}
 	}
-	isKerberos := func(module *login) bool { return endsInOne(module.class, []string{sunModule, ibmModule}) }
+
+	isKerberos := func(module *login) bool { return hasAnySuffix(module.class, []string{sunModule, ibmModule}) }
 	chosen := max(0, slices.IndexFunc(modules, isKerberos))
 	module := entry{key: clientBlock, line: lineAt(modules[chosen].remaining)}
-	t := &translator{entries: make(map[string]entry), used: make(map[string]bool), inEffect: ofLogin}
+	t := &translator{entries: make(map[string]entry), used: make(map[string]bool), activePrefixes: loginPrefixes}
 	switch {
 	case !isKerberos(modules[chosen]):
 		t.fail(module, "the login module %s is not supported in a JAAS file, which is only for Kerberos; put it into %s of kafka.properties-file",
@@ -43,16 +45,17 @@ func ReadJAAS(content []byte) (*File, []*Error) {
 		t.addOptions(modules[chosen], module.line)
 		t.kerberosModule(module)
 		t.serviceName()
-		t.give("kafka.sasl.mechanism", "GSSAPI", module)
-		t.warnAboutEntries(notObeyed)
+		t.set("kafka.sasl.mechanism", "GSSAPI", module)
+		t.warnAboutEntries(unsupportedReason)
 	}
+
 	for _, message := range slices.Concat(t.mistakes, t.file.Warnings) {
 		message.Key = strings.Replace(message.Key, jaasConfig, clientBlock, 1)
 	}
 	return &t.file, t.mistakes
 }
 
-// expandProperties replaces the properties of Java that people use in the paths of a JAAS file.
+// expandProperties expands the Java system properties that are common in the paths of a JAAS file, such as ${user.home}.
 func expandProperties(module *login) {
 	home, err := os.UserHomeDir()
 	if err != nil {
@@ -67,7 +70,7 @@ func expandProperties(module *login) {
 // clientModules reads all blocks, and returns the modules of the block KafkaClient.
 func (s *jaasScanner) clientModules() ([]*login, error) {
 	var found []*login
-	for s.next() != 0 {
+	for s.peek() != 0 {
 		name, modules, err := s.block()
 		if err != nil {
 			return nil, err
@@ -87,7 +90,7 @@ func (s *jaasScanner) block() (name string, modules []*login, err error) {
 		return "", nil, errors.New("a block must begin with its name and a brace, as in " + clientBlock + " {, and a comment with //")
 	}
 	for !s.skip('}') {
-		if s.next() == 0 {
+		if s.peek() == 0 {
 			return "", nil, errors.New("the brace at the end of the block is missing")
 		}
 		module, err := s.module()

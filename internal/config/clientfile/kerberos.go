@@ -16,9 +16,9 @@ const (
 	librdkafkaKeytab = "sasl.kerberos.keytab"
 )
 
-// kerberos translates the login by GSSAPI.
+// kerberos translates a GSSAPI login.
 func (t *translator) kerberos() {
-	t.inEffect = append(t.inEffect, ofKerberos...)
+	t.activePrefixes = append(t.activePrefixes, kerberosPrefixes...)
 	t.refuseClasses([]string{securityPackage + "kerberos.KerberosLogin", securityPackage + "kerberos.KerberosClientCallbackHandler",
 		securityPackage + "authenticator.AbstractLogin$DefaultLoginCallbackHandler"}, loginClass, loginHandler, clientHandler)
 	if t.jaas(sunModule, ibmModule) {
@@ -27,22 +27,24 @@ func (t *translator) kerberos() {
 		t.librdkafkaKerberos()
 	}
 	t.serviceName()
-	t.value(kerberos+"domain-name", "kerberos.domain.name", "sasl.kerberos.domain.name") // from the clients of some vendors
+	// Only some vendors' clients have these two configs.
+	t.setValue(kerberos+"domain-name", "kerberos.domain.name", "sasl.kerberos.domain.name")
 	t.kinitCommand()
 }
 
-// kerberosModule translates the options of Krb5LoginModule, which begins at the entry module.
+// kerberosModule translates the options of Krb5LoginModule. module is the entry that contains the login module, and
+// gives messages their line.
 func (t *translator) kerberosModule(module entry) {
-	t.value(kerberos+"principal", option("principal"))
+	t.setValue(kerberos+"principal", option("principal"))
 
 	// In each pair of names, the first is Sun's and the second is IBM's.
 	useKeytab := t.isTrue(option("useKeyTab"), option("useDefaultKeytab")) || t.has(option("useKeytab"))
 	if useKeytab && !t.kerberosFile(keytabFile, option("keyTab"), option("useKeytab")) {
-		t.give(kerberos+"use-default-keytab", "true", module)
+		t.set(kerberos+"use-default-keytab", "true", module)
 	}
 	useCache := t.isTrue(option("useTicketCache"), option("useDefaultCcache")) || t.has(option("useCcache"))
 	if useCache && !t.kerberosFile(ticketCacheFile, option("ticketCache"), option("useCcache")) {
-		t.give(kerberos+"use-ticket-cache", "true", module)
+		t.set(kerberos+"use-ticket-cache", "true", module)
 	}
 	if !useKeytab && !useCache {
 		t.fail(module, "Krb5LoginModule would ask for a password, which coordsvc does not support; add useKeyTab=true and keyTab, or useTicketCache=true")
@@ -51,7 +53,7 @@ func (t *translator) kerberosModule(module entry) {
 	t.warnWithout("ticketCache", "useTicketCache")
 }
 
-// isTrue reports whether a boolean option is true. Java takes any other word for false.
+// isTrue reports whether a boolean option is "true". Like Java, it treats any other word as false.
 func (t *translator) isTrue(names ...string) bool {
 	e, ok := t.find(names...)
 	isTrue := strings.EqualFold(e.value, "true")
@@ -76,13 +78,13 @@ func (t *translator) librdkafkaKerberos() {
 		t.used[principal] = true // librdkafka passes this default only to kinit, and logs in as the owner of the cache
 		return
 	}
-	t.value(kerberos+"principal", principal)
+	t.setValue(kerberos+"principal", principal)
 }
 
 func (t *translator) serviceName() {
 	const setting = "sasl.kerberos.service.name"
 	inModule := option("serviceName")
-	t.value(kerberos+"service-name", setting, inModule)
+	t.setValue(kerberos+"service-name", setting, inModule)
 	if t.has(inModule) && !t.used[inModule] {
 		e, _ := t.find(setting)
 		if e.value != t.entries[inModule].value { // a reference may resolve to the same name
@@ -91,10 +93,12 @@ func (t *translator) serviceName() {
 	}
 }
 
-// usualKinitWord matches the words of a command that only renews a ticket or uses the keytab of the file.
+// usualKinitWord matches the words of an ordinary kinit command, which only renews a ticket or logs in with the
+// configured keytab.
 var usualKinitWord = regexp.MustCompile(`^((.*/)?(kinit|true)|:|\|\||-[RVkt]+|"?%\{sasl\.kerberos\.(keytab|principal)\}"?)$`)
 
-// kinitCommand warns if the command may get a ticket in another way than coordsvc. The command may contain a password.
+// kinitCommand warns if librdkafka's kinit command may get its ticket differently than coordsvc does. The warning
+// doesn't quote the command, which may contain a password.
 func (t *translator) kinitCommand() {
 	const name = "sasl.kerberos.kinit.cmd"
 	t.used[name] = true
@@ -106,7 +110,7 @@ func (t *translator) kinitCommand() {
 	}
 }
 
-// kerberosFile is like location, for a keytab or a ticket cache.
+// kerberosFile is like setLocation, but for a keytab or a ticket cache, whose name may begin with a type such as FILE:.
 func (t *translator) kerberosFile(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if !ok {
@@ -116,7 +120,7 @@ func (t *translator) kerberosFile(path string, names ...string) bool {
 	if isFile {
 		file = absolute(file)
 	}
-	t.give(path, file, e)
+	t.set(path, file, e)
 	return true
 }
 

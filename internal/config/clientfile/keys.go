@@ -1,16 +1,16 @@
 package clientfile
 
-// reader says which client knows a setting.
-type reader int
+// A dialect says which Kafka client knows a config: the Java client, librdkafka, or both.
+type dialect int
 
 const (
-	forBoth reader = iota + 1
+	forBoth dialect = iota + 1
 	forJava
 	forLibrdkafka
 )
 
-// keys lists the settings by which we recognize the file of a client, and its dialect.
-var keys = map[string]reader{
+// keys lists the configs by which we recognize a Kafka client file, and tell which client it was written for.
+var keys = map[string]dialect{
 	"bootstrap.servers":    forBoth,
 	"metadata.broker.list": forLibrdkafka,
 	"client.id":            forBoth,

@@ -10,18 +10,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/textfile"
 )
 
-// entry is one line of the file: the name of a setting and its value.
+// An entry is one config in the file, or one option of the login module.
 type entry struct {
 	key   string
 	line  int
 	value string
-	// invalid is true if Java cannot read the escapes of the value.
-	invalid bool
-	// lostBackslash is true if Java dropped a backslash before a letter or a digit.
+	// badEscape is true if the value has a malformed \u escape, which Java rejects.
+	badEscape bool
+	// lostBackslash is true if Java's escape rules dropped a backslash before a letter or a digit, as in a Windows path.
 	lostBackslash bool
-	// bare is true for an option of the login whose value has no quotes.
-	bare bool
-	// variable is the name of the environment variable that has the value, or "".
+	// unquoted is true for a login module option whose value is not in quotes.
+	unquoted bool
+	// variable names the environment variable that supplied the value, or is "" if the value comes from the file.
 	variable string
 }
 
@@ -29,30 +29,33 @@ const blanks = " \t\f"
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-// parse returns the entries by name. If a name is repeated, the last entry counts.
+// parse returns the entries by name. If a name is repeated, the last entry wins.
 //
-// Java and librdkafka write the same lines, but only Java has escapes and values of several
-// lines. The name of a setting shows the reader that it is meant for. If both know the name, the
-// other names in the file decide.
+// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. So parse picks the
+// dialect of each line by its name. If both clients know the name, the other names in the file decide.
 func parse(content []byte) (map[string]entry, error) {
 	text, err := decode(content)
 	if err != nil {
 		return nil, err
 	}
+
 	lines := strings.Split(lineEnds.Replace(text), "\n")
 	librdkafka := isLibrdkafka(lines)
+
 	entries := make(map[string]entry)
 	for i := 0; i < len(lines); i++ {
 		key, value := cutKey(lines[i])
 		if key == "" {
 			continue
 		}
+
 		found := entry{key: key, line: i + 1}
 		if keys[key] == forLibrdkafka || key == librdkafkaKeytab || librdkafka {
 			found.value = strings.TrimSpace(value)
 			entries[key] = found
 			continue
 		}
+
 		var joined strings.Builder
 		for continues(value) && i+1 < len(lines) {
 			i++
@@ -62,13 +65,13 @@ func parse(content []byte) (map[string]entry, error) {
 		value = joined.String() + value
 		found.lostBackslash = dropsBackslash(value, "tnrfu")
 		value, ok := unescape(value)
-		found.value, found.invalid = strings.TrimSpace(value), !ok // Kafka trims passwords too
+		found.value, found.badEscape = strings.TrimSpace(value), !ok // Kafka trims passwords too
 		entries[key] = found
 	}
 	return entries, nil
 }
 
-// decode reads a file that is not UTF-8 as ISO 8859-1, as Java does.
+// decode returns the text of a file. Like Java, it reads the file as ISO 8859-1 if it is neither UTF-8 nor UTF-16.
 func decode(content []byte) (string, error) {
 	text, err := textfile.Decode(content)
 	if err == nil || utf8.Valid(content) || strings.HasPrefix(string(content), "\xff\xfe") || strings.HasPrefix(string(content), "\xfe\xff") {
@@ -122,8 +125,8 @@ func continues(value string) bool {
 	return (len(value)-len(strings.TrimRight(value, `\`)))%2 == 1
 }
 
-// dropsBackslash reports whether a backslash stands before a letter or a digit that is not one of
-// the escapes. Nobody writes that on purpose.
+// dropsBackslash reports whether text has a backslash before a letter or a digit that is not listed in escapes. Java
+// silently drops such a backslash, which is never what the user meant.
 func dropsBackslash(text, escapes string) bool {
 	for i := 0; i+1 < len(text); i++ {
 		if text[i] != '\\' {
@@ -142,6 +145,7 @@ func unescape(value string) (string, bool) {
 	if !strings.Contains(value, `\`) {
 		return value, true
 	}
+
 	var units []uint16 // Java writes a character beyond 16 bits as two escapes
 	for i := 0; i < len(value); {
 		r, size := utf8.DecodeRuneInString(value[i:])
@@ -153,6 +157,7 @@ func unescape(value string) (string, bool) {
 		if i == len(value) {
 			break // Java drops a backslash at the end of the file
 		}
+
 		r, size = utf8.DecodeRuneInString(value[i:])
 		i += size
 		switch r {
@@ -179,5 +184,6 @@ func unescape(value string) (string, bool) {
 		}
 		units = utf16.AppendRune(units, r)
 	}
+
 	return string(utf16.Decode(units)), true
 }

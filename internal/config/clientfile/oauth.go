@@ -21,9 +21,9 @@ const (
 	tokenFile = "kafka.sasl.token-file"
 )
 
-// token translates the login by a token. The options that begin with "oauth." are those of Strimzi.
+// token translates an OAUTHBEARER login. The options that begin with "oauth." belong to Strimzi's OAuth library.
 func (t *translator) token() {
-	t.inEffect = append(t.inEffect, ofToken...)
+	t.activePrefixes = append(t.activePrefixes, tokenPrefixes...)
 	t.refuseClasses([]string{tokenPackage + "OAuthBearerLoginCallbackHandler", tokenPackage + "secured.OAuthBearerLoginCallbackHandler", strimziHandler}, loginHandler)
 	t.refuseClasses([]string{tokenPackage + "internals.OAuthBearerRefreshingLogin", tokenClientHandler}, loginClass, clientHandler)
 	if e, ok := t.find("sasl.oauthbearer.assertion.file", "sasl.oauthbearer.assertion.private.key.file"); ok {
@@ -41,22 +41,22 @@ func (t *translator) token() {
 }
 
 func (t *translator) tokenEndpoint() {
-	e, ok := t.find(t.either("oauth.token.endpoint.uri", "sasl.oauthbearer.token.endpoint.url")...)
+	e, ok := t.find(t.orderedNames("oauth.token.endpoint.uri", "sasl.oauthbearer.token.endpoint.url")...)
 	if strings.HasPrefix(e.value, "file:") {
 		file, err := url.Parse(e.value)
 		if err != nil || file.Path == "" {
 			t.fail(e, "the value is not the URL of a file, such as file:///run/secrets/token")
 			return
 		}
-		t.give(tokenFile, file.Path, e)
+		t.set(tokenFile, file.Path, e)
 	} else if ok {
-		t.give(oauth+"token-endpoint-url", e.value, e)
+		t.set(oauth+"token-endpoint-url", e.value, e)
 	}
-	t.value(oauth+"client-id", t.either("oauth.client.id", "sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id", option("clientId"))...)
-	hasSecret := t.text(oauth+"client-secret-file",
-		t.either("oauth.client.secret", "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret", option("clientSecret"))...)
-	t.value(oauth+"scope", t.either("oauth.scope", "sasl.oauthbearer.scope", option("scope"))...)
-	t.value(oauth+"audience", option("oauth.audience"))
+	t.setValue(oauth+"client-id", t.orderedNames("oauth.client.id", "sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id", option("clientId"))...)
+	hasSecret := t.setInline(oauth+"client-secret-file",
+		t.orderedNames("oauth.client.secret", "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret", option("clientSecret"))...)
+	t.setValue(oauth+"scope", t.orderedNames("oauth.scope", "sasl.oauthbearer.scope", option("scope"))...)
+	t.setValue(oauth+"audience", option("oauth.audience"))
 	t.endpointCAs()
 
 	// Strimzi tries the grants in this order.
@@ -64,57 +64,60 @@ func (t *translator) tokenEndpoint() {
 	switch {
 	case t.secret(oauth+"refresh-token-file", "oauth.refresh.token"):
 	case t.has(username) && t.has(password):
-		t.value(oauth+"username", username)
-		t.text(oauth+"password-file", password)
+		t.setValue(oauth+"username", username)
+		t.setInline(oauth+"password-file", password)
 	case !hasSecret:
 		t.secret(oauth+"client-assertion-file", "oauth.client.assertion")
 	}
 }
 
-// either returns the names of a setting, first those that the handler of the file reads.
-func (t *translator) either(strimzi string, others ...string) []string {
+// orderedNames returns the names that one setting can have, in order of precedence. The Strimzi option comes first if
+// the file uses Strimzi's callback handler, and last otherwise.
+func (t *translator) orderedNames(strimzi string, others ...string) []string {
 	if t.isStrimzi() {
 		return append([]string{option(strimzi)}, others...)
 	}
 	return append(others, option(strimzi))
 }
 
-// secret translates an option of Strimzi with a token. The option NAME.location names its file, and wins.
+// secret translates a Strimzi option that holds a token, and reports whether it is set. The option NAME.location names a
+// file with the token, and takes precedence over the inline option NAME if that file is readable.
 func (t *translator) secret(path, name string) bool {
 	if e, ok := t.find(option(name + ".location")); ok {
-		if _, ok := t.usable(e); ok {
-			t.give(path, absolute(e.value), e)
+		if _, ok := t.readOptionalFile(e); ok {
+			t.set(path, absolute(e.value), e)
 			return true
 		}
 	}
-	return t.text(path, option(name))
+	return t.setInline(path, option(name))
 }
 
-// endpointCAs translates whom the client trusts as the token endpoint.
+// endpointCAs translates the CA certificates that verify the token endpoint.
 func (t *translator) endpointCAs() {
 	const path = oauth + "ca-file"
-	if e, ok := t.find(t.either("oauth.ssl.truststore.password", option("ssl.truststore.password"))...); ok {
+	if e, ok := t.find(t.orderedNames("oauth.ssl.truststore.password", option("ssl.truststore.password"))...); ok {
 		t.file.OAuthTruststorePassword = e.value
 	}
-	if e, ok := t.find(t.either("oauth.ssl.truststore.certificates", "https.ca.pem", option("ssl.truststore.certificates"))...); ok {
+	if e, ok := t.find(t.orderedNames("oauth.ssl.truststore.certificates", "https.ca.pem", option("ssl.truststore.certificates"))...); ok {
 		_, err := pemfile.CACertificates(reload.File{}, []byte(e.value), slog.New(slog.DiscardHandler))
 		if err == nil {
 			t.file.texts[path] = e.value
-			t.give(path, t.path, e)
+			t.set(path, t.path, e)
 			return
 		}
 		t.warn(e, "coordsvc ignores it: %s", errors.Unwrap(err))
 	}
-	t.caLocation(path, t.either("oauth.ssl.truststore.location", "https.ca.location", option("ssl.truststore.location"))...)
+	t.caLocation(path, t.orderedNames("oauth.ssl.truststore.location", "https.ca.location", option("ssl.truststore.location"))...)
 }
 
-// extensions translates the SASL extensions. Each option of the login module has one.
+// extensions translates the SASL extensions. Java sets each extension in its own option of the login module, while
+// librdkafka lists them all in sasl.oauthbearer.extensions.
 func (t *translator) extensions() {
 	var pairs []string
 	seen := make(map[string]bool)
 	for _, prefix := range []string{option("extension_"), option(strimziExtension)} {
 		for _, name := range t.withPrefix(prefix) {
-			// A comma would begin another extension.
+			// Skip a value with a comma, because the setting is a comma-separated list.
 			if extension := strings.TrimPrefix(name, prefix); !seen[extension] && !strings.Contains(t.entries[name].value, ",") {
 				e, _ := t.find(name)
 				pairs, seen[extension] = append(pairs, extension+"="+e.value), true
@@ -122,10 +125,10 @@ func (t *translator) extensions() {
 		}
 	}
 	if pairs == nil {
-		t.value(oauth+"extensions", "sasl.oauthbearer.extensions")
+		t.setValue(oauth+"extensions", "sasl.oauthbearer.extensions")
 		return
 	}
-	t.give(oauth+"extensions", strings.Join(pairs, ","), t.entries[jaasConfig])
+	t.set(oauth+"extensions", strings.Join(pairs, ","), t.entries[jaasConfig])
 }
 
 // withPrefix returns the names of entries that begin with prefix, sorted.

@@ -13,12 +13,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// reference is a part of a value that stands elsewhere: ${file:PATH:KEY} or ${env:NAME}.
+// reference matches a placeholder for one of Kafka's config providers, such as ${file:PATH:KEY} or ${env:NAME}.
 var reference = regexp.MustCompile(`\$\{([^}:]+):(?:([^}]*?):)?([^}]*?)\}`)
 
 const providerPackage = "org.apache.kafka.common.config.provider."
 
-// providers are the classes that read the values, by their name after providerPackage.
+// providers implements Kafka's config providers. The key is the class name without providerPackage.
 var providers = map[string]func(files *referredFiles, path, key string) (string, error){
 	"FileConfigProvider": (*referredFiles).setting,
 	"DirectoryConfigProvider": func(files *referredFiles, path, key string) (string, error) {
@@ -43,12 +43,13 @@ var providers = map[string]func(files *referredFiles, path, key string) (string,
 // maxReferences limits the references in one value, because each may open a file.
 const maxReferences = 1000
 
-// resolve replaces the references in the value of an entry. Without config.providers, they are
-// plain text. After a mistake, the value is empty.
+// resolve replaces the references in an entry's value. If the file doesn't set config.providers, it leaves them as plain
+// text. If a reference can't be resolved, it records a mistake and returns the entry with an empty value.
 func (t *translator) resolve(e entry) entry {
 	if t.entries["config.providers"].value == "" {
 		return e
 	}
+
 	text, done := e.value, 0
 	e.value = ""
 	found := reference.FindAllStringIndex(text, maxReferences+1)
@@ -56,6 +57,7 @@ func (t *translator) resolve(e entry) entry {
 		t.fail(e, "the value has more than %d references", maxReferences)
 		return e
 	}
+
 	var resolved strings.Builder
 	for _, at := range found {
 		value, ok := t.referredValue(e, text[at[0]:at[1]])
@@ -73,7 +75,7 @@ func (t *translator) resolve(e entry) entry {
 	return e
 }
 
-// referredValue returns the value of one reference in an entry, or false after a mistake.
+// referredValue resolves text, which is one reference in e. If that fails, it records a mistake and returns false.
 func (t *translator) referredValue(e entry, text string) (string, bool) {
 	parts := reference.FindStringSubmatch(text)
 	class := t.entries["config.providers."+parts[1]+".class"]
@@ -85,10 +87,11 @@ func (t *translator) referredValue(e entry, text string) (string, bool) {
 		t.fail(class, "the class %s is not supported; use the FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of Kafka", shown(class.value))
 		return "", false
 	}
+
 	value, err := get(&t.referred, parts[2], parts[3])
 	switch {
 	case err == nil:
-	case strings.ContainsAny(text, `="'`) || strings.Contains(text[1:], "${"): // it may have run on into a secret
+	case strings.ContainsAny(text, `="'`) || strings.Contains(text[1:], "${"): // with a } missing, text may include a secret
 		t.fail(e, "cannot resolve a reference; check that each ${ has its }")
 	case redact.Path(parts[2]) != parts[2] || !redact.IsName(parts[3]) || parts[2] == "" && shownVariable(parts[3]) != parts[3]:
 		t.fail(e, "cannot resolve a reference: %s", err)
@@ -115,11 +118,12 @@ func (r *referredFiles) read(path string) ([]byte, error) {
 	return content, nil
 }
 
-// setting returns a value in a properties file. It reads each file once.
+// setting returns the value of key in the properties file at path. It reads each file only once.
 func (r *referredFiles) setting(path, key string) (string, error) {
 	if path == "" {
 		return "", errors.New("it has no path; write ${file:PATH:KEY}")
 	}
+
 	if r.parsed[path] == nil {
 		content, err := r.read(path)
 		if err != nil {
@@ -134,6 +138,7 @@ func (r *referredFiles) setting(path, key string) (string, error) {
 		}
 		r.parsed[path] = entries
 	}
+
 	found, ok := r.parsed[path][key]
 	if !ok {
 		return "", fmt.Errorf("%s has no setting %s", path, shownName(key))

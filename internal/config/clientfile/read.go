@@ -13,26 +13,27 @@ type Setting struct {
 	Path  string // for example kafka.brokers
 	Value string
 	Key   string // the name in the file, such as ssl.keystore.location or "option keyTab"
-	Line  int    // of the file
-	// Variable is the name of the environment variable that has the value in place of a line, or "".
+	Line  int    // the line number in the file
+	// Variable names the environment variable that supplied the value, or is "" if the value comes from the file.
 	Variable string
 }
 
-// File has the settings of a file. Each setting occurs once.
+// File holds the coordsvc settings that a client file translates to. Each setting occurs once.
 type File struct {
 	Settings []Setting
-	// Warnings are about settings that coordsvc does not obey, and about likely mistakes.
+	// Warnings are about configs that coordsvc ignores, and about likely mistakes.
 	Warnings []*Error
 	// HasLoginModule is true if the login comes from sasl.jaas.config.
 	HasLoginModule bool
 
-	// The passwords of the stores and of the private key.
+	// These passwords open the truststore, the keystore and the private key for connections to brokers.
 	TruststorePassword, KeystorePassword, KeyPassword string
-	// OAuthTruststorePassword opens the store for the token endpoint.
+	// OAuthTruststorePassword opens the truststore for connections to the token endpoint.
 	OAuthTruststorePassword string
 
-	texts map[string]string // by the path of the setting for the file
-	// overridable has the options that the client also reads from the environment, with their values in the file.
+	texts map[string]string // inline secrets and certificates, by setting path; see Text
+	// overridable holds the options that Strimzi's client also reads from the environment, with their values in the
+	// file.
 	overridable map[string]string
 }
 
@@ -46,13 +47,13 @@ func (f *File) Value(path string) string {
 	return ""
 }
 
-// Text returns the secret or the certificates in the file itself, for a setting such as
-// kafka.sasl.password-file. It returns "" if there are none.
+// Text returns a secret or certificates that are written inline in the file. setting is the file setting that they were
+// translated to, such as kafka.sasl.password-file. Text returns "" if that setting has no inline value.
 func (f *File) Text(setting string) string { return f.texts[setting] }
 
 // Error is a mistake in the file. It never contains a secret.
 type Error struct {
-	Key    string // the name of the setting in the file or of its variable, or ""
+	Key    string // the name of the config or environment variable with the mistake, or ""
 	Line   int    // 0 if the error concerns the whole file
 	Reason string
 }
@@ -68,24 +69,24 @@ func (e *Error) Error() string {
 	return text
 }
 
-// Read reads the content of the file at path. It returns all mistakes. The variables, from
-// File.Variables, override the file.
+// Read translates content, which was read from the file at path, and returns all mistakes in it. The variables come from
+// File.Variables, and override options in the file.
 func Read(path string, content []byte, variables ...Variable) (*File, []*Error) {
 	entries, err := parse(content)
 	if err != nil {
-		return nil, notText(err)
+		return nil, decodeMistakes(err)
 	}
 	t := &translator{path: path, entries: entries, variables: variables, used: make(map[string]bool), file: File{texts: make(map[string]string)}}
-	if !t.known() {
-		return nil, []*Error{{Reason: "has no Kafka client config that coordsvc recognizes, such as bootstrap.servers or security.protocol" + t.guess()}}
+	if !t.hasKnownKey() {
+		return nil, []*Error{{Reason: "has no Kafka client config that coordsvc recognizes, such as bootstrap.servers or security.protocol" + t.wrongFileHint()}}
 	}
 	t.translate()
 	t.warnAboutUnused()
 	return &t.file, t.mistakes
 }
 
-// notText returns the mistake for an error of decode.
-func notText(err error) []*Error {
+// decodeMistakes converts an error of decode, which means that the file is not readable text, to a list of mistakes.
+func decodeMistakes(err error) []*Error {
 	var line *textfile.LineError
 	if errors.As(err, &line) {
 		return []*Error{{Line: line.Line, Reason: "the line " + line.Reason}}
@@ -98,15 +99,16 @@ type translator struct {
 	path      string
 	entries   map[string]entry
 	variables []Variable
-	used      map[string]bool // by the names of entries
+	used      map[string]bool // the names of the entries that the translation has used
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// inEffect has the beginnings of the names that count for the protocol and the mechanism.
-	inEffect []string
+	// activePrefixes holds the prefixes of the configs that apply to the file's security protocol and SASL mechanism.
+	// Only unused configs with these prefixes get a warning.
+	activePrefixes []string
 }
 
-func (t *translator) known() bool {
+func (t *translator) hasKnownKey() bool {
 	for key := range t.entries {
 		if keys[key] != 0 {
 			return true
@@ -115,8 +117,9 @@ func (t *translator) known() bool {
 	return false
 }
 
-// guess names a file of another kind.
-func (t *translator) guess() string {
+// wrongFileHint returns advice to append to an error if the file looks like a Spring file or like coordsvc's own
+// settings file, and otherwise "".
+func (t *translator) wrongFileHint() string {
 	for key := range t.entries {
 		switch {
 		case strings.HasPrefix(key, "spring."):
@@ -130,22 +133,23 @@ func (t *translator) guess() string {
 
 func (t *translator) translate() {
 	if e, ok := t.find("bootstrap.servers", "metadata.broker.list"); ok {
-		t.give("kafka.brokers", t.brokers(e), e)
+		t.set("kafka.brokers", t.brokers(e), e)
 	}
-	if e := t.entries["client.id"]; runsIntoSecret(e) { // brokers log the id, and the rest of the file works without it
-		t.warn(e, "coordsvc ignores it, because "+runsOn)
+	if e := t.entries["client.id"]; runsIntoSecret(e) { // brokers would log the secret; the id is optional, so only warn
+		t.warn(e, "coordsvc ignores it, because "+runsIntoSecretReason)
 	} else if e, ok := t.find("client.id"); ok {
-		t.give("kafka.client-id", e.value, e)
+		t.set("kafka.client-id", e.value, e)
 	}
+
 	protocol, ok := t.find("security.protocol")
 	if !ok {
 		return // the default is PLAINTEXT
 	}
 	switch strings.ToUpper(protocol.value) {
 	case "PLAINTEXT":
-		t.give("kafka.tls.enabled", "false", protocol)
+		t.set("kafka.tls.enabled", "false", protocol)
 	case "SASL_PLAINTEXT":
-		t.give("kafka.tls.enabled", "false", protocol)
+		t.set("kafka.tls.enabled", "false", protocol)
 		t.sasl(protocol)
 	case "SSL":
 		t.tls(protocol)
@@ -160,10 +164,11 @@ func (t *translator) translate() {
 // defaultPort is the port that librdkafka adds to an address without one.
 const defaultPort = ":9092"
 
-// brokers returns the addresses without the protocol before them, which clients ignore.
+// brokers returns the addresses in e without prefixes such as SSL://, which Kafka's clients ignore. Like librdkafka, it
+// adds a missing port, unless the file is for Java.
 func (t *translator) brokers(e entry) string {
 	var addresses []string
-	java := t.java()
+	java := t.hasJavaKey()
 	for _, address := range strings.FieldsFunc(e.value, func(r rune) bool { return strings.ContainsRune(", \t\n", r) }) {
 		if _, after, found := strings.Cut(address, "://"); found {
 			address = after
@@ -176,8 +181,8 @@ func (t *translator) brokers(e entry) string {
 	return strings.Join(addresses, ",")
 }
 
-// java reports whether the file has a setting that only Java knows.
-func (t *translator) java() bool {
+// hasJavaKey reports whether the file has a config that only the Java client knows.
+func (t *translator) hasJavaKey() bool {
 	for key := range t.entries {
 		if keys[key] == forJava {
 			return true

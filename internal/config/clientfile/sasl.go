@@ -14,9 +14,9 @@ const (
 	mechanisms      = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM or GSSAPI"
 )
 
-// sasl translates the login. protocol is the entry that requires one.
+// sasl translates the login. protocol is the security.protocol entry, which asked for SASL.
 func (t *translator) sasl(protocol entry) {
-	t.inEffect = append(t.inEffect, ofLogin...)
+	t.activePrefixes = append(t.activePrefixes, loginPrefixes...)
 	mechanism, ok := t.find("sasl.mechanism", "sasl.mechanisms")
 	if !ok {
 		mechanism = entry{key: "sasl.mechanism", line: protocol.line, value: "GSSAPI"}
@@ -25,12 +25,13 @@ func (t *translator) sasl(protocol entry) {
 		t.fail(mechanism, "it is not set, and its default GSSAPI (Kerberos) does not match the login in the file; set it to "+mechanisms)
 		return
 	}
+
 	name := strings.ToUpper(mechanism.value)
 	switch {
 	case name == "PLAIN", name == "SCRAM-SHA-256", name == "SCRAM-SHA-512":
 		t.password()
 	case name == "OAUTHBEARER" && strings.HasSuffix(t.entries[loginHandler].value, iamTokenHandler):
-		name = "AWS_MSK_IAM" // the listener of MSK takes the same signature by both mechanisms
+		name = "AWS_MSK_IAM" // MSK's IAM listener accepts the same signature through either mechanism
 		t.refuseClasses([]string{iamTokenHandler, tokenClientHandler}, loginHandler, clientHandler)
 		t.aws(tokenModule)
 	case name == "OAUTHBEARER":
@@ -43,7 +44,7 @@ func (t *translator) sasl(protocol entry) {
 		t.fail(mechanism, "%s is not supported; use "+mechanisms, strings.Trim(quoted(mechanism.value), `"`))
 		return
 	}
-	t.give("kafka.sasl.mechanism", name, mechanism)
+	t.set("kafka.sasl.mechanism", name, mechanism)
 }
 
 // hasOtherLogin reports whether the file has a login that is not for Kerberos.
@@ -51,10 +52,10 @@ func (t *translator) hasOtherLogin() bool {
 	if module, ok := t.find(jaasConfig); ok {
 		return !strings.Contains(module.value, "Krb5LoginModule")
 	}
-	return t.has("sasl.username") || t.has("sasl.password") || slices.ContainsFunc(t.withPrefix(ofToken[0]), t.has)
+	return t.has("sasl.username") || t.has("sasl.password") || slices.ContainsFunc(t.withPrefix(tokenPrefixes[0]), t.has)
 }
 
-// password translates the login by user name and password.
+// password translates a PLAIN or SCRAM login.
 func (t *translator) password() {
 	const defaults = securityPackage + "authenticator."
 	t.refuseClasses([]string{defaults + "DefaultLogin", defaults + "AbstractLogin$DefaultLoginCallbackHandler", defaults + "SaslClientCallbackHandler"},
@@ -66,12 +67,12 @@ func (t *translator) password() {
 	if e := t.entries[option("tokenauth")]; strings.EqualFold(e.value, "true") {
 		t.fail(t.entries[jaasConfig], "delegation tokens (tokenauth) are not supported; log in as a user")
 	}
-	t.value("kafka.sasl.username", username...)
-	t.text("kafka.sasl.password-file", password...)
+	t.setValue("kafka.sasl.username", username...)
+	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the first name, and the second one too if it has the same value. A user name of
-// one client must not meet the password of another.
+// orSame returns the name first, plus the name second if both entries have the same value. It never falls back to
+// second, because a file for both Java and librdkafka must not mix one client's user name with the other's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
 		return []string{first, second}
@@ -79,8 +80,9 @@ func (t *translator) orSame(first, second string) []string {
 	return []string{first}
 }
 
-// jaas adds the options of the login module to the entries, and reports whether the file has a
-// login module. Programs that contain Kafka's client may have a prefix before the names of its classes.
+// jaas adds the options of the login module to the entries, and reports whether the file has sasl.jaas.config. The
+// module's class must end in one of classes. A prefix is allowed, because some programs shade the Kafka client into
+// their own package.
 func (t *translator) jaas(classes ...string) bool {
 	e, ok := t.find(jaasConfig)
 	if !ok {
@@ -93,7 +95,7 @@ func (t *translator) jaas(classes ...string) bool {
 		t.fail(e, "%s; the value contains a no-break space (U+00A0), so replace it with a normal space", err)
 	case err != nil:
 		t.fail(e, "%s", err)
-	case !endsInOne(found.class, classes):
+	case !hasAnySuffix(found.class, classes):
 		t.fail(e, "the login module %s is not supported for this mechanism; use %s", found.class, strings.Join(classes, " or "))
 	default:
 		t.addOptions(found, e.line)
@@ -105,23 +107,23 @@ func (t *translator) jaas(classes ...string) bool {
 func (t *translator) addOptions(found *login, line int) {
 	for name, value := range found.options {
 		written := found.written[name]
-		bare := written == value
+		unquoted := written == value
 		t.entries[option(name)] = entry{
-			key: option(name), line: line, value: value, bare: bare, lostBackslash: !bare && dropsBackslash(written, "abfnrtv01234567"),
+			key: option(name), line: line, value: value, unquoted: unquoted, lostBackslash: !unquoted && dropsBackslash(written, "abfnrtv01234567"),
 		}
 	}
 }
 
-// refuseClasses reports classes with their own way to log in. Classes that end in one of the
-// allowed names do what coordsvc does.
+// refuseClasses records a mistake for each named config that sets a custom Java class, because coordsvc can't run it. A
+// class that ends in one of the allowed names is fine, because coordsvc does the same as that class.
 func (t *translator) refuseClasses(allowed []string, names ...string) {
 	for _, name := range names {
-		if e, ok := t.find(name); ok && !endsInOne(e.value, allowed) {
+		if e, ok := t.find(name); ok && !hasAnySuffix(e.value, allowed) {
 			t.fail(e, "the class %s is not supported; coordsvc cannot run Java code", shown(e.value))
 		}
 	}
 }
 
-func endsInOne(class string, names []string) bool {
+func hasAnySuffix(class string, names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(class, name) })
 }

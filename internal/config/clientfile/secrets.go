@@ -8,10 +8,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// This file keeps secrets out of messages and out of other settings. If a file loses a line end or
-// a quote, one value runs on into the next setting.
+// This file keeps secrets out of messages and out of other settings. If a line break or a quote is missing, a value
+// swallows the next config, which may be a secret.
 
-// secretName matches the settings and options whose values nothing prints: secrets and PEM text.
+// secretName matches the names of configs and options whose values are never printed: secrets and PEM text.
 var secretName = regexp.MustCompile(`(?i)(password|passphrase|secret|secretaccesskey|token|assertion|jaas\.config|keystore\.key|\.pem|\.certificates|\.chain)$`)
 
 var (
@@ -19,17 +19,18 @@ var (
 	secretOption  = regexp.MustCompile(`(password|clientSecret|SecretAccessKey|SessionToken)\s*=`)
 )
 
-// runsIntoSecret reports whether a value that is not a secret contains a setting that is one.
+// runsIntoSecret reports whether the value of a non-secret entry has swallowed a config or an option that is a secret.
 func runsIntoSecret(e entry) bool {
 	beforeQuery, _, _ := strings.Cut(e.value, "?") // a URL may have such names in its query
 	return (secretSetting.MatchString(e.value) || secretOption.MatchString(beforeQuery)) && !secretName.MatchString(e.key)
 }
 
-const runsOn = "the value runs into another setting that has a secret; check the line breaks, the quotes and the backslashes at the ends of lines"
+const runsIntoSecretReason = "the value runs into another setting that has a secret; check the line breaks, the quotes and the backslashes at the ends of lines"
 
 var word = regexp.MustCompile(`^[\w-]{1,20}$`)
 
-// shown returns a wrong value for a message, if it is one word or the name of a class.
+// shown returns an invalid value for use in a message, if the value is a single word or a class name. Anything else may
+// be a secret, so shown returns the words "in the file" instead.
 func shown(value string) string {
 	if (word.MatchString(value) || className.MatchString(value)) && !redact.IsRandom(value) {
 		return value
@@ -37,7 +38,8 @@ func shown(value string) string {
 	return "in the file"
 }
 
-// quoted is like shown, but puts the value in quotes and is the subject of its sentence.
+// quoted is like shown, but for the subject of a sentence: it returns the value in quotes, or else the words "the
+// value".
 func quoted(value string) string {
 	if shown(value) != value {
 		return "the value"
@@ -45,7 +47,7 @@ func quoted(value string) string {
 	return strconv.Quote(value)
 }
 
-// shownName returns a name that the user has chosen, if it has the form of one.
+// shownName returns name for use in a message, or redact.Mark if it doesn't look like a name and so may be a secret.
 func shownName(name string) string {
 	if redact.IsName(name) {
 		return name
@@ -53,7 +55,8 @@ func shownName(name string) string {
 	return redact.Mark
 }
 
-// shownVariable is like shownName, but takes one word with small letters for a password.
+// shownVariable is like shownName, for an environment variable. It also hides a single word with lower-case letters,
+// which is more likely a password than a variable.
 func shownVariable(name string) string {
 	if name != strings.ToUpper(name) && !strings.ContainsAny(name, "_.") {
 		return redact.Mark
@@ -63,17 +66,18 @@ func shownVariable(name string) string {
 
 var (
 	plainName = regexp.MustCompile(`^[\w.-]{1,80}$`)
-	// startOfSecret matches the name of a secret that has lost its separator, and so goes on with the secret.
+	// startOfSecret matches the name of a secret config. If the "=" after the name is missing, the second group captures
+	// the secret.
 	startOfSecret = regexp.MustCompile(`^(.*(?:password|passphrase|[sS]ecret(?:AccessKey)?|[tT]oken|assertion))([^.].*)?$`)
 	knownOption   = regexp.MustCompile(`^(aws[A-Z]|oauth\.|ssl\.|sasl\.|client(Id|Secret)$|username$|password$|scope$|(try|use)FirstPass$|(store|clear)Pass$)`)
 )
 
-// nameWithoutSecret returns the name of an unused entry. A password with a blank and without quotes
-// ends in something that looks like an option.
+// nameWithoutSecret returns the name of an unused entry for a warning, without any part that may be a secret. For
+// example, if an unquoted password contains a space, its second half can be parsed as the name of an option.
 func nameWithoutSecret(e entry) string {
 	name, isOption := strings.CutPrefix(e.key, optionPrefix)
 	switch parts := startOfSecret.FindStringSubmatch(name); {
-	case isOption && (!plainName.MatchString(name) || !knownOption.MatchString(name) && (e.bare || !redact.IsName(name))):
+	case isOption && (!plainName.MatchString(name) || !knownOption.MatchString(name) && (e.unquoted || !redact.IsName(name))):
 		return "an option of " + jaasConfig
 	case parts != nil && parts[2] != "":
 		return strings.TrimSuffix(e.key, parts[2]) + "…"

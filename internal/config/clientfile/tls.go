@@ -13,17 +13,17 @@ const (
 	keyFile  = "kafka.tls.key-file"
 )
 
-// The booleans of librdkafka, in lower case.
+// These are the words that librdkafka accepts as booleans, in lower case.
 var trueValues, falseValues = []string{"true", "t", "1"}, []string{"false", "f", "0"}
 
-// tls translates the settings of TLS. protocol is the entry that requires it.
+// tls translates the TLS configs. protocol is the security.protocol entry, which asked for TLS.
 func (t *translator) tls(protocol entry) {
-	t.inEffect = append(t.inEffect, ofTLS...)
-	t.give("kafka.tls.enabled", "true", protocol)
+	t.activePrefixes = append(t.activePrefixes, tlsPrefixes...)
+	t.set("kafka.tls.enabled", "true", protocol)
 	t.refuseClasses([]string{securityPackage + "ssl.DefaultSslEngineFactory", securityPackage + "ssl.CommonNameLoggingSslEngineFactory"}, "ssl.engine.factory.class")
-	t.checks()
+	t.verification()
 	t.version()
-	if !t.text(caFile, "ssl.truststore.certificates", "ssl.ca.pem") {
+	if !t.setInline(caFile, "ssl.truststore.certificates", "ssl.ca.pem") {
 		t.caLocation(caFile, "ssl.truststore.location", "ssl.ca.location")
 	}
 	t.revocations()
@@ -37,51 +37,55 @@ func (t *translator) tls(protocol entry) {
 	t.file.KeyPassword = password("ssl.key.password")
 }
 
-// caLocation translates the path of CAs. For librdkafka, probe means the CAs of the system.
+// caLocation translates the path of the CA certificates. It skips librdkafka's special value "probe", which means the
+// system's CAs.
 func (t *translator) caLocation(path string, names ...string) {
 	if e, ok := t.find(names...); ok && e.value != "probe" {
-		t.give(path, absolute(e.value), e)
+		t.set(path, absolute(e.value), e)
 	}
 }
 
-// checks translates how the client verifies brokers.
-func (t *translator) checks() {
+// verification translates the configs that turn off the check of a broker's host name or certificate.
+func (t *translator) verification() {
 	const algorithm = "ssl.endpoint.identification.algorithm"
-	if written, ok := t.entries[algorithm]; ok { // an empty value counts
+	if written, ok := t.entries[algorithm]; ok { // not t.has, because an empty value turns the check off
 		e, _ := t.find(algorithm)
 		t.used[algorithm] = true
 		switch strings.ToLower(e.value) {
 		case "https":
 		case "", "none":
-			t.give("kafka.tls.skip-host-name-check", "true", written)
+			t.set("kafka.tls.skip-host-name-check", "true", written)
 		default:
 			t.fail(e, "%s is not supported; use https", quoted(e.value))
 		}
 	}
 	switch e, ok := t.find("enable.ssl.certificate.verification"); {
 	case slices.Contains(falseValues, strings.ToLower(e.value)):
-		t.give("kafka.tls.insecure-skip-verify", "true", e)
+		t.set("kafka.tls.insecure-skip-verify", "true", e)
 	case ok && !slices.Contains(trueValues, strings.ToLower(e.value)):
 		t.warn(e, "the value is neither true nor false, so coordsvc verifies the certificates")
 	}
 }
 
-// version translates the versions of TLS that Java's client may use. ssl.protocol is the highest one.
+// version translates the TLS versions that the Java client may use. ssl.enabled.protocols lists them, and ssl.protocol
+// is the highest version.
 func (t *translator) version() {
 	const path, old, latest = "kafka.tls.version", "TLSv1.2", "TLSv1.3"
 	names := func(e entry, version string) bool {
 		return strings.Contains(strings.ToLower(e.value), strings.ToLower(version))
 	}
+
 	enabled, limited := t.find("ssl.enabled.protocols")
 	highest, given := t.find("ssl.protocol")
 	switch {
 	case names(enabled, latest) && !names(enabled, old):
-		t.give(path, latest, enabled)
+		t.set(path, latest, enabled)
 	case names(enabled, old) && !names(enabled, latest):
-		t.give(path, old, enabled)
+		t.set(path, old, enabled)
 	case names(highest, old):
-		t.give(path, old, highest)
+		t.set(path, old, highest)
 	}
+
 	const tooOld = "coordsvc ignores it, because it uses only TLSv1.2 and TLSv1.3"
 	if limited && !names(enabled, old) && !names(enabled, latest) {
 		t.warn(enabled, tooOld)
@@ -97,7 +101,7 @@ func (t *translator) revocations() {
 	if !ok {
 		return
 	}
-	content, ok := t.usable(e)
+	content, ok := t.readOptionalFile(e)
 	if !ok {
 		return
 	}
@@ -105,20 +109,20 @@ func (t *translator) revocations() {
 		t.warn(e, "coordsvc ignores it: %s: %s", absolute(e.value), err)
 		return
 	}
-	t.give("kafka.tls.crl-file", absolute(e.value), e)
+	t.set("kafka.tls.crl-file", absolute(e.value), e)
 }
 
 // certificate translates the client certificate and its key.
 func (t *translator) certificate() {
-	if store, ok := t.find("ssl.keystore.location"); ok { // has both
-		t.give(certFile, absolute(store.value), store)
-		t.give(keyFile, absolute(store.value), store)
+	if store, ok := t.find("ssl.keystore.location"); ok { // a keystore holds both the certificate and the key
+		t.set(certFile, absolute(store.value), store)
+		t.set(keyFile, absolute(store.value), store)
 		return
 	}
-	if !t.text(certFile, "ssl.keystore.certificate.chain", "ssl.certificate.pem") {
-		t.location(certFile, "ssl.certificate.location")
+	if !t.setInline(certFile, "ssl.keystore.certificate.chain", "ssl.certificate.pem") {
+		t.setLocation(certFile, "ssl.certificate.location")
 	}
-	if !t.text(keyFile, "ssl.keystore.key", "ssl.key.pem") {
-		t.location(keyFile, "ssl.key.location")
+	if !t.setInline(keyFile, "ssl.keystore.key", "ssl.key.pem") {
+		t.setLocation(keyFile, "ssl.key.location")
 	}
 }

@@ -10,19 +10,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// This file warns about each setting of TLS or of the login that the translation did not use. So
-// a setting that a client gains later gets a warning too.
+// This file warns about every TLS or login config that the translation didn't use. It goes by prefixes rather than by a
+// list of names, so it also catches configs that future Kafka clients add.
 
-// The beginnings of the names that count for TLS, for any login, for a login by a token, and for Kerberos.
+// These are the prefixes of the configs for TLS, for any SASL login, for OAUTHBEARER, and for Kerberos.
 var (
-	ofTLS      = []string{"ssl.", "enable.ssl.", "security."}
-	ofLogin    = []string{"sasl.", "security.", "plugin.library.paths"}
-	ofToken    = []string{"sasl.oauthbearer.", "enable.sasl.oauthbearer.", "https.", "oauth."}
-	ofKerberos = []string{"sasl.kerberos."}
+	tlsPrefixes      = []string{"ssl.", "enable.ssl.", "security."}
+	loginPrefixes    = []string{"sasl.", "security.", "plugin.library.paths"}
+	tokenPrefixes    = []string{"sasl.oauthbearer.", "enable.sasl.oauthbearer.", "https.", "oauth."}
+	kerberosPrefixes = []string{"sasl.kerberos."}
 )
 
-// harmless matches names that decide neither who logs in nor whom we trust: times, retries, logs,
-// how a client reads its own token, how it keeps its Kerberos tickets, and the settings of brokers.
+// harmless matches the configs that need no warning, because they affect neither who logs in nor which servers are
+// trusted. They cover timeouts, retries, logging, how a client parses its own token or renews its Kerberos tickets, and
+// broker configs.
 var harmless = regexp.MustCompile(`^(` + strings.Join([]string{
 	`sasl\.login\.(refresh|retry|connect|read)\..*`,
 	`sasl\.kerberos\.(min\.time\.before\.relogin|ticket\.renew\..*|principal\.to\.local\.rules)`,
@@ -37,9 +38,9 @@ var harmless = regexp.MustCompile(`^(` + strings.Join([]string{
 
 var storeTypes = []string{"jks", "pkcs12", "pem"}
 
-// asWeDo has the values, in lower case, with which a setting asks for what coordsvc does anyway. A
-// class counts without its package.
-var asWeDo = map[string][]string{
+// equivalentValues lists the values with which a config only asks for what coordsvc does anyway, so that it needs no
+// warning. The values are in lower case, and class names have no package.
+var equivalentValues = map[string][]string{
 	"ssl.truststore.type":                           storeTypes,
 	"ssl.keystore.type":                             storeTypes,
 	"oauth.ssl.truststore.type":                     storeTypes,
@@ -67,15 +68,15 @@ var asWeDo = map[string][]string{
 	"awsAddDefaultProviders":                        {"true"},
 }
 
-const notObeyed = "coordsvc does not support this setting, and connects without it"
+const unsupportedReason = "coordsvc does not support this setting, and connects without it"
 
 func (t *translator) warnAboutUnused() {
 	if t.mistakes != nil {
 		return // the translation has stopped early
 	}
-	reason := notObeyed
+	reason := unsupportedReason
 	if !t.has("security.protocol") {
-		t.inEffect = slices.Concat(ofTLS, ofLogin, ofToken)
+		t.activePrefixes = slices.Concat(tlsPrefixes, loginPrefixes, tokenPrefixes)
 		reason = "it has no effect, because the file has no security.protocol, whose default is PLAINTEXT"
 	}
 	t.warnAboutEntries(reason)
@@ -97,18 +98,20 @@ func (t *translator) warnAboutEntries(reason string) {
 	}
 }
 
-// maxSlipChecks is more than a client has settings. Each comparison of names takes time.
+// maxSlipChecks is the most entries that are checked for typos, because comparing names is slow. No real client file has
+// this many.
 const maxSlipChecks = 2000
 
-// warnAboutSlips finds names such as securty.protocol, which do not begin like a setting of TLS or of the login.
+// warnAboutSlips warns about typos such as securty.protocol. warnAboutEntries misses them, because they don't begin with
+// a TLS or login prefix.
 func (t *translator) warnAboutSlips() {
 	if len(t.entries) > maxSlipChecks {
 		return
 	}
-	prefixes := slices.Concat(ofTLS, ofLogin, ofToken)
-	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(keys)), func(key string) bool { return t.has(key) || !beginsWithOne(key, prefixes) })
+	prefixes := slices.Concat(tlsPrefixes, loginPrefixes, tokenPrefixes)
+	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(keys)), func(key string) bool { return t.has(key) || !hasAnyPrefix(key, prefixes) })
 	for _, name := range slices.Sorted(maps.Keys(t.entries)) {
-		if !t.has(name) || beginsWithOne(name, prefixes) {
+		if !t.has(name) || hasAnyPrefix(name, prefixes) {
 			continue
 		}
 		typed := spelling.NewTyped(name)
@@ -121,22 +124,23 @@ func (t *translator) warnAboutSlips() {
 	}
 }
 
-func beginsWithOne(name string, prefixes []string) bool {
+func hasAnyPrefix(name string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
-// matters reports whether an entry may decide who logs in or whom we trust.
+// matters reports whether an unused entry deserves a warning, because it may affect who logs in or which servers are
+// trusted.
 func (t *translator) matters(e entry) bool {
 	name := strings.TrimPrefix(e.key, optionPrefix)
 	value := strings.ToLower(e.value[strings.LastIndex(e.value, ".")+1:])
 	switch {
-	case !beginsWithOne(e.key, t.inEffect), beginsWithOne(e.key, ofToken) && !slices.Contains(t.inEffect, ofToken[0]):
+	case !hasAnyPrefix(e.key, t.activePrefixes), hasAnyPrefix(e.key, tokenPrefixes) && !slices.Contains(t.activePrefixes, tokenPrefixes[0]):
 		return false
-	case beginsWithOne(e.key, ofKerberos) && !slices.Contains(t.inEffect, ofKerberos[0]):
+	case hasAnyPrefix(e.key, kerberosPrefixes) && !slices.Contains(t.activePrefixes, kerberosPrefixes[0]):
 		return false
 	case e.value == "":
-		return strings.HasSuffix(name, "endpoint.identification.algorithm") // here it turns the check off
+		return strings.HasSuffix(name, "endpoint.identification.algorithm") // an empty value turns off the host name check
 	default:
-		return !slices.Contains(asWeDo[name], value) && !harmless.MatchString(name)
+		return !slices.Contains(equivalentValues[name], value) && !harmless.MatchString(name)
 	}
 }
