@@ -8,30 +8,33 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config/clientfile"
 )
 
-// This file lets messages name the place where the user wrote a value, if that is the file of a Kafka client.
+// If a value came from a Kafka client's properties or JAAS file, messages should use the name that the user wrote there,
+// not coordsvc's name for the setting. This file translates those names.
 
-// A settingAt is one of the places that give a value to a setting.
+// A settingAt identifies one value of a setting, by the setting's path and the value's origin.
 type settingAt struct {
 	path   string
 	origin Origin
 }
 
-// sameInClient lists the settings, other than files, that messages name and that one property of a client replaces.
-// kafka.tls.enabled and kafka.sasl.mechanism are missing, because they also depend on security.protocol.
+// sameInClient lists the settings that appear in messages and correspond to exactly one Kafka client config. File
+// settings need no entry, because noteClientName records them all. kafka.tls.enabled and kafka.sasl.mechanism are left
+// out, because they also depend on security.protocol.
 var sameInClient = []string{
 	brokersSetting, "kafka.tls.version", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify",
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,
 }
 
-// noteClientName records the name that a setting has in a file, such as "the JAAS file".
+// noteClientName records the name under which the user wrote a setting in a Kafka client file. file describes that file
+// in messages, for example "the JAAS file".
 func (l *Loaded) noteClientName(s clientfile.Setting, origin Origin, file string) {
 	if strings.HasSuffix(s.Path, "-file") || slices.Contains(sameInClient, s.Path) {
 		l.clientNames[settingAt{s.Path, origin}] = cmp.Or(s.Variable, file+"'s "+s.Key)
 	}
 }
 
-// WrittenNames is like OwnNames, but a setting that comes from the file of a Kafka client gets the name that it has
-// there: the properties file's ssl.keystore.location in place of kafka.tls.cert-file.
+// WrittenNames is like OwnNames, but if a setting comes from a Kafka client file, it uses the name from that file. For
+// example, kafka.tls.cert-file becomes "the properties file's ssl.keystore.location".
 func (l *Loaded) WrittenNames(text string) string {
 	return renamePaths(text, func(path string) string {
 		isWholeLogin := path == "kafka.sasl.*" || path == "kafka.sasl.oauth.*"

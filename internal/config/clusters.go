@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// This file reads the section clusters of the settings file: more Kafka clusters, each with a name. Each one
-// has the settings of the section kafka, and takes those from there that it does not set itself.
+// This file reads the clusters section of the settings file, which defines additional, named Kafka clusters. A named
+// cluster accepts the same settings as the kafka section, and inherits from that section whatever it doesn't set itself.
 
 const (
 	clustersSection = "clusters"
@@ -25,12 +25,13 @@ const (
 // clusterName matches the names that need no quotes in a URL, a metric, YAML or a shell.
 var clusterName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
-// namedCluster is what the file says about one cluster. The values have the paths of the section kafka.
+// namedCluster holds what the settings file says about one cluster. Its values use the paths of the kafka section, such
+// as kafka.brokers.
 type namedCluster struct {
-	name   string
-	origin Origin
-	values []located
-	wrong  bool // there are mistakes in its values
+	name        string
+	origin      Origin
+	values      []located
+	hasMistakes bool // the file reader has reported a mistake in this cluster
 }
 
 // sets reports whether the cluster sets a setting itself.
@@ -38,7 +39,7 @@ func (c namedCluster) sets(path string) bool {
 	return slices.ContainsFunc(c.values, func(v located) bool { return v.path == path })
 }
 
-// clusters reads the section clusters.
+// clusters reads the clusters section.
 func (r *fileReader) clusters(node ast.Node) {
 	node = plainyaml.WithoutComment(node)
 	if _, empty := node.(*ast.NullNode); empty || node == nil {
@@ -61,7 +62,7 @@ func (r *fileReader) cluster(pair *ast.MappingValueNode) {
 		r.mistake(clustersSection, line, keyNotShown)
 		return
 	}
-	if !ok || !clusterName.MatchString(name) || strings.EqualFold(name, "null") { // which YAML reads as nothing
+	if !ok || !clusterName.MatchString(name) || strings.EqualFold(name, "null") { // YAML reads the word null as no value
 		r.mistake(clustersSection, line, "%q cannot be the name of a cluster, because it is part of URLs and metrics; "+
 			"use up to 63 letters, digits, -, _ and dots, and begin with a letter or a digit", redact.Text(name))
 		return
@@ -72,20 +73,22 @@ func (r *fileReader) cluster(pair *ast.MappingValueNode) {
 			return
 		}
 	}
+
 	own := &fileReader{table: kafkaSettings(r.table), file: r.file, folder: r.folder}
 	own.section("kafka", pair.Value)
 	for _, mistake := range own.mistakes {
 		r.mistakes = append(r.mistakes, inCluster(name, mistake))
 	}
-	r.named = append(r.named, namedCluster{name: name, origin: r.origin(line), values: own.values, wrong: own.mistakes != nil})
+	r.named = append(r.named, namedCluster{name: name, origin: r.origin(line), values: own.values, hasMistakes: own.mistakes != nil})
 }
 
-// kafkaSettings returns the settings that each cluster has.
+// kafkaSettings returns the settings of the kafka section, which every named cluster accepts too.
 func kafkaSettings(table []*Setting) []*Setting {
 	return slices.DeleteFunc(slices.Clone(table), func(s *Setting) bool { return s.Section() != "kafka" })
 }
 
-// inCluster makes an error name the settings of a cluster: clusters.NAME.tls.ca-file in place of kafka.tls.ca-file.
+// inCluster rewrites the setting paths in an error for the named cluster: kafka.tls.ca-file becomes
+// clusters.NAME.tls.ca-file.
 func inCluster(name string, err error) error {
 	var mistake *Error
 	if !errors.As(err, &mistake) || name == "" {
@@ -97,12 +100,13 @@ func inCluster(name string, err error) error {
 	return &renamed
 }
 
-// textIn makes a text name the settings of a cluster.
+// textIn rewrites the kafka.* paths in text to the paths of the named cluster, as pathIn does for a single path.
 func textIn(cluster, text string) string {
 	return renamePaths(text, func(path string) string { return pathIn(cluster, path) })
 }
 
-// renamePaths replaces each path of the section kafka in a text.
+// renamePaths replaces each kafka.* setting path in text with the result of rename. It skips matches that are part of a
+// host name or a file path.
 func renamePaths(text string, rename func(path string) string) string {
 	var named strings.Builder
 	done := 0
@@ -115,14 +119,16 @@ func renamePaths(text string, rename func(path string) string) string {
 	return named.String() + text[done:]
 }
 
-// restOfAddress matches the text after a path if the path is a part of an address, as in kafka.proxy.example:9092.
+// restOfAddress matches what follows an apparent setting path that is really the start of an address, such as the
+// ".example:9092" in kafka.proxy.example:9092.
 var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
 
-// OwnNames makes a text name the settings of this cluster: clusters.NAME.tls.ca-file in place of kafka.tls.ca-file.
-// It returns its own results unchanged.
+// OwnNames rewrites the setting paths in text for this cluster: kafka.tls.ca-file becomes clusters.NAME.tls.ca-file.
+// Calling it again on the result changes nothing.
 func (l *Loaded) OwnNames(text string) string { return textIn(l.Cluster, text) }
 
-// pathIn returns the path of a Kafka setting in a cluster.
+// pathIn turns kafka.X into clusters.NAME.X. It returns path unchanged if cluster is "", or if path is in another
+// section.
 func pathIn(cluster, path string) string {
 	rest, ok := strings.CutPrefix(path, "kafka")
 	if !ok || cluster == "" || rest != "" && rest[0] != '.' {
@@ -131,18 +137,20 @@ func pathIn(cluster, path string) string {
 	return clustersSection + "." + cluster + rest
 }
 
-// kafkaPaths matches the paths of the section kafka in a text.
+// kafkaPaths matches the setting paths of the kafka section in a text, including wildcards such as kafka.sasl.*.
 var kafkaPaths = func() *regexp.Regexp {
 	var paths []string
 	for _, s := range kafkaSettings(table) {
 		paths = append(paths, regexp.QuoteMeta(s.Path))
 	}
-	slices.SortFunc(paths, func(a, b string) int { return len(b) - len(a) }) // kafka.sasl.password-file before kafka.sasl.password
+	// Put the longest paths first, so that kafka.sasl.password-file wins over kafka.sasl.password.
+	slices.SortFunc(paths, func(a, b string) int { return len(b) - len(a) })
 	return regexp.MustCompile(`\b(` + strings.Join(paths, "|") + `)\b|\bkafka(\.[a-z]+)+\.\*`)
 }()
 
-// replaces lists settings that a cluster does not take from the section kafka if it sets another one itself. Otherwise
-// the password of one user could go to a broker with the name of another.
+// replaces limits what a named cluster inherits. If the cluster sets the setting in a key of this map, it doesn't
+// inherit the listed settings from the kafka section. Otherwise, it could send one user's password with another user's
+// name.
 var replaces = map[string][]string{
 	"kafka.sasl.username":                 {"kafka.sasl.password", "kafka.sasl.password-file"},
 	"kafka.sasl.password":                 {"kafka.sasl.password-file"},
@@ -164,10 +172,10 @@ var replaces = map[string][]string{
 	jaasFile:                              {kerberosPrincipal, kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache},
 	"kafka.tls.cert-file":                 {"kafka.tls.key-file"},
 	"kafka.tls.key-file":                  {"kafka.tls.cert-file"},
-	propertiesFile:                        tlsAndSASL(), // a client's file without TLS or a login means none
+	propertiesFile:                        tlsAndSASL(), // if the file configures no TLS or login, the cluster uses none
 }
 
-// tlsAndSASL returns the settings of TLS and SASL.
+// tlsAndSASL returns the paths of all kafka.tls.* and kafka.sasl.* settings.
 func tlsAndSASL() []string {
 	var paths []string
 	for _, s := range table {
@@ -178,21 +186,24 @@ func tlsAndSASL() []string {
 	return paths
 }
 
-// withCluster returns the settings of a named cluster: a copy of l with other values in the section kafka. Flags
-// override the file here, too, except those that choose a cluster.
+// withCluster returns the settings of a named cluster: a copy of l in which the cluster's values override the kafka
+// section. Flags override the cluster's values in turn, except for --kafka-brokers and --kafka-properties-file, which
+// describe a different cluster.
 func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error) {
 	cluster := *l
-	cluster.Cluster, cluster.Warnings, cluster.named, cluster.unnamed = c.name, nil, nil, l
+	cluster.Cluster, cluster.Warnings, cluster.named, cluster.parent = c.name, nil, nil, l
 	cluster.origins, cluster.shown, cluster.own = maps.Clone(l.origins), maps.Clone(l.shown), make(map[string][]located)
 	for _, v := range slices.Concat(c.values, flags) {
 		if v.origin.Source != SourceFlag || v.path != brokersSetting && v.path != propertiesFile {
 			cluster.own[v.path] = append(cluster.own[v.path], v)
 		}
 	}
+
 	mistakes := cluster.addProperties(cluster.own, nil)
 	for _, s := range kafkaSettings(l.table) {
-		mistakes = append(mistakes, cluster.adopt(s, cluster.own)...)
+		mistakes = append(mistakes, cluster.adoptOldName(s, cluster.own)...)
 	}
+
 	cluster.mustReset(brokersSetting)
 	for path, others := range replaces {
 		if cluster.own[path] != nil {
@@ -201,10 +212,11 @@ func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error
 	}
 	for _, s := range kafkaSettings(l.table) {
 		if given := cluster.own[s.Path]; given != nil {
-			mistakes = append(mistakes, cluster.settle(s, given)...)
+			mistakes = append(mistakes, cluster.applyValues(s, given)...)
 		}
 	}
-	if cluster.own[brokersSetting] == nil && len(mistakes) == 0 && !c.wrong {
+
+	if cluster.own[brokersSetting] == nil && len(mistakes) == 0 && !c.hasMistakes {
 		mistakes = append(mistakes, &Error{Setting: brokersSetting, Origin: c.origin, Reason: "must be set, for example " + find(l.table, brokersSetting).Example})
 	}
 	for i, err := range mistakes {
@@ -213,7 +225,7 @@ func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error
 	return &cluster, mistakes
 }
 
-// mustReset gives settings their default values, which were valid before.
+// mustReset resets settings to their defaults. It panics if a default is invalid, which load has already checked.
 func (l *Loaded) mustReset(paths ...string) {
 	for _, path := range paths {
 		if err := l.reset(path); err != nil {
@@ -222,8 +234,8 @@ func (l *Loaded) mustReset(paths ...string) {
 	}
 }
 
-// Clusters returns the settings for each Kafka cluster: first the one of kafka.brokers, if there is one, and then the
-// named ones.
+// Clusters returns the settings of every Kafka cluster. The cluster in kafka.brokers comes first, if that setting is
+// set, and the named clusters follow.
 func (l *Loaded) Clusters() []*Loaded {
 	if len(l.Kafka.Brokers) == 0 {
 		return l.named
@@ -231,9 +243,9 @@ func (l *Loaded) Clusters() []*Loaded {
 	return append([]*Loaded{l}, l.named...)
 }
 
-// Select returns the settings for one cluster: the one with the name, in any letter case, or
-// without a name the one of kafka.brokers or the only one. If there is such a cluster, the error
-// is the one of Check.
+// Select returns the settings of the cluster with the given name, ignoring case. An empty name selects the cluster in
+// kafka.brokers, or else the only named cluster. If Select finds the cluster, it returns it together with the error of
+// Check.
 func (l *Loaded) Select(name string) (*Loaded, error) {
 	clusters := l.Clusters()
 	if name == "" && len(clusters) > 0 && (clusters[0].Cluster == "" || len(clusters) == 1) {
@@ -256,18 +268,17 @@ func (l *Loaded) Select(name string) (*Loaded, error) {
 	}
 }
 
-// Check returns the mistakes in the settings of a named cluster, which Load does not report with Sources.OneCluster.
-// The error joins them, each an *Error.
+// Check returns the mistakes in a named cluster that Load did not report because Sources.OneCluster was set. The error
+// joins one *Error for each mistake.
 func (l *Loaded) Check() error {
-	if l.mistakes == nil && l.lazy {
-		l.lazy = false // the checks remove the protocol from the brokers, and work only once
+	if l.mistakes == nil && l.checkDeferred {
+		l.checkDeferred = false // checkKafka must run only once, because it strips the protocol from the brokers
 		l.mistakes = l.checkKafka()
 	}
 	return errors.Join(l.mistakes...)
 }
 
-// Describe returns an error about a setting of this cluster with its path in the file and its
-// origin.
+// Describe returns an error about one of this cluster's settings. The error names the setting's path and its origin.
 func (l *Loaded) Describe(setting, reason string) error {
 	if s := find(l.table, setting); s != nil && s.isPath() && strings.HasSuffix(s.format(&l.Settings), Redacted) {
 		reason += redact.PathAdvice
@@ -275,6 +286,6 @@ func (l *Loaded) Describe(setting, reason string) error {
 	return inCluster(l.Cluster, &Error{Setting: setting, Origin: l.Origin(setting), Reason: reason})
 }
 
-// shared reports whether a named cluster takes the value of a setting from the section kafka. Then the value may be for
-// other clusters, and need not fit this one.
-func (l *Loaded) shared(path string) bool { return l.Cluster != "" && l.own[path] == nil }
+// inherits reports whether l is a named cluster that takes a setting from the kafka section. An inherited value may be
+// meant for other clusters, so it is not a mistake if it doesn't fit this cluster.
+func (l *Loaded) inherits(path string) bool { return l.Cluster != "" && l.own[path] == nil }

@@ -478,8 +478,8 @@ func TestClash(t *testing.T) {
 		{"127.0.0.1:1", "[::]:1", true},
 		{"127.0.0.1:1", "127.0.0.2:1", false},
 	} {
-		require.Equal(t, tc.want, clash(tc.a, tc.b), "%s and %s", tc.a, tc.b)
-		require.Equal(t, tc.want, clash(tc.b, tc.a), "%s and %s", tc.b, tc.a)
+		require.Equal(t, tc.want, portsConflict(tc.a, tc.b), "%s and %s", tc.a, tc.b)
+		require.Equal(t, tc.want, portsConflict(tc.b, tc.a), "%s and %s", tc.b, tc.a)
 	}
 }
 
@@ -488,7 +488,7 @@ func secretTable() ([]*Setting, *string, *int) {
 	value, number := new(string), new(int)
 	return append(slices.Clone(table),
 		&Setting{Path: "test.password", Secret: true, Doc: "A secret.", field: func(*Settings) any { return value }, Limit: oneOf("hunter2", "hunter3")},
-		&Setting{Path: "test.pin", Secret: true, Doc: "A secret number.", field: func(*Settings) any { return number }, Limit: from(0, 9999)},
+		&Setting{Path: "test.pin", Secret: true, Doc: "A secret number.", field: func(*Settings) any { return number }, Limit: intRange(0, 9999)},
 	), value, number
 }
 

@@ -9,9 +9,21 @@
 // overrides the default. Load reports every mistake together, with the setting's name and the
 // place of the mistake.
 //
-// An empty environment variable and a YAML key without a value count as not set, because
-// `${X:-}` in a Compose file and a commented-out value leave them behind. An empty flag
-// (--x=) is a value.
+// An empty environment variable and a YAML key without a value count as not set, because `${X:-}` in a Compose file and
+// a commented-out value produce them by accident. An empty flag (--x=) does count as a value.
+//
+// # Terms
+//
+//   - A source is a kind of place that sets values, such as the environment. Of two sources, the stronger one overrides
+//     the weaker one.
+//   - The value in force is the value from the strongest source, which coordsvc uses.
+//   - An origin is the exact place that set a value: a flag, a variable, or a line of a file.
+//   - A section is a top-level group of settings, such as kafka.
+//   - A named cluster is an additional Kafka cluster in the clusters section. It inherits the settings that it doesn't
+//     set itself from the kafka section (clusters.go).
+//   - The terminal settings, such as server and token, tell the command-line client which service or cluster to query
+//     (terminal.go).
+//   - A mistake is an invalid or contradictory setting. It is reported as an [Error].
 //
 // # Add a setting
 //
@@ -20,7 +32,7 @@
 //     Write the Doc with care: it is the text of --help, the man page, the documentation,
 //     the JSON schema and the settings file of the packages. The flag's help is its first
 //     sentence. Say there what the setting does.
-//     Named clusters (clusters.go) get every setting of the section kafka.
+//     Every setting in the kafka section is also available to named clusters (clusters.go).
 //  3. If the setting needs or contradicts another one, add a rule to rules.go,
 //     rules_kafka.go or security.go. The error must name both settings.
 //  4. Use the value in internal/app: in newInstance for Kafka and lookups,

@@ -9,18 +9,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// warnAboutValue warns if the text in force looks like a mistake, such as a variable that nobody
-// replaced. v is the place that sets it.
+// warnAboutValue adds a warning if the value of a text setting looks like a mistake, such as a ${VARIABLE} that was
+// never expanded. v is the raw value that has just been assigned to the setting.
 func (l *Loaded) warnAboutValue(s *Setting, v located) {
 	value, isText := s.field(&l.Settings).(*string)
-	if !isText || l.Cluster != "" && v.origin.Source == SourceFlag { // the section kafka has the flag too
+	if !isText || l.Cluster != "" && v.origin.Source == SourceFlag { // a flag has already been checked for the kafka section
 		return
 	}
+
 	doubt := ""
 	switch {
-	case v.origin.Source == SourceProperties: // package clientfile has looked at it
+	case v.origin.Source == SourceProperties: // package clientfile has already checked the value
 	case v.value.firstLine != "" && !s.Secret:
-		doubt = goesOn
+		doubt = continuesOnNextLine
 	case s.isPath():
 		doubt = spelling.PathDoubt(*value)
 	case !s.Secret && s.Limit.Syntax != "URL" && redact.Needed(*value):
@@ -31,6 +32,7 @@ func (l *Loaded) warnAboutValue(s *Setting, v located) {
 	if doubt == "" && holdsOneSecret(s.Path) && *value != l.Kafka.PropertiesFile {
 		doubt = doubtAboutFile(*value)
 	}
+
 	if doubt != "" {
 		l.Warnings = append(l.Warnings, (&Error{Setting: s.Path, Origin: v.origin, Reason: doubt}).Error())
 	}
@@ -44,7 +46,8 @@ func holdsOneSecret(path string) bool {
 	return strings.HasPrefix(path, "kafka.sasl.") && strings.HasSuffix(path, "-file") && !strings.HasSuffix(path, ".ca-file")
 }
 
-// doubtAboutFile looks at the secret in a file. Package brokerauth reports if it cannot be read.
+// doubtAboutFile returns a warning if the secret in a file looks like a mistake, or "". It ignores a file that can't be
+// read, because package brokerauth reports that.
 func doubtAboutFile(path string) string {
 	content, _ := reload.Read(path)
 	secret, _ := textfile.Secret(content)

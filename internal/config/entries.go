@@ -7,12 +7,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// Entry is one setting in force, for output.
+// An Entry is a setting with its value and origin, ready to be printed.
 type Entry struct {
 	*Setting
 	// Cluster is the name of the cluster that the setting belongs to, or "".
 	Cluster string
-	// Value is the value in a form that Load accepts, or a text with Redacted in it.
+	// Value is the value in a form that Load accepts, except that any secret in it is replaced by Redacted.
 	Value  string
 	Origin Origin
 }
@@ -29,8 +29,8 @@ func (e Entry) Keys() []string {
 	return keys
 }
 
-// Entries returns the settings in force, in the order of the table and without secrets. The
-// settings of named clusters follow, without those that have their defaults.
+// Entries returns all settings in the order of the table, with secrets redacted. The settings of the named clusters come
+// last, and only if they are set or inherited rather than left at their defaults.
 func (l *Loaded) Entries() []Entry {
 	entries := make([]Entry, 0, len(l.table))
 	for _, s := range l.table {
@@ -48,7 +48,8 @@ func (l *Loaded) Entries() []Entry {
 
 func (l *Loaded) entry(s *Setting) Entry {
 	value := s.format(&l.Settings)
-	if s.Path == brokersSetting && l.Cluster != "" && l.Kafka.Protocol != "" { // which decides what the cluster shares
+	// Show the protocol prefix of a named cluster's brokers, because it affects what the cluster inherits.
+	if s.Path == brokersSetting && l.Cluster != "" && l.Kafka.Protocol != "" {
 		value = l.Kafka.Protocol + "://" + strings.ReplaceAll(value, ",", ","+l.Kafka.Protocol+"://")
 	}
 	value = cmp.Or(l.shown[s.Path], value)

@@ -39,7 +39,8 @@ func fromEnviron(table []*Setting, environ []string) ([]located, []error) {
 	return values, mistakes
 }
 
-// suggestEnv compares the names without their common prefix.
+// suggestEnv returns a "did you mean" suffix for an error about an unknown variable, or "". It compares the names
+// without EnvPrefix, which would make them all look similar.
 func suggestEnv(table []*Setting, name string) string {
 	names := []string{strings.TrimPrefix(ConfigEnv, EnvPrefix)}
 	for _, s := range table {
@@ -52,8 +53,8 @@ func suggestEnv(table []*Setting, name string) string {
 	return "; did you mean " + EnvPrefix + meant + "?"
 }
 
-// lookupEnv returns the value of a variable, or "" if it is not set. The last one counts, as in
-// os.Getenv.
+// lookupEnv returns the value of a variable, or "" if it is not set. If environ repeats the variable, the last value
+// wins.
 func lookupEnv(environ []string, name string) string {
 	value := ""
 	for _, variable := range environ {

@@ -28,7 +28,7 @@ func fromFile(table []*Setting, sources Sources) *fileReader {
 		path = personalFile(sources.Environ)
 		namedBy, folder = Origin{SourceFile, path}, filepath.Dir(path)
 		if _, err := os.Stat(path); err != nil {
-			return new(fileReader) // nobody has to have one
+			return new(fileReader) // the personal settings file is optional
 		}
 	}
 	if path == "" {
@@ -42,10 +42,10 @@ func fromFile(table []*Setting, sources Sources) *fileReader {
 }
 
 // personalFile returns the path of the user's own settings file, or "" if the environment does not
-// name a folder for it.
+// name a directory for it.
 func personalFile(environ []string) string {
 	folder := lookupEnv(environ, "XDG_CONFIG_HOME")
-	if home := lookupEnv(environ, "HOME"); !filepath.IsAbs(folder) && home != "" { // as the XDG standard demands
+	if home := lookupEnv(environ, "HOME"); !filepath.IsAbs(folder) && home != "" { // XDG says to ignore a relative path
 		folder = filepath.Join(home, ".config")
 	}
 	if !filepath.IsAbs(folder) {
@@ -69,6 +69,7 @@ func readFile(path string, limit int) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
+
 	text, err := io.ReadAll(io.LimitReader(file, int64(limit)+1))
 	if err != nil {
 		return nil, err
@@ -83,13 +84,13 @@ func readFile(path string, limit int) ([]byte, error) {
 type fileReader struct {
 	table    []*Setting
 	file     string
-	folder   string // where relative paths in the file begin; "": the working directory
+	folder   string // the base directory of relative paths in the file; "" means the working directory
 	values   []located
 	named    []namedCluster
 	mistakes []error
 }
 
-// parseFile reads YAML text. Errors contain the path.
+// parseFile parses the YAML text of a settings file. path names the file in error messages.
 func parseFile(table []*Setting, path, folder string, text []byte) *fileReader {
 	r := &fileReader{table: table, file: filepath.Clean(path), folder: folder}
 	tree, err := plainyaml.Parse(text)
@@ -119,6 +120,7 @@ func (r *fileReader) section(path string, node ast.Node) {
 		r.mistake(path, plainyaml.Line(node), "must be a plain group of settings; anchors, merges and tags are not supported")
 		return
 	}
+
 	pairs, ok := plainyaml.Pairs(node)
 	if !ok {
 		if path == "" {
@@ -132,6 +134,7 @@ func (r *fileReader) section(path string, node ast.Node) {
 		r.mistake(path, plainyaml.Line(node), "%s", text)
 		return
 	}
+
 	seen := make(map[string]int, len(pairs))
 	for _, pair := range pairs {
 		if len(r.mistakes) < maxMistakes {
@@ -140,10 +143,12 @@ func (r *fileReader) section(path string, node ast.Node) {
 	}
 }
 
-// maxMistakes ends the reading of a file of another kind. Each suggestion of a name takes time.
+// maxMistakes stops the reader early if the file is not a settings file at all. Every unknown key costs time, because
+// the reader searches for a similar name to suggest.
 const maxMistakes = 100
 
-// pair reads one key with its value or group. seen has the lines of the earlier keys.
+// pair reads one key with its value or group. seen maps the earlier keys of the group to their lines, to detect
+// duplicates.
 func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[string]int) {
 	line := plainyaml.Line(pair.Key)
 	key, ok := plainyaml.KeyText(pair.Key)
@@ -151,6 +156,7 @@ func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[st
 		r.mistake("", line, "a key must be a plain name; anchors, merges and tags are not supported")
 		return
 	}
+
 	path := key
 	if parent != "" {
 		path = parent + "." + key
@@ -159,14 +165,16 @@ func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[st
 		r.mistake(parent, line, keyNotShown)
 		return
 	}
+
 	if first, again := seen[key]; again {
 		r.mistake(path, line, "is set twice, first on line %d", first)
 		return
 	}
 	seen[key] = line
+
 	switch s := find(r.table, path); {
 	case strings.Contains(key, "."):
-		r.dotted(path, key, line)
+		r.rejectDottedKey(path, key, line)
 	case path == "cluster" && isGroup(pair.Value):
 		r.mistake(path, line, "there is no such setting; did you mean clusters?")
 	case s != nil:
@@ -176,7 +184,7 @@ func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[st
 	case isSection(r.table, path):
 		r.section(path, pair.Value)
 	default:
-		r.unknown(path, parent, line)
+		r.rejectUnknownKey(path, parent, line)
 	}
 }
 
@@ -199,18 +207,19 @@ func (r *fileReader) value(s *Setting, line int, node ast.Node) {
 			}
 			items = append(items, text)
 		}
-		r.give(s, line, raw{items: items})
+
+		r.addValue(s, line, raw{items: items})
 	default:
 		text, ok := plainyaml.Text(node)
 		if !ok {
 			r.mistake(s.Path, line, "must be a plain %s value, not a group, an anchor or a tag", s.Type())
 			return
 		}
-		r.give(s, line, raw{text: text, firstLine: plainyaml.FirstOfLines(node)})
+		r.addValue(s, line, raw{text: text, firstLine: plainyaml.FirstOfLines(node)})
 	}
 }
 
-func (r *fileReader) give(s *Setting, line int, value raw) {
+func (r *fileReader) addValue(s *Setting, line int, value raw) {
 	isFile := s.isPath()
 	if s.hasKerberosType() {
 		value.text, isFile = clientfile.KerberosPath(value.text)
@@ -221,9 +230,9 @@ func (r *fileReader) give(s *Setting, line int, value raw) {
 	r.values = append(r.values, located{s.Path, value, r.origin(line)})
 }
 
-// dotted refuses a path as one key. Otherwise, a file could set a value twice without a duplicate
-// key.
-func (r *fileReader) dotted(path, key string, line int) {
+// rejectDottedKey reports a key such as kafka.brokers, which must be written as nested keys. If both forms were allowed,
+// a file could set a value twice without a duplicate key.
+func (r *fileReader) rejectDottedKey(path, key string, line int) {
 	section, name, _ := strings.Cut(key, ".")
 	if strings.HasPrefix(path, section+"."+section+".") { // kafka.brokers inside kafka, or inside a cluster
 		r.mistake(path, line, "a key cannot contain a dot; write %s: here", name)
@@ -232,7 +241,7 @@ func (r *fileReader) dotted(path, key string, line int) {
 	r.mistake(path, line, "a key cannot contain a dot; write %s: and indent %s: below it", section, name)
 }
 
-func (r *fileReader) unknown(path, parent string, line int) {
+func (r *fileReader) rejectUnknownKey(path, parent string, line int) {
 	var names []string
 	for _, s := range r.table {
 		names = append(names, s.Path)

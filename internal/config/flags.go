@@ -9,15 +9,14 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Flags has the flags of one command for some sections of the table. The command embeds
-// Fields in its kong struct. kong only collects the texts, so that this package reads and
-// checks flags in the same way as every other source.
+// Flags holds the flags that one command offers for the settings. The command embeds Fields in its kong struct. kong
+// only collects the raw strings, so that this package can parse and check flags in the same way as every other source.
 type Flags struct {
 	settings []*Setting
 	fields   reflect.Value
 }
 
-// NewFlags returns the flags of the sections, or of all sections without an argument.
+// NewFlags returns the flags of the given sections, or all flags if no section is given.
 func NewFlags(sections ...string) *Flags {
 	return newFlags(table, sections)
 }
@@ -29,6 +28,7 @@ func newFlags(table []*Setting, sections []string) *Flags {
 		if len(sections) > 0 && !slices.Contains(sections, s.Section()) {
 			continue
 		}
+
 		fieldType := reflect.TypeFor[flagText]()
 		if s.Type() == "boolean" {
 			fieldType = reflect.TypeFor[flagBool]()
@@ -39,6 +39,7 @@ func newFlags(table []*Setting, sections []string) *Flags {
 		} else if s.Aliases != nil {
 			more = fmt.Sprintf(` aliases:%q`, strings.Join(s.Aliases, ","))
 		}
+
 		f.settings = append(f.settings, s)
 		fields = append(fields, reflect.StructField{
 			Name: fmt.Sprintf("Flag%d", len(fields)),
@@ -47,6 +48,7 @@ func newFlags(table []*Setting, sections []string) *Flags {
 				s.Flag(), flagHelp(s), sectionTitle(s.Section())+":", placeholder(s), more)),
 		})
 	}
+
 	f.fields = reflect.New(reflect.StructOf(fields))
 	return f
 }
@@ -54,11 +56,12 @@ func newFlags(table []*Setting, sections []string) *Flags {
 // Fields returns the struct for kong. Put it into a field of type any with the tag embed:"".
 func (f *Flags) Fields() any { return f.fields.Interface() }
 
-// values returns the flags on the command line.
+// values returns the values of the flags that were given on the command line.
 func (f *Flags) values() []located {
 	if f == nil {
 		return nil
 	}
+
 	var values []located
 	for i, s := range f.settings {
 		var given []string
@@ -71,6 +74,7 @@ func (f *Flags) values() []located {
 		if len(given) == 0 {
 			continue
 		}
+
 		// A repeated flag extends a list. For any other type, the last flag counts.
 		text := given[len(given)-1]
 		if s.Type() == "list" {
@@ -88,7 +92,8 @@ type flagText []string
 func (t *flagText) Decode(ctx *kong.DecodeContext) error {
 	var text string
 	if err := ctx.Scan.PopValueInto("value", &text); err != nil {
-		if slices.ContainsFunc(table, func(s *Setting) bool { return s.Secret && s.Flag() == ctx.Value.Name }) { // err quotes the next word
+		// kong's error quotes the next argument, which may be the secret.
+		if slices.ContainsFunc(table, func(s *Setting) bool { return s.Secret && s.Flag() == ctx.Value.Name }) {
 			return fmt.Errorf("it needs a value; if the value begins with a dash, write --%s=VALUE", ctx.Value.Name)
 		}
 		return err

@@ -2,43 +2,43 @@ package config
 
 import "maps"
 
-// The forms of values as regular expressions for the JSON schema, which has no functions. They
-// match what parse.go, size.go and package spelling accept. The chart reads all of them too.
+// This file describes the syntax of values as regular expressions, because a JSON schema can't call our parsers. The
+// expressions match what parse.go, size.go and package spelling accept. The Helm chart must handle all these forms too.
 
-// forms are the definitions that the settings of a type share in the schema.
+// forms returns the $defs of the JSON schema: one definition for each type, which all settings of that type refer to.
 func forms() object {
 	return object{
-		"boolean": texts(anyCase("true", "t", "1", "yes", "y", "on", "false", "f", "0", "no", "n", "off")).
+		"boolean": stringSchema(anyCase("true", "t", "1", "yes", "y", "on", "false", "f", "0", "no", "n", "off")).
 			with(object{"type": []string{"boolean", "string", "integer", "null"}, "minimum": 0, "maximum": 1}),
 		"duration": object{"anyOf": []any{
-			texts(durationForm).with(object{"type": []string{"string", "null"}}),
+			stringSchema(durationForm).with(object{"type": []string{"string", "null"}}),
 			object{"enum": []int{0}}, // the only number that needs no unit
 		}},
-		"size": texts(`[0-9][0-9_]*(\.[0-9]*)? *([KkMmGg][Ii][Bb]?|[Bb])?`).
+		"size": stringSchema(`[0-9][0-9_]*(\.[0-9]*)? *([KkMmGg][Ii][Bb]?|[Bb])?`).
 			with(object{"type": []string{"string", "integer", "null"}}),
 	}
 }
 
-// durationForm matches the durations of Go, and then those of people.
+// durationForm matches Go durations such as 1h30m, and also forms such as "30 sec" and PT30S.
 var durationForm = `0|\+?(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+` +
 	`|([Pp][Tt])?([0-9]+(\.[0-9]*)? *(` + anyCase("ms", "msec", "milli", "millisecond", "s", "sec", "second", "m", "min", "minute", "h", "hr", "hour", "d", "day") + `)[Ss]? *)+`
 
-// The forms of numbers that are texts. A number itself has its limits in the schema.
+// These patterns match numbers that are written as strings. The schema checks the range only for real JSON numbers.
 const (
 	integerForm = `[0-9][0-9_]*([eE]\+?[0-9]+)?`
 	numberForm  = `([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][-+]?[0-9]+)? *%?`
 )
 
-// texts accepts texts of a form, also with blanks and one pair of quotes around them, as
-// [spelling.Plain] does.
-func texts(form string) object {
+// stringSchema returns a schema for strings that match the pattern form. Like [spelling.Plain], it allows spaces and one
+// pair of quotes around the value.
+func stringSchema(form string) object {
 	return object{
 		"pattern": `^\s*["']?\s*(` + form + `)\s*["']?\s*$`,
 		"allOf":   []any{object{"pattern": `^\s*("[^"]*"|'[^']*'|[^"']*)\s*$`}},
 	}
 }
 
-// with adds the properties of another schema.
+// with copies the keys of more into o, and returns o.
 func (o object) with(more object) object {
 	maps.Copy(o, more)
 	return o

@@ -7,11 +7,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config/clientfile"
 )
 
-// This file adds the settings from kafka.sasl.jaas-file, in which Java's clients have their Kerberos login.
+// This file adds the settings from kafka.sasl.jaas-file, the file in which Java clients configure their Kerberos login.
 
 const jaasFile = "kafka.sasl.jaas-file"
 
-// addJAAS adds the settings of the JAAS file to given, as the weakest ones. client is the properties file, or an empty File.
+// addJAAS adds the settings from the JAAS file to given, with the lowest precedence. client is the parsed properties
+// file, or an empty File if there is none.
 func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []error {
 	named := given[jaasFile]
 	if named == nil {
@@ -19,28 +20,33 @@ func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []
 	}
 	strongest := named[len(named)-1]
 	if find(l.table, jaasFile).assign(&l.Settings, strongest.value) != nil {
-		return nil // load reports it
+		return nil // load reports the invalid value
 	}
 	path := l.Kafka.SASL.JAASFile
 	if path == "" {
 		return nil
 	}
+
 	if client.HasLoginModule {
 		ignored := &Error{Setting: jaasFile, Origin: strongest.origin, Reason: "it has no effect, because " + propertiesFile + " has sasl.jaas.config"}
 		l.Warnings = append(l.Warnings, ignored.Error())
 		delete(given, jaasFile)
 		return nil
 	}
+
 	text, err := readFile(path, maxProperties)
 	if err != nil {
 		return []error{&Error{Setting: jaasFile, Origin: strongest.origin, Reason: "cannot read the file: " + err.Error()}}
 	}
 	file, wrong := clientfile.ReadJAAS(text)
-	if mistakes := l.report(path, file, wrong); mistakes != nil {
+	if mistakes := l.reportClientFile(path, file, wrong); mistakes != nil {
 		return mistakes
 	}
+
 	overridden := overriddenIn(file, given)
-	overridden["kafka.sasl.mechanism"] = client.Value("kafka.tls.enabled") != "" // security.protocol decides whether to log in
+	// If the properties file sets security.protocol, that decides whether to log in, so the JAAS file must not turn on
+	// GSSAPI.
+	overridden["kafka.sasl.mechanism"] = client.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)
 		inClient := client.Value(kerberosService)
@@ -55,7 +61,8 @@ func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []
 	return nil
 }
 
-// javaOptionWarnings returns a warning for each option in KAFKA_OPTS that the Kerberos login of this cluster may need.
+// javaOptionWarnings warns about Java options in KAFKA_OPTS that this cluster's Kerberos login may depend on, because
+// coordsvc ignores that variable.
 func (l *Loaded) javaOptionWarnings() []string {
 	if l.Kafka.SASL.Mechanism != "GSSAPI" {
 		return nil
@@ -66,13 +73,13 @@ func (l *Loaded) javaOptionWarnings() []string {
 			warnings = append(warnings, l.OwnNames("KAFKA_OPTS (environment): coordsvc ignores "+option+"; set "+setting+" to its value"))
 		}
 	}
-	if !slices.ContainsFunc([]string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache}, l.given) {
+	if !slices.ContainsFunc([]string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache}, l.isNonDefault) {
 		warn("-Djava.security.auth.login.config", jaasFile)
 	}
-	if !l.given(kerberosConfig) && lookupEnv(l.environ, "KRB5_CONFIG") == "" {
+	if !l.isNonDefault(kerberosConfig) && lookupEnv(l.environ, "KRB5_CONFIG") == "" {
 		warn("-Djava.security.krb5.conf", kerberosConfig)
 	}
-	if !l.given(kerberosDomain) {
+	if !l.isNonDefault(kerberosDomain) {
 		warn("-Dkerberos.domain.name", kerberosDomain)
 	}
 	return warnings

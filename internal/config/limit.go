@@ -23,18 +23,18 @@ type Limit struct {
 	// Syntax describes the form of the value, for example host:port.
 	Syntax string
 
-	// words are further words for the values of OneOf.
+	// words maps alternative words, in lower case, to the values in OneOf.
 	words map[string]string
 	// separators are the characters that separate the entries of a list in addition to
 	// commas and line ends. No entry may contain them.
 	separators string
-	// spell returns the usual spelling, if OneOf is nil. The default is spelling.Plain.
+	// spell normalizes a value before it is checked. It applies only if OneOf is nil, and defaults to spelling.Plain.
 	spell func(text string) string
 	// check refuses a value that is not allowed.
 	check func(value any) error
 }
 
-// spelled returns the usual spelling of a text or of an entry of a list.
+// spelled normalizes a text value or a list entry. For example, it turns scram_sha_512 into SCRAM-SHA-512.
 func (l Limit) spelled(text string) string {
 	switch word, ok := l.words[strings.ToLower(spelling.Plain(text))]; {
 	case ok:
@@ -60,7 +60,7 @@ func (l Limit) String() string {
 	}
 }
 
-func from(low, high int) Limit {
+func intRange(low, high int) Limit {
 	return Limit{
 		Min: strconv.Itoa(low), Max: strconv.Itoa(high),
 		check: func(value any) error {
@@ -72,8 +72,8 @@ func from(low, high int) Limit {
 	}
 }
 
-// share allows a number from 0 to 1.
-func share() Limit {
+// fraction allows a number from 0 to 1.
+func fraction() Limit {
 	return Limit{
 		Min: "0", Max: "1",
 		check: func(value any) error {
@@ -85,7 +85,8 @@ func share() Limit {
 	}
 }
 
-// collectorURL allows an empty text, and a URL without credentials, because logs show it.
+// collectorURL allows an empty value, or the URL of an OpenTelemetry collector. It rejects credentials in the URL,
+// because the URL appears in logs.
 func collectorURL() Limit {
 	return Limit{
 		Syntax: "http(s)://host:port",
@@ -106,7 +107,7 @@ func collectorURL() Limit {
 	}
 }
 
-func between(low, high time.Duration) Limit {
+func durationRange(low, high time.Duration) Limit {
 	return Limit{
 		Min: formatDuration(low), Max: formatDuration(high),
 		check: func(value any) error {
@@ -131,19 +132,21 @@ func oneOf(values ...string) Limit {
 	}
 }
 
-// or returns the limit with other words for the allowed values, in lower case.
+// or returns a copy of the limit that also accepts the keys of words, as synonyms for the allowed values. The keys must
+// be in lower case.
 func (l Limit) or(words map[string]string) Limit {
 	l.words = words
 	return l
 }
 
-// asWritten is the spelling of free text, such as a name: quotes and blanks belong to it.
+// asWritten is the spell function for free text, such as a name. It keeps quotes and spaces, which are part of the
+// value.
 func asWritten(text string) string { return text }
 
 // anyText allows every text.
 func anyText() Limit { return Limit{spell: asWritten} }
 
-// printable allows texts that brokers can log.
+// printable allows 1 to maxBytes bytes of printable text, which brokers can safely write to their logs.
 func printable(maxBytes int) Limit {
 	return Limit{
 		spell:  asWritten,
@@ -163,7 +166,7 @@ func printable(maxBytes int) Limit {
 	}
 }
 
-// oneLine allows texts that fit into a SASL message.
+// oneLine allows text without control characters, which could break a SASL message.
 func oneLine() Limit {
 	return Limit{spell: asWritten, check: func(value any) error {
 		if strings.ContainsFunc(value.(string), unicode.IsControl) {
@@ -173,8 +176,8 @@ func oneLine() Limit {
 	}}
 }
 
-// holdsUser reports whether a URL may contain a user or a password, even if the URL is not valid.
-// No output may then contain it.
+// holdsUser reports whether a URL may contain a user name or a password, in which case it must never be printed. It
+// works for invalid URLs too.
 func holdsUser(text string) bool {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" {
@@ -183,7 +186,7 @@ func holdsUser(text string) bool {
 	return u.User != nil
 }
 
-// withoutUser allows URLs without a user. internal/auth checks the rest.
+// withoutUser rejects a URL that contains a user name or a password. Package auth validates the rest of the URL.
 func withoutUser() Limit {
 	return Limit{
 		Syntax: "URL",
@@ -196,7 +199,7 @@ func withoutUser() Limit {
 	}
 }
 
-// httpURL allows URLs of web servers without a password, because logs show them.
+// httpURL allows http:// and https:// URLs. It rejects credentials in the URL, because the URL appears in logs.
 func httpURL() Limit {
 	return Limit{
 		Syntax: "URL",
@@ -224,6 +227,7 @@ func saslExtensions() Limit {
 			for _, item := range value.([]string) {
 				name, text, found := strings.Cut(item, "=")
 				letters := strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz") == ""
+
 				switch {
 				case !found || text == "":
 					return fmt.Errorf("%q is not name=value", item)
@@ -241,7 +245,7 @@ func saslExtensions() Limit {
 	}
 }
 
-// listenAddress also allows a port alone, and Java's *:8080 for all addresses.
+// listenAddress allows host:port. It also allows a bare port or Java's *:8080, which both listen on all addresses.
 func listenAddress() Limit {
 	return Limit{
 		Syntax: "host:port",
@@ -286,7 +290,7 @@ func checkBrokerAddress(address string) error {
 	}
 	host, port, err := net.SplitHostPort(address)
 	switch {
-	case err != nil && wantsPort(err):
+	case err != nil && lacksOnlyPort(err):
 		return fmt.Errorf("%q has no port; a broker is given as host:port, here for example %s", address, withPort(address))
 	case err != nil:
 		return fmt.Errorf("%q is not host:port, for example kafka-1.example:9092 or [2001:db8::1]:9092", address)
@@ -302,7 +306,7 @@ func checkBrokerAddress(address string) error {
 func checkListenAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	switch {
-	case err != nil && wantsPort(err):
+	case err != nil && lacksOnlyPort(err):
 		return fmt.Errorf("%q has no port; give host:port, for example %s:8080", address, bracketed(strings.TrimSuffix(address, ":")))
 	case err != nil:
 		return fmt.Errorf("%q is not host:port, for example :8080, 127.0.0.1:8080 or [::1]:8080", address)
@@ -313,9 +317,9 @@ func checkListenAddress(address string) error {
 	return checkPort(address, port, 0)
 }
 
-// wantsPort reports whether an address only lacks a port. For an IPv6 address without brackets,
-// package net reports too many colons.
-func wantsPort(err error) bool {
+// lacksOnlyPort reports whether an error of net.SplitHostPort means that only the port is missing. That includes a bare
+// IPv6 address, for which package net reports "too many colons".
+func lacksOnlyPort(err error) bool {
 	var addr *net.AddrError
 	if !errors.As(err, &addr) {
 		return false
@@ -339,7 +343,7 @@ func bracketed(host string) string {
 	return host
 }
 
-// checkHost refuses texts that cannot be a name or an address. It does not resolve names.
+// checkHost rejects a host that can't be a host name or an IP address. It does not resolve names.
 func checkHost(address, host string) error {
 	if strings.ContainsFunc(host, func(r rune) bool {
 		return r == unicode.ReplacementChar || unicode.IsSpace(r) || !unicode.IsPrint(r) || strings.ContainsRune(`/\@,;"'()<>[]{}?#=`, r)
@@ -368,7 +372,8 @@ func isPort(text string) bool {
 	return err == nil
 }
 
-// didYouMean returns the end of an error about an unknown name.
+// didYouMean returns a suffix such as "; did you mean X?" for an error about an unknown name, or "" if no candidate is
+// close.
 func didYouMean(given string, candidates []string) string {
 	meant := spelling.Nearest(given, candidates)
 	if meant == "" {

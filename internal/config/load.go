@@ -12,57 +12,56 @@ import (
 // EnvPrefix is the prefix of the environment variables of all settings.
 const EnvPrefix = "COORDSVC_"
 
-// ConfigEnv is the variable with the path of the settings file, if there is no flag --config.
+// ConfigEnv is the environment variable that names the settings file, unless the --config flag is given.
 const ConfigEnv = EnvPrefix + "CONFIG"
 
-// Sources has the places of the settings.
+// Sources tells Load where to read the settings from, and which of them the command needs.
 type Sources struct {
 	// File is the path of the settings file from the flag --config. If it is empty, Load uses
 	// the variable COORDSVC_CONFIG. If both are empty, there is no file, except with Personal.
 	File string
-	// Personal makes Load look for $XDG_CONFIG_HOME/coordsvc/config.yaml if nothing names a file.
+	// Personal makes Load look for $XDG_CONFIG_HOME/coordsvc/config.yaml if neither File nor COORDSVC_CONFIG is set.
 	Personal bool
 	// Environ is the environment in the form of os.Environ.
 	Environ []string
 	// Flags has the flags of the command line; nil means none.
 	Flags *Flags
-	// Listens is true if the command opens the ports. They must then differ.
+	// Listens is true if the command opens the gRPC, REST and admin ports. Load then checks that they don't conflict.
 	Listens bool
 	// Require lists the settings that the command needs, for example kafka.brokers.
 	Require []string
-	// OneCluster is true if the command may use one of the named clusters. Load then does not check
-	// their settings, so that a mistake in another cluster does not matter: Check does.
+	// OneCluster is true if the command uses only one cluster. Load then doesn't report mistakes in the named clusters,
+	// so that a mistake in another cluster can't stop the command. Select and Check report them instead.
 	OneCluster bool
-	// Ignore lists the sections without effect on the command, for example kafka.
+	// Ignore lists the sections that the command doesn't use, for example kafka. Load skips their values.
 	Ignore []string
 }
 
-// Loaded has the settings in force and their origins.
+// Loaded holds the settings that Load has read, and the origin of each value.
 type Loaded struct {
 	Settings
 
-	// Cluster is the name of the cluster to which the section kafka belongs, or "" for the one of
-	// kafka.brokers.
+	// Cluster is the name of the cluster that Settings.Kafka describes. It is "" for the cluster in kafka.brokers.
 	Cluster string
 
-	// Warnings is for the user, for example about old names.
+	// Warnings are messages to show to the user, for example about renamed settings.
 	Warnings []string
 
 	table   []*Setting
 	environ []string
 	origins map[string]Origin
 	shown   map[string]string    // what Entries shows in place of a value that may end in a secret
-	named   []*Loaded            // see Clusters
-	own     map[string][]located // what a named cluster sets itself
-	unnamed *Loaded              // of a named cluster: what the section kafka says
+	named   []*Loaded            // the named clusters, from the clusters section
+	own     map[string][]located // in a named cluster: the values that it doesn't inherit, by path
+	parent  *Loaded              // in a named cluster: the top-level settings that it inherits from
 
-	clientNames map[settingAt]string // see WrittenNames; all clusters share it
+	clientNames map[settingAt]string // names of settings in Kafka client files, for WrittenNames; shared by all clusters
 
-	lazy     bool    // Select checks this named cluster
-	mistakes []error // in its settings
+	checkDeferred bool    // Load leaves the checks of this named cluster to Check
+	mistakes      []error // the mistakes in this named cluster that Check reports
 
-	terminal []located // see Terminal
-	brokers  []located // every value of kafka.brokers, also the overridden ones
+	terminal []located // every value of the terminal settings, from which Terminal chooses
+	brokers  []located // every value of kafka.brokers, including overridden values
 }
 
 // Redacted replaces the value of a secret.
@@ -86,6 +85,7 @@ func Defaults() Settings {
 func load(table []*Setting, sources Sources) (*Loaded, error) {
 	loaded := &Loaded{table: table, environ: sources.Environ, origins: make(map[string]Origin, len(table)), shown: make(map[string]string)}
 	loaded.clientNames = make(map[settingAt]string)
+
 	var mistakes []error
 	given := make(map[string][]located, len(table))
 	collect := func(values []located, errs []error) {
@@ -96,7 +96,8 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 		}
 		mistakes = append(mistakes, errs...)
 	}
-	// From the weakest source to the strongest. The last value counts.
+
+	// Collect the values from the weakest source to the strongest, because the last value wins.
 	names := append(withOldNames(table), terminalTable...)
 	file := fromFile(names, sources)
 	collect(file.values, file.mistakes)
@@ -107,8 +108,8 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 	mistakes = append(mistakes, propertiesMistakes...)
 
 	for _, s := range table {
-		mistakes = append(mistakes, loaded.adopt(s, given)...)
-		mistakes = append(mistakes, loaded.settle(s, given[s.Path])...)
+		mistakes = append(mistakes, loaded.adoptOldName(s, given)...)
+		mistakes = append(mistakes, loaded.applyValues(s, given[s.Path])...)
 
 		isMissing := slices.Contains(sources.Require, s.Path) && given[s.Path] == nil
 		mayBeHidden := mayHide(file.mistakes, s.Path) || propertiesMistakes != nil
@@ -118,11 +119,12 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 				" or the file's " + s.Path + ", for example " + s.Example})
 		}
 	}
+
 	loaded.brokers = given[brokersSetting]
 	if !slices.Contains(sources.Ignore, "kafka") {
 		for i := range file.named {
 			cluster, errs := loaded.withCluster(&file.named[i], flags)
-			if cluster.lazy = sources.OneCluster; cluster.lazy {
+			if cluster.checkDeferred = sources.OneCluster; cluster.checkDeferred {
 				cluster.mistakes = errs
 			} else {
 				mistakes = append(mistakes, errs...)
@@ -133,6 +135,7 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 			loaded.named = append(loaded.named, cluster)
 		}
 	}
+
 	if len(mistakes) == 0 {
 		mistakes = loaded.checkRules(sources.Listens)
 	}
@@ -142,8 +145,8 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 	return loaded, errors.Join(mistakes...)
 }
 
-// mayHide reports whether a setting may be missing only because of a mistake in the file. An
-// error about the missing setting would then be wrong.
+// mayHide reports whether a mistake in the file may have kept the setting at path from being read. It would then be
+// misleading to report the setting as missing.
 func mayHide(mistakes []error, path string) bool {
 	return slices.ContainsFunc(mistakes, func(err error) bool {
 		var mistake *Error
@@ -158,16 +161,16 @@ func mayHide(mistakes []error, path string) bool {
 	})
 }
 
-// located is a value with its origin.
+// located is a raw value of a setting, together with its origin.
 type located struct {
 	path   string
 	value  raw
 	origin Origin
 }
 
-// settle uses the strongest value of a setting. It checks the weaker ones too, because they may
-// count tomorrow.
-func (l *Loaded) settle(s *Setting, given []located) []error {
+// applyValues sets a setting to the last of the given values, which comes from the strongest source. It validates the
+// overridden values too, because they take effect as soon as somebody removes the override.
+func (l *Loaded) applyValues(s *Setting, given []located) []error {
 	var mistakes []error
 	if err := l.reset(s.Path); err != nil {
 		mistakes = append(mistakes, err)
@@ -201,7 +204,7 @@ func (l *Loaded) reset(path string) error {
 	return nil
 }
 
-// Origin returns the origin of the value in force. It panics if the setting does not exist.
+// Origin returns where the value of a setting came from. It panics if the setting does not exist.
 func (l *Loaded) Origin(path string) Origin {
 	origin, ok := l.origins[path]
 	if !ok {

@@ -2,7 +2,7 @@ package config
 
 import "fmt"
 
-// Source is the kind of an origin.
+// A Source is a kind of place that sets values, such as the environment. A greater Source overrides a lesser one.
 type Source int
 
 // The sources, from the weakest to the strongest.
@@ -26,7 +26,7 @@ type Origin struct {
 	Name string
 }
 
-// String returns a text that follows "set by".
+// String describes the origin for messages, for example "flag --kafka-brokers" or "file coordsvc.yaml:12".
 func (o Origin) String() string {
 	if o.Name == "" {
 		return o.Source.String()

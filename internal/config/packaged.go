@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// PackagedFile returns the text of deploy/packages/coordsvc.yaml, the settings file of the
-// packages. It contains every setting with its description, all commented out.
+// PackagedFile returns the text of deploy/packages/coordsvc.yaml, the settings file that the Linux packages install. It
+// contains every setting with its description, all commented out.
 func PackagedFile() string {
 	var b strings.Builder
 	b.WriteString(packagedHead)
-	var groups []string // of the last setting
+	var groups []string // the groups that contain the previous setting
 	for s := range All() {
 		path := strings.Split(s.Path, ".")
 		b.WriteString("\n")
@@ -23,8 +23,8 @@ func PackagedFile() string {
 	return b.String()
 }
 
-// OpenGroups writes the keys of the groups that a YAML file needs before its next setting,
-// if the last one was in the groups open. It returns wanted.
+// OpenGroups writes the YAML keys that lead to the next setting. open lists the nested groups of the previous setting,
+// and wanted those of the next setting. It returns wanted, which the caller passes as open next time.
 func OpenGroups(b *strings.Builder, open, wanted []string) []string {
 	same := 0
 	for same < min(len(open), len(wanted)) && open[same] == wanted[same] {
@@ -50,7 +50,7 @@ func (s *Setting) writePackaged(b *strings.Builder, indent, name string) {
 	}
 	switch s.Type() {
 	case "text", "list":
-		quoted, err := json.Marshal(value) // which YAML reads as it is
+		quoted, err := json.Marshal(value) // a JSON string is also a valid YAML string
 		if err != nil {
 			panic("config: setting " + s.Path + " has a value that is not valid JSON: " + err.Error())
 		}

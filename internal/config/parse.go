@@ -18,7 +18,7 @@ func parseBool(text string) (bool, error) {
 	return b, nil
 }
 
-// parseInt accepts 10_000, and 1e+06 as Helm writes a million.
+// parseInt parses a whole number. It also accepts 10_000, and 1e+06, which is how Helm writes a million.
 func parseInt(text string) (int, error) {
 	digits := strings.ReplaceAll(spelling.Plain(text), "_", "")
 	n, err := strconv.Atoi(digits)
@@ -40,7 +40,7 @@ func parseInt(text string) (int, error) {
 	}
 }
 
-// parseNumber also accepts a percentage.
+// parseNumber parses a number such as 0.1, or a percentage such as 10%.
 func parseNumber(text string) (float64, error) {
 	digits, percent := strings.CutSuffix(spelling.Plain(text), "%")
 	x, err := strconv.ParseFloat(strings.TrimSpace(digits), 64)
@@ -53,20 +53,21 @@ func parseNumber(text string) (float64, error) {
 	return x, nil
 }
 
-// parseList reads the entries of a list and skips empty ones, which a trailing comma or an
-// empty variable leaves behind. Commas and lines separate the entries of a text. The
-// entries of a YAML list stay as they are, unless separators says what else no entry holds.
+// parseList splits a value into list entries. A text value is split at commas, line breaks and the characters in
+// separators. The entries of a YAML list are split only at the characters in separators. Empty entries are skipped,
+// because a trailing comma or an empty variable produces them by accident.
 func parseList(value raw, separators string) ([]string, error) {
 	items, entryOf := value.items, strings.TrimSpace // YAML has removed the quotes around its entries
 	if items == nil {
 		entryOf = spelling.Plain
 		text := spelling.Plain(value.text)
 		if inner, ok := strings.CutPrefix(text, "["); ok && strings.HasSuffix(inner, "]") && strings.ContainsAny(inner, `,"'`) {
-			text = strings.TrimSuffix(inner, "]") // a list of JSON or YAML in one variable
+			text = strings.TrimSuffix(inner, "]") // a JSON or YAML list written as text, as in an environment variable
 		}
 		items = []string{text}
 		separators += ",\r\n"
 	}
+
 	var list []string
 	for _, item := range items {
 		for _, entry := range strings.FieldsFunc(item, func(r rune) bool { return strings.ContainsRune(separators, r) }) {
@@ -75,6 +76,7 @@ func parseList(value raw, separators string) ([]string, error) {
 			}
 		}
 	}
+
 	if len(list) == 0 {
 		return nil, errors.New("the list is empty")
 	}

@@ -13,13 +13,13 @@ import (
 
 const propertiesFile = "kafka.properties-file"
 
-// maxProperties limits the size of the file. It may contain certificates.
+// maxProperties limits the size of a properties or JAAS file, in bytes. It leaves room for inline certificates.
 const maxProperties = 1 << 20
 
-// pairs lists settings that belong together. If the properties file has the first one, and
-// another source sets one of the others, the file's settings of the row have no effect: a user
-// name from one source does not fit the password from another.
-var pairs = [][]string{
+// relatedSettings lists groups of settings that must come from the same source, because a user name from one source
+// doesn't fit the password from another. If the properties file sets the first setting of a row, and a stronger source
+// sets any setting of that row, the file's values for the whole row are ignored.
+var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
 	{oauthAssertion, "kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret"},
@@ -31,8 +31,8 @@ var pairs = [][]string{
 	{"kafka.tls.key-file", "kafka.tls.cert-file"},
 }
 
-// addProperties adds the settings of the properties file and of the JAAS file to given, as the weakest
-// ones. The clusters may share the file.
+// addProperties adds the settings from the properties file and the JAAS file to given, with the lowest precedence.
+// clusters are the named clusters, which may inherit the properties file.
 func (l *Loaded) addProperties(given map[string][]located, clusters []namedCluster) []error {
 	named := given[propertiesFile]
 	if named == nil {
@@ -40,8 +40,9 @@ func (l *Loaded) addProperties(given map[string][]located, clusters []namedClust
 	}
 	strongest := named[len(named)-1]
 	if find(l.table, propertiesFile).assign(&l.Settings, strongest.value) != nil {
-		return nil // load reports it
+		return nil // load reports the invalid value
 	}
+
 	path := l.Kafka.PropertiesFile
 	l.Kafka.Properties, l.Kafka.Variables = nil, nil
 	text, err := readFile(path, maxProperties)
@@ -54,16 +55,17 @@ func (l *Loaded) addProperties(given map[string][]located, clusters []namedClust
 			file, wrong = clientfile.Read(path, text, l.Kafka.Variables...)
 		}
 	}
-	if mistakes := l.report(path, file, wrong); mistakes != nil {
+	if mistakes := l.reportClientFile(path, file, wrong); mistakes != nil {
 		return mistakes
 	}
 	if !isRegular(path) {
 		l.Kafka.Properties = file
 	}
+
 	overridden := overriddenIn(file, given)
 	for _, setting := range file.Settings {
 		if setting.Value == path && !isRegular(path) {
-			setting = l.readOnce(setting, file)
+			setting = l.inlineSecret(setting, file)
 		}
 		if !overridden[setting.Path] {
 			weakest := located{setting.Path, raw{text: setting.Value}, inProperties(path, setting.Line)}
@@ -74,11 +76,13 @@ func (l *Loaded) addProperties(given map[string][]located, clusters []namedClust
 			given[setting.Path] = slices.Insert(given[setting.Path], 0, weakest)
 		}
 	}
+
 	return l.addJAAS(given, file)
 }
 
-// report adds the warnings about the file at path to l, and returns its mistakes.
-func (l *Loaded) report(path string, file *clientfile.File, wrong []*clientfile.Error) []error {
+// reportClientFile adds the warnings about the Kafka client file at path to l.Warnings, and converts its mistakes to
+// *Error.
+func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*clientfile.Error) []error {
 	if file != nil {
 		for _, w := range file.Warnings {
 			l.Warnings = append(l.Warnings, (&Error{Setting: w.Key, Origin: inProperties(path, w.Line), Reason: w.Reason}).Error())
@@ -91,17 +95,19 @@ func (l *Loaded) report(path string, file *clientfile.File, wrong []*clientfile.
 	return mistakes
 }
 
-// overriddenIn returns the settings of a file that do not fit the settings of stronger sources.
+// overriddenIn returns the paths of the settings in file that must be ignored, because a stronger source sets a related
+// setting.
 func overriddenIn(file *clientfile.File, given map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
-	for _, pair := range pairs {
+	for _, pair := range relatedSettings {
 		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return given[path] != nil }) {
 			for _, path := range pair {
 				overridden[path] = true
 			}
 		}
 	}
-	// A principal from another source keeps the file's keytab. Otherwise the login would fall back to the default cache.
+	// The principal is left out of this list on purpose. If another source sets only the principal, the file's keytab
+	// must still apply, or the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || given[stronger] != nil
@@ -110,8 +116,9 @@ func overriddenIn(file *clientfile.File, given map[string][]located) map[string]
 	return overridden
 }
 
-// variablesFor returns the environment variables of the file's client if the login is incomplete without
-// them. Otherwise it warns about them: earlier releases ignored them, and a login that works must not change.
+// variablesFor returns the environment variables of Strimzi's OAuth client that should override the properties file.
+// They apply only if the login is incomplete without them. Otherwise variablesFor only warns about them, because a
+// variable must not change a login that already works.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {
@@ -133,14 +140,16 @@ func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located,
 	return nil
 }
 
-// isRegular reports whether a file can be read again. A pipe cannot: --command-config <(COMMAND).
+// isRegular reports whether path is a regular file, which can be read again. A pipe, as in --command-config <(COMMAND),
+// can be read only once.
 func isRegular(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
 }
 
-// readOnce returns the secret itself in place of the file that has it.
-func (l *Loaded) readOnce(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
+// inlineSecret turns a file setting such as kafka.sasl.password-file into kafka.sasl.password with the secret itself, if
+// the table has such a setting. It is for a properties file that is a pipe, and so can't be read again.
+func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)
 	}

@@ -6,15 +6,16 @@ import "strings"
 // Kafka's own settings: SASL_SSL://kafka-1.example:9093. This file removes the protocol from
 // kafka.brokers, and compares it with the settings of TLS and SASL.
 
-// security says what the connections to a listener need.
+// security says whether connections to a listener need TLS and SASL.
 type security struct{ tls, sasl bool }
 
-// protocols has Kafka's protocols. A listener with another name can have any of them.
+// protocols lists Kafka's security protocols. Any other prefix is a custom listener name, which doesn't reveal the
+// protocol.
 var protocols = map[string]security{
 	"PLAINTEXT": {}, "SSL": {tls: true}, "SASL_PLAINTEXT": {sasl: true}, "SASL_SSL": {tls: true, sasl: true},
 }
 
-// splitProtocol returns what stands before and after ://.
+// splitProtocol splits an address at "://". protocol is "" if the address has no such prefix.
 func splitProtocol(address string) (protocol, rest string) {
 	protocol, rest, found := strings.Cut(address, "://")
 	if !found {
@@ -23,8 +24,8 @@ func splitProtocol(address string) (protocol, rest string) {
 	return protocol, rest
 }
 
-// useProtocol applies the protocol of kafka.brokers. If kafka.tls.enabled is not set, the
-// protocol decides.
+// useProtocol removes a prefix such as SASL_SSL:// from kafka.brokers, and checks it against the TLS and SASL settings.
+// If kafka.tls.enabled is not set or only inherited, the prefix decides whether to use TLS.
 func (l *Loaded) useProtocol(broken brokenRule) {
 	const brokers = "kafka.brokers"
 	listener := ""
@@ -39,22 +40,25 @@ func (l *Loaded) useProtocol(broken brokenRule) {
 			return
 		}
 	}
-	if listener == "" && l.unnamed != nil && l.shared("kafka.tls.enabled") && l.shared("kafka.sasl.mechanism") && l.shared(propertiesFile) {
-		listener = l.unnamed.Kafka.Protocol // or a password could travel without the TLS of the section kafka
+
+	if listener == "" && l.parent != nil && l.inherits("kafka.tls.enabled") && l.inherits("kafka.sasl.mechanism") && l.inherits(propertiesFile) {
+		listener = l.parent.Kafka.Protocol // inherit the protocol too, or an inherited password could be sent without TLS
 	}
 	needs, known := protocols[listener]
 	if !known {
 		return
 	}
 	l.Kafka.Protocol = listener
+
 	const tls, mechanism = "kafka.tls.enabled", "kafka.sasl.mechanism"
-	if l.origins[tls].Source == SourceDefault || l.shared(tls) {
+	if l.origins[tls].Source == SourceDefault || l.inherits(tls) {
 		l.Kafka.TLS.Enabled = needs.tls
 		l.origins[tls] = l.origins[brokers]
 	}
-	if !needs.sasl && l.shared(mechanism) {
+	if !needs.sasl && l.inherits(mechanism) {
 		l.mustReset(mechanism)
 	}
+
 	switch {
 	case l.Kafka.TLS.Enabled != needs.tls:
 		broken(brokers, "the protocol %s contradicts %s, which is %t (%s)", listener, tls, l.Kafka.TLS.Enabled, l.origins[tls])

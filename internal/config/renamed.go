@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// withOldNames returns the table with a row for each old name.
+// withOldNames returns a copy of the table with an extra row for the old name of each renamed setting.
 func withOldNames(table []*Setting) []*Setting {
 	rows := slices.Clone(table)
 	for _, s := range table {
@@ -16,7 +16,7 @@ func withOldNames(table []*Setting) []*Setting {
 	return rows
 }
 
-// old returns the row of the old name, or nil.
+// old returns a table row for the setting's old name, or nil if the setting was never renamed.
 func (s *Setting) old() *Setting {
 	if s.Formerly == "" {
 		return nil
@@ -27,9 +27,9 @@ func (s *Setting) old() *Setting {
 	return &old
 }
 
-// adopt moves the values of an old name to the new one, with a warning. It refuses both names
-// together, because it would have to guess which one counts.
-func (l *Loaded) adopt(s *Setting, given map[string][]located) []error {
+// adoptOldName moves values that were given under a setting's old name to its current name, and adds a warning. Using
+// both names is a mistake, because coordsvc would have to guess which value is meant.
+func (l *Loaded) adoptOldName(s *Setting, given map[string][]located) []error {
 	old := given[s.Formerly]
 	if s.Formerly == "" || old == nil {
 		return nil

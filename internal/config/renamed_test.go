@@ -13,7 +13,7 @@ import (
 
 // renamed is a table with settings that had other names. No real one has yet.
 var renamed = []*Setting{
-	{Path: "pool.max-idle-time", Formerly: "pool.idle", Default: "3m", Doc: "How long.", Limit: between(time.Second, time.Hour),
+	{Path: "pool.max-idle-time", Formerly: "pool.idle", Default: "3m", Doc: "How long.", Limit: durationRange(time.Second, time.Hour),
 		field: func(s *Settings) any { return &s.Pool.MaxIdleTime }},
 	{Path: "test.password", Formerly: "test.pass", Doc: "A secret.", Secret: true,
 		field: func(s *Settings) any { return &s.Log.Format }},

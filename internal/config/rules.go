@@ -5,24 +5,26 @@ import (
 	"net"
 )
 
-// A brokenRule reports that a setting contradicts or lacks another one. The message names
-// the other setting.
+// A brokenRule records a mistake: the setting at path contradicts another setting, or needs one that is not set. The
+// message must name the other setting.
 type brokenRule func(path, format string, args ...any)
 
-// checkRules compares the settings with each other. Each of them is valid by itself.
+// checkRules checks the settings against each other. It assumes that each setting is valid on its own.
 func (l *Loaded) checkRules(listens bool) []error {
 	var mistakes []error
 	broken := func(path, format string, args ...any) {
 		mistakes = append(mistakes, &Error{Setting: path, Origin: l.origins[path], Reason: fmt.Sprintf(format, args...)})
 	}
+
 	if len(l.named) == 0 || len(l.Kafka.Brokers) > 0 {
 		mistakes = l.checkKafka()
 	}
 	for _, cluster := range l.named {
-		if !cluster.lazy {
+		if !cluster.checkDeferred {
 			mistakes = append(mistakes, cluster.checkKafka()...)
 		}
 	}
+
 	if l.Lookup.MaxTimeout < l.Lookup.DefaultTimeout {
 		broken("lookup.max-timeout", "%s is less than lookup.default-timeout, which is %s (%s)",
 			formatDuration(l.Lookup.MaxTimeout), formatDuration(l.Lookup.DefaultTimeout), l.origins["lookup.default-timeout"])
@@ -32,6 +34,7 @@ func (l *Loaded) checkRules(listens bool) []error {
 			l.Limits.MaxWaitingKeys, l.Lookup.MaxKeys, l.origins["lookup.max-keys"])
 	}
 	mistakes = append(mistakes, l.checkSecurity()...)
+
 	listeners := []struct{ path, address string }{
 		{"grpc.address", l.GRPC.Address},
 		{"http.address", l.HTTP.Address},
@@ -42,7 +45,7 @@ func (l *Loaded) checkRules(listens bool) []error {
 			break
 		}
 		for _, earlier := range listeners[:i] {
-			if clash(earlier.address, later.address) {
+			if portsConflict(earlier.address, later.address) {
 				broken(later.path, "%s is already used by %s, which is %s (%s)",
 					later.address, earlier.path, earlier.address, l.origins[earlier.path])
 			}
@@ -51,16 +54,16 @@ func (l *Loaded) checkRules(listens bool) []error {
 	return mistakes
 }
 
-// clash reports whether two listeners need the same port.
-func clash(a, b string) bool {
+// portsConflict reports whether two listeners need the same port.
+func portsConflict(a, b string) bool {
 	hostA, portA, _ := net.SplitHostPort(a)
 	hostB, portB, _ := net.SplitHostPort(b)
 	if portA != portB || portA == "0" {
 		return false
 	}
-	return hostA == hostB || everyAddress(hostA) || everyAddress(hostB)
+	return hostA == hostB || isWildcardHost(hostA) || isWildcardHost(hostB)
 }
 
-func everyAddress(host string) bool {
+func isWildcardHost(host string) bool {
 	return host == "" || host == "0.0.0.0" || host == "::"
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// checkKafka compares the settings of one cluster.
+// checkKafka checks the settings of one cluster against each other.
 func (l *Loaded) checkKafka() []error {
 	var mistakes []error
 	broken := func(path, format string, args ...any) {
@@ -17,18 +17,19 @@ func (l *Loaded) checkKafka() []error {
 	return mistakes
 }
 
-// given reports whether a setting differs from its default.
-func (l *Loaded) given(path string) bool {
+// isNonDefault reports whether a setting differs from its default.
+func (l *Loaded) isNonDefault(path string) bool {
 	s := find(l.table, path)
 	return s != nil && s.format(&l.Settings) != s.Default
 }
 
-// unused refuses a setting without effect. The file of a Kafka client often has such settings, and
-// so has a section kafka for several clusters, so unused ignores those.
-func (l *Loaded) unused(broken brokenRule, path, format string, args ...any) {
+// rejectUnused reports a mistake if the setting at path is set. The caller has found that the setting would have no
+// effect. A value from a Kafka client file or an inherited value is silently reset instead, because it is often meant
+// for another client or cluster.
+func (l *Loaded) rejectUnused(broken brokenRule, path, format string, args ...any) {
 	switch {
-	case !l.given(path):
-	case l.origins[path].Source == SourceProperties || l.shared(path):
+	case !l.isNonDefault(path):
+	case l.origins[path].Source == SourceProperties || l.inherits(path):
 		l.mustReset(path)
 	default:
 		broken(path, format, args...)
@@ -39,19 +40,19 @@ func (l *Loaded) checkKafkaTLS(broken brokenRule) {
 	const certificate, key = "kafka.tls.cert-file", "kafka.tls.key-file"
 	if !l.Kafka.TLS.Enabled {
 		for _, path := range []string{"kafka.tls.ca-file", certificate, key, "kafka.tls.crl-file", "kafka.tls.version", "kafka.tls.server-name", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify"} {
-			l.unused(broken, path, "it has no effect while kafka.tls.enabled is false (%s)", l.origins["kafka.tls.enabled"])
+			l.rejectUnused(broken, path, "it has no effect while kafka.tls.enabled is false (%s)", l.origins["kafka.tls.enabled"])
 		}
 		return
 	}
 	switch {
-	case l.given(certificate) && !l.given(key):
+	case l.isNonDefault(certificate) && !l.isNonDefault(key):
 		broken(certificate, "it needs kafka.tls.key-file, the file with the certificate's private key")
-	case l.given(key) && !l.given(certificate):
+	case l.isNonDefault(key) && !l.isNonDefault(certificate):
 		broken(key, "it needs kafka.tls.cert-file, the file with the key's certificate")
 	}
 }
 
-// The settings of some mechanisms.
+// These lists group the settings that apply only to certain SASL mechanisms.
 var (
 	passwordSettings = []string{"kafka.sasl.username", "kafka.sasl.password", "kafka.sasl.password-file"}
 	clientSettings   = []string{"kafka.sasl.oauth.client-id", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.scope",
@@ -88,13 +89,15 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 	const path = "kafka.sasl.mechanism"
 	unused := func(paths []string, why string) {
 		for _, path := range paths {
-			l.unused(broken, path, "%s", why)
+			l.rejectUnused(broken, path, "%s", why)
 		}
 	}
+
 	if mechanism == "" {
 		unused(slices.Concat(passwordSettings, tokenSettings, awsSettings, kerberosSettings), "it has no effect without "+path)
 		return
 	}
+
 	if mechanism != "OAUTHBEARER" {
 		unused(tokenSettings, "it applies only to OAUTHBEARER, but kafka.sasl.mechanism is "+mechanism)
 	}
@@ -104,14 +107,15 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 	if mechanism != "GSSAPI" {
 		unused(kerberosSettings, "it applies only to GSSAPI, but kafka.sasl.mechanism is "+mechanism)
 	}
+
 	switch mechanism {
 	case "OAUTHBEARER":
 		unused(passwordSettings, "it doesn't apply to OAUTHBEARER, which uses a token instead of a user and a password")
-		l.oneOf(broken, path, mechanism, "kafka.sasl.token-file", "kafka.sasl.oauth.token-endpoint-url")
+		l.requireOneOf(broken, path, mechanism, "kafka.sasl.token-file", "kafka.sasl.oauth.token-endpoint-url")
 		l.checkTokenEndpoint(broken, unused)
 	case "AWS_MSK_IAM":
 		unused(passwordSettings, "it doesn't apply to AWS_MSK_IAM, which uses AWS credentials instead of a user and a password")
-		if !l.given("kafka.sasl.aws.role-arn") {
+		if !l.isNonDefault("kafka.sasl.aws.role-arn") {
 			unused(roleSettings, "it has no effect without kafka.sasl.aws.role-arn")
 			return
 		}
@@ -121,45 +125,46 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 	case "GSSAPI":
 		unused(passwordSettings, "it doesn't apply to GSSAPI, which uses a keytab or a ticket cache instead of a user and a password")
 	default:
-		if !l.given("kafka.sasl.username") {
+		if !l.isNonDefault("kafka.sasl.username") {
 			broken(path, "%s needs kafka.sasl.username", mechanism)
 		}
-		l.oneOf(broken, path, mechanism, "kafka.sasl.password", "kafka.sasl.password-file")
+		l.requireOneOf(broken, path, mechanism, "kafka.sasl.password", "kafka.sasl.password-file")
 	}
 }
 
 func (l *Loaded) checkTokenEndpoint(broken brokenRule, unused func([]string, string)) {
 	const endpoint = "kafka.sasl.oauth.token-endpoint-url"
-	if !l.given(endpoint) {
+	if !l.isNonDefault(endpoint) {
 		unused(clientSettings, "it has no effect without "+endpoint)
 		return
 	}
-	if !l.given("kafka.sasl.oauth.client-id") {
+	if !l.isNonDefault("kafka.sasl.oauth.client-id") {
 		broken(endpoint, "it needs kafka.sasl.oauth.client-id")
 	}
 	l.needs(broken, oauthUsername, oauthPassword)
 	l.needs(broken, oauthPassword, oauthUsername)
 	const secret, secretFile = "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-secret-file"
 	for _, pair := range [][2]string{{oauthUsername, oauthRefreshToken}, {secret, oauthAssertion}, {secretFile, oauthAssertion}} {
-		if l.given(pair[0]) {
-			l.oneOf(broken, endpoint, "a token endpoint", pair[0], pair[1])
+		if l.isNonDefault(pair[0]) {
+			l.requireOneOf(broken, endpoint, "a token endpoint", pair[0], pair[1])
 		}
 	}
-	if l.given(secret) || !slices.ContainsFunc([]string{oauthAssertion, oauthUsername, oauthRefreshToken}, l.given) {
-		l.oneOf(broken, endpoint, "a token endpoint", secret, secretFile)
+	if l.isNonDefault(secret) || !slices.ContainsFunc([]string{oauthAssertion, oauthUsername, oauthRefreshToken}, l.isNonDefault) {
+		l.requireOneOf(broken, endpoint, "a token endpoint", secret, secretFile)
 	}
 }
 
-// needs refuses a setting without another one.
+// needs reports a mistake if the setting at path is set, but the other setting is not.
 func (l *Loaded) needs(broken brokenRule, path, other string) {
-	if l.given(path) && !l.given(other) {
+	if l.isNonDefault(path) && !l.isNonDefault(other) {
 		broken(path, "it needs %s", other)
 	}
 }
 
-// oneOf requires exactly one of two settings. what needs it.
-func (l *Loaded) oneOf(broken brokenRule, path, what, first, second string) {
-	switch one, other := l.given(first), l.given(second); {
+// requireOneOf reports a mistake unless exactly one of the settings first and second is set. what names the thing that
+// needs them in the message, such as "a token endpoint".
+func (l *Loaded) requireOneOf(broken brokenRule, path, what, first, second string) {
+	switch one, other := l.isNonDefault(first), l.isNonDefault(second); {
 	case one && other:
 		broken(second, "%s is also set (%s); set only one of them", first, l.origins[first])
 	case !one && !other:

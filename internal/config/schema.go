@@ -10,13 +10,14 @@ import (
 	"unicode"
 )
 
-// JSONSchema returns the schema of the service's settings (draft 2020-12). Editors and checks
-// before a deployment use it. It accepts the usual spellings of a value, but not all that Load
-// accepts. It cannot check the limits of a number that is a text.
+// JSONSchema returns the JSON schema (draft 2020-12) of the service's settings, for editors and for checks before a
+// deployment. The schema accepts the usual spellings of a value, but not every spelling that Load accepts. It can't
+// check the range of a number that is written as a string.
 func JSONSchema() string { return jsonSchema(table) }
 
-// FileSchema returns the text of docs/coordsvc.schema.json: JSONSchema and the settings of the terminal.
-// The chart uses JSONSchema, so that it refuses a token-file that has lost its indentation.
+// FileSchema returns the text of docs/coordsvc.schema.json, which is JSONSchema plus the terminal settings. The Helm
+// chart uses JSONSchema instead, so that it rejects an auth.token-file that lost its indentation and became the
+// top-level token-file.
 func FileSchema() string { return jsonSchema(table, terminalTable...) }
 
 func jsonSchema(table []*Setting, terminal ...*Setting) string {
@@ -29,6 +30,7 @@ func jsonSchema(table []*Setting, terminal ...*Setting) string {
 		"properties":           object{},
 		"$defs":                forms(),
 	}
+
 	for _, s := range withOldNames(table) {
 		path := strings.Split(s.Path, ".")
 		at := root
@@ -42,6 +44,7 @@ func jsonSchema(table []*Setting, terminal ...*Setting) string {
 		}
 		at["properties"].(object)[path[len(path)-1]] = property
 	}
+
 	for _, s := range terminal {
 		property := object{
 			"description":   "Used only by the command-line client, not by the service. See https://github.com/coordsvc/coordsvc/blob/main/docs/cli.md#connect.",
@@ -56,6 +59,7 @@ func jsonSchema(table []*Setting, terminal ...*Setting) string {
 		}
 		root["properties"].(object)[s.Path] = property
 	}
+
 	if isSection(table, "kafka") {
 		root["properties"].(object)[clustersSection] = object{
 			"description":          "Additional Kafka clusters, by name. Each accepts the same settings as the kafka section, and inherits those that it does not set.",
@@ -64,6 +68,7 @@ func jsonSchema(table []*Setting, terminal ...*Setting) string {
 			"additionalProperties": false,
 		}
 	}
+
 	text, err := json.MarshalIndent(root, "", "  ")
 	if err != nil {
 		panic("config: the schema cannot be written: " + err.Error())
@@ -73,8 +78,8 @@ func jsonSchema(table []*Setting, terminal ...*Setting) string {
 
 type object map[string]any
 
-// group returns the object under a name, and creates it if necessary. A group without a value
-// counts as not set.
+// group returns the schema of the named group of settings in o, and creates it if necessary. The schema allows null,
+// because a group without a value counts as not set.
 func (o object) group(name string) object {
 	properties := o["properties"].(object)
 	if g, ok := properties[name].(object); ok {
@@ -85,8 +90,8 @@ func (o object) group(name string) object {
 	return g
 }
 
-// anyCase returns a pattern for the words in any case, with - or _ or nothing between their
-// parts. JSON schemas have no flag for it.
+// anyCase returns a pattern that matches any of the words in any letter case, with -, _ or nothing between their parts.
+// JSON Schema has no flag for case-insensitive patterns.
 func anyCase(words ...string) string {
 	var b strings.Builder
 	for i, word := range words {
@@ -116,7 +121,8 @@ func (s *Setting) schema() object {
 	if s.Secret {
 		o["writeOnly"] = true
 	}
-	types := []string{"string", "null"} // of the usual form first
+
+	types := []string{"string", "null"} // the usual type comes first
 	parse := func(text string) (any, error) { return text, nil }
 	switch s.Type() {
 	case "boolean":
@@ -125,12 +131,12 @@ func (s *Setting) schema() object {
 		types = []string{"integer", "string", "null"}
 		parse = func(text string) (any, error) { return strconv.Atoi(text) }
 		o.limits(s, parse)
-		o.with(texts(integerForm))
+		o.with(stringSchema(integerForm))
 	case "number":
 		types = []string{"number", "string", "null"}
 		parse = func(text string) (any, error) { return strconv.ParseFloat(text, 64) }
 		o.limits(s, parse)
-		o.with(texts(numberForm))
+		o.with(stringSchema(numberForm))
 	case "list":
 		types = []string{"array", "string", "null"}
 		o["items"] = object{"type": "string"}
@@ -141,6 +147,7 @@ func (s *Setting) schema() object {
 	if s.Limit.OneOf != nil {
 		types = s.Limit.choices(o, types)
 	}
+
 	if _, shared := forms()[s.Type()]; shared {
 		o["$ref"] = "#/$defs/" + s.Type()
 	} else {
@@ -150,8 +157,8 @@ func (s *Setting) schema() object {
 	return o
 }
 
-// choices offers the values of OneOf to editors, and accepts their other spellings. It returns
-// the types of the values.
+// choices adds the values of OneOf to the schema o, both as an enum that editors can suggest and as a pattern for their
+// other spellings. It returns the JSON types that a value may have.
 func (l Limit) choices(o object, types []string) []string {
 	values := make([]any, 0, len(l.OneOf)+1)
 	for _, v := range l.OneOf {
@@ -159,7 +166,7 @@ func (l Limit) choices(o object, types []string) []string {
 	}
 	words := append(slices.Clone(l.OneOf), slices.Sorted(maps.Keys(l.words))...)
 	spellings := []any{object{"enum": append(values, nil)}, object{"type": "string", "pattern": "^(" + anyCase(words...) + ")$"}}
-	if _, ok := l.words["false"]; ok { // YAML 1.1, which Helm reads, makes false of off
+	if _, ok := l.words["false"]; ok { // Helm reads YAML 1.1, in which off is the boolean false
 		types = []string{"string", "boolean", "null"}
 		spellings = append(spellings, object{"type": "boolean"})
 	}
@@ -172,7 +179,7 @@ func (o object) limits(s *Setting, parse func(string) (any, error)) {
 	o.set("maximum", s.Limit.Max, parse)
 }
 
-// set leaves a property out that has no text, or none of its type.
+// set parses text, and stores the result in o[name]. It does nothing if text is empty or can't be parsed.
 func (o object) set(name, text string, parse func(string) (any, error)) {
 	if text == "" {
 		return

@@ -14,22 +14,25 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// This file keeps secrets out of errors if they stand in the place of another value, or of a key.
+// This file keeps a secret out of error messages when it was written in the wrong place: as the value of another
+// setting, or as a key.
 
-// withoutSecret replaces an error that quotes a part of a value, if the value may contain a secret.
+// withoutSecret returns err, unless err quotes the value and the value may contain a secret. In that case it returns an
+// error that doesn't show the value.
 func (s *Setting) withoutSecret(err error, value raw) error {
 	text := value.text + strings.Join(value.items, ",")
-	marks := "=@?#" // as in connection strings and URLs
+	marks := "=@?#" // these characters suggest a connection string or a URL
 	if strings.Contains(s.Limit.Syntax, "=") {
 		marks = "@?#"
 	}
+
 	const hidden = "; it is not shown, because it may contain a secret"
 	marked := redact.Needed(text) || strings.ContainsAny(text, marks)
 	switch {
 	case !strings.Contains(err.Error(), `"`), !marked && !redact.IsRandom(text) && value.firstLine == "":
 		return err
 	case !marked && value.firstLine != "" && s.Type() != "list":
-		return errors.New(goesOn)
+		return errors.New(continuesOnNextLine)
 	case (s.Path != brokersSetting || !marked) && s.Limit.String() != "":
 		return errors.New("the value is not valid (" + s.Type() + ": " + s.Limit.String() + ")" + hidden)
 	case s.Path != brokersSetting:
@@ -43,10 +46,11 @@ func (s *Setting) withoutSecret(err error, value raw) error {
 
 var plainName = regexp.MustCompile(`^[\pL\d_. -]*$`)
 
-// mayBeSecret reports whether an unknown key may be a secret or a part of one. password=SECRET is
-// one key for YAML, and a comma in {password: SEC,RET} begins a key without a value.
+// mayBeSecret reports whether an unknown key may be a secret, or part of a secret. That happens because YAML reads
+// password=SECRET as a single key, and reads RET in {password: SEC,RET} as a key without a value.
 //
-// A key with a value must have the form of a name or be close to a known one. Any other key needs both.
+// A key with a value is safe to show if it looks like a name, or if it is close to a known key. A key without a value
+// must meet both conditions.
 func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	if len(key) > 64 || !plainName.MatchString(key) || redact.Needed(key) {
 		return true
@@ -65,7 +69,8 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 
 const keyNotShown = "the line has a key that is not a setting; it is not shown, because it may be a secret: write name: value, and put a secret in single quotes"
 
-// shownVariable returns the name of an unknown variable. If the name has lost its "=", it goes on with the value.
+// shownVariable returns the name of an unknown environment variable, for an error message. If the user forgot the "=",
+// the name includes the value, which may be a secret. So an odd-looking name is cut off after its known part.
 func shownVariable(table []*Setting, name string) string {
 	if redact.IsName(name) && !strings.Contains(name, " ") {
 		return name
@@ -85,12 +90,13 @@ func (s *Setting) isPath() bool { return strings.HasSuffix(s.Path, "-file") }
 // hasKerberosType reports whether the value may begin with a type, such as FILE: or KEYRING:.
 func (s *Setting) hasKerberosType() bool { return s.Path == kerberosKeytab || s.Path == kerberosCache }
 
-const goesOn = "the value continues on the next line, which is not shown; check the indentation, or put the value in quotes"
+const continuesOnNextLine = "the value continues on the next line, which is not shown; check the indentation, or put the value in quotes"
 
-// hideSecret keeps a valid text that may be a secret out of all output. v is the place that has just set it.
+// hideSecret redacts a text setting whose value is valid, but may be a misplaced secret. v is the raw value that has
+// just been assigned to the setting.
 //
-// A path that redact.Path changes names no file, and neither does the result. So the result can take
-// its place, and whoever opens it gets the same error without the secret.
+// For a file setting, hideSecret changes the value itself. That is safe because redact.Path only changes paths that
+// don't exist: opening the redacted path fails in the same way, and the error doesn't show the secret.
 func (l *Loaded) hideSecret(s *Setting, v located) {
 	delete(l.shown, s.Path)
 	value, isText := s.field(&l.Settings).(*string)

@@ -1,6 +1,7 @@
 package config
 
-// need is a setting that has no effect, or a dangerous one, without another setting.
+// A need describes a setting that is useless or dangerous without another setting. It is a mistake if the first setting
+// is given and the other one is missing.
 type need struct {
 	setting string
 	given   bool
@@ -15,6 +16,7 @@ func (l *Loaded) checkSecurity() []error {
 	tlsOff := !tls.Enabled
 	require := tls.ClientAuth == "require"
 	noCaller := !require && auth.TokenFile == "" && auth.OIDC.Issuer == ""
+
 	var mistakes []error
 	for _, n := range []need{
 		{"tls.enabled", tls.Enabled, tls.CertFile == "", "needs the certificate: set tls.cert-file"},

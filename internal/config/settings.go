@@ -6,7 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config/clientfile"
 )
 
-// Settings has the values in force, grouped as in the YAML file. The table describes each one.
+// Settings holds the value of every setting, grouped as in the YAML file. The table in table.go describes each setting.
 type Settings struct {
 	Kafka    Kafka
 	Pool     Pool
@@ -25,10 +25,10 @@ type Settings struct {
 // Kafka has the settings of the Kafka cluster.
 type Kafka struct {
 	PropertiesFile  string
-	Properties      *clientfile.File      // the content of PropertiesFile if it is a pipe, which cannot be read again
-	Variables       []clientfile.Variable // those that override PropertiesFile
+	Properties      *clientfile.File      // the parsed PropertiesFile, kept only if it is a pipe, which can't be read again
+	Variables       []clientfile.Variable // environment variables that override options in PropertiesFile
 	Brokers         []string
-	Protocol        string // in front of Brokers, for example SASL_SSL, or ""
+	Protocol        string // the prefix that Brokers were written with, such as SASL_SSL, or ""
 	ClientID        string
 	DiscoverBrokers bool
 	DialTimeout     time.Duration
@@ -36,7 +36,7 @@ type Kafka struct {
 	MaxAPIVersions  int
 	MaxListBytes    Size
 	AddressMap      []string // host:port=host:port
-	Proxy           string   // a URL, which may have a password
+	Proxy           string   // the URL of a SOCKS5 proxy, which may contain a password
 	TLS             KafkaTLS
 	SASL            KafkaSASL
 }
@@ -48,7 +48,7 @@ type KafkaTLS struct {
 	CertFile           string
 	KeyFile            string
 	CRLFile            string
-	Version            string // empty: each secure version
+	Version            string // empty allows both TLS 1.2 and TLS 1.3
 	ServerName         string
 	SkipHostNameCheck  bool
 	InsecureSkipVerify bool
@@ -56,18 +56,18 @@ type KafkaTLS struct {
 
 // KafkaSASL has the SASL settings of connections to brokers.
 type KafkaSASL struct {
-	Mechanism    string // empty: connections do not authenticate
+	Mechanism    string // empty means that connections don't authenticate
 	Username     string
 	Password     string
 	PasswordFile string
 	TokenFile    string
-	JAASFile     string // Load puts its settings into Kerberos
+	JAASFile     string // Load copies the settings from this file into the Kerberos field
 	OAuth        KafkaOAuth
 	AWS          KafkaAWS
 	Kerberos     KafkaKerberos
 }
 
-// KafkaKerberos has the settings of GSSAPI. Kerberos has defaults for those that are empty.
+// KafkaKerberos holds the settings of the GSSAPI mechanism. Empty fields fall back to the Kerberos defaults.
 type KafkaKerberos struct {
 	ServiceName      string
 	DomainName       string
@@ -79,7 +79,7 @@ type KafkaKerberos struct {
 	ConfigFile       string
 }
 
-// KafkaOAuth has the settings of the token endpoint for brokers.
+// KafkaOAuth holds the settings of the OAuth endpoint that issues the tokens with which coordsvc logs in to brokers.
 type KafkaOAuth struct {
 	TokenEndpointURL    string
 	ClientID            string
@@ -95,7 +95,7 @@ type KafkaOAuth struct {
 	Extensions          []string // name=value
 }
 
-// KafkaAWS has the settings of AWS_MSK_IAM. The AWS SDK finds those that are empty.
+// KafkaAWS holds the settings of the AWS_MSK_IAM mechanism. Empty fields fall back to the AWS SDK's own configuration.
 type KafkaAWS struct {
 	Region          string
 	Profile         string
@@ -166,7 +166,7 @@ type Auth struct {
 	PolicyFile      string
 }
 
-// OIDC has the settings of the issuer of JWTs.
+// OIDC holds the settings of the OpenID Connect provider that issues the callers' JWTs.
 type OIDC struct {
 	Issuer    string
 	Audience  []string
@@ -179,13 +179,13 @@ type Admin struct {
 	Listener
 
 	Pprof                 bool
-	KeyPartitionsInterval time.Duration // 0: off
+	KeyPartitionsInterval time.Duration // 0 turns off the periodic check
 }
 
 // Limits has the limits for all callers together.
 type Limits struct {
 	MaxCallsInFlight int
-	MaxCallsMemory   Size // 0: chosen at the start
+	MaxCallsMemory   Size // 0 derives the limit from GOMEMLIMIT at startup
 	MaxMessageBytes  Size
 	MaxConnectionAge time.Duration
 	MaxWaitingKeys   int

@@ -19,7 +19,7 @@ var sizeUnits = []struct {
 	bytes int64
 }{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}}
 
-// String writes the size as a whole number of the largest possible unit.
+// String formats the size in the largest unit that gives a whole number.
 func (s Size) String() string {
 	for _, unit := range sizeUnits {
 		if int64(s)%unit.bytes == 0 && int64(s) != 0 {
@@ -31,9 +31,8 @@ func (s Size) String() string {
 
 var sizeForm = regexp.MustCompile(`^([0-9]+(?:\.[0-9]*)?) *([A-Za-z]*)$`)
 
-// parseSize accepts the units of Kubernetes (8Mi) too. A number alone is bytes, as in every
-// other program. It rejects 8MB: in some programs, that is 8,000,000 bytes, and in others
-// 8,388,608.
+// parseSize parses a size such as 8MiB, or 8Mi as in Kubernetes. A number without a unit means bytes. It rejects 8MB,
+// because that means 8,000,000 bytes in some programs and 8,388,608 in others.
 func parseSize(text string) (Size, error) {
 	wrong := fmt.Errorf("%q is not a size; write for example 512KiB, 8MiB or 1GiB", text)
 	parts := sizeForm.FindStringSubmatch(strings.ReplaceAll(spelling.Plain(text), "_", ""))
@@ -44,6 +43,7 @@ func parseSize(text string) (Size, error) {
 	if err != nil {
 		return 0, wrong
 	}
+
 	for _, unit := range sizeUnits {
 		if !strings.EqualFold(parts[2], unit.name) && !strings.EqualFold(parts[2]+"B", unit.name) {
 			continue
@@ -54,13 +54,14 @@ func parseSize(text string) (Size, error) {
 		}
 		return Size(bytes), nil
 	}
+
 	if unit := strings.ToUpper(strings.TrimSuffix(strings.ToLower(parts[2]), "b")); unit == "K" || unit == "M" || unit == "G" {
 		return 0, fmt.Errorf("%q has an ambiguous unit, which can mean powers of 1000 or of 1024; write %s%siB", text, parts[1], unit)
 	}
 	return 0, wrong
 }
 
-func sizes(low, high Size) Limit {
+func sizeRange(low, high Size) Limit {
 	return Limit{
 		Min: low.String(), Max: high.String(),
 		check: func(value any) error {

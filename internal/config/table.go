@@ -17,7 +17,7 @@ type Setting struct {
 	// Doc says what the setting does and when to change it, in whole sentences. The
 	// first sentence is the help of the flag.
 	Doc string
-	// Aliases are further names of the flag, which Kafka's tools use.
+	// Aliases are alternative names for the flag, such as those that Kafka's own tools use.
 	Aliases []string
 	// Example is a typical value, for settings without a default.
 	Example string
@@ -27,8 +27,8 @@ type Setting struct {
 	Secret bool
 	// Limit describes and checks the allowed values.
 	Limit Limit
-	// Formerly is the path before the setting was renamed, or "". The old names work, with
-	// a warning, until you remove it.
+	// Formerly is the path that the setting had before it was renamed, or "". As long as it is set, the old key, flag
+	// and variable still work, with a warning.
 	Formerly string
 
 	// field returns a pointer to the value in the settings: a *string, *bool, *int,
@@ -137,21 +137,21 @@ var table = []*Setting{
 		Default: "64MiB",
 		Doc: "Maximum size of one broker's list of groups or transactional ids. " +
 			"64MiB is enough for 500,000 groups with names of 90 bytes. limits.max-calls-memory must be at least three times the size of the list.",
-		Limit: sizes(64<<10, 1<<30),
+		Limit: sizeRange(64<<10, 1<<30),
 		field: func(s *Settings) any { return &s.Kafka.MaxListBytes },
 	},
 	{
 		Path:    "kafka.dial-timeout",
 		Default: "5s",
 		Doc:     "Timeout for each step of opening a connection: the TCP dial, the TLS handshake, and each ApiVersions or SASL request. DNS gets up to a minute more, except for AWS endpoints. Raise it if a SOCKS proxy resolves names slowly.",
-		Limit:   between(10*time.Millisecond, 5*time.Minute),
+		Limit:   durationRange(10*time.Millisecond, 5*time.Minute),
 		field:   func(s *Settings) any { return &s.Kafka.DialTimeout },
 	},
 	{
 		Path:    "kafka.request-timeout",
 		Default: "10s",
 		Doc:     "How long to wait for a response before closing the connection.",
-		Limit:   between(10*time.Millisecond, 5*time.Minute),
+		Limit:   durationRange(10*time.Millisecond, 5*time.Minute),
 		field:   func(s *Settings) any { return &s.Kafka.RequestTimeout },
 	},
 	{
@@ -159,7 +159,7 @@ var table = []*Setting{
 		Default: "3",
 		Doc: "Version of the first ApiVersions request on a connection. " +
 			"Lower it only if a proxy or broker closes the connection on this version.",
-		Limit: from(0, 4),
+		Limit: intRange(0, 4),
 		field: func(s *Settings) any { return &s.Kafka.MaxAPIVersions },
 	},
 	{
@@ -464,7 +464,7 @@ var table = []*Setting{
 		Default: "4",
 		Doc: "Maximum number of connections to one broker. " +
 			"A broker processes one request at a time per connection. With brokers older than Kafka 3.0, raising this to as many as 16 speeds up large calls.",
-		Limit: from(1, 1000),
+		Limit: intRange(1, 1000),
 		field: func(s *Settings) any { return &s.Pool.MaxConnectionsPerBroker },
 	},
 	{
@@ -472,28 +472,28 @@ var table = []*Setting{
 		Default: "3m",
 		Doc: "Close a connection that has been idle for this long. " +
 			"Keep it below the brokers' connections.max.idle.ms and the idle timeout of any firewall in between.",
-		Limit: between(time.Second, 24*time.Hour),
+		Limit: durationRange(time.Second, 24*time.Hour),
 		field: func(s *Settings) any { return &s.Pool.MaxIdleTime },
 	},
 	{
 		Path:    "pool.max-lifetime",
 		Default: "1h",
 		Doc:     "Replace a connection once it has been open for this long.",
-		Limit:   between(time.Second, 7*24*time.Hour),
+		Limit:   durationRange(time.Second, 7*24*time.Hour),
 		field:   func(s *Settings) any { return &s.Pool.MaxLifetime },
 	},
 	{
 		Path:    "pool.acquire-timeout",
 		Default: "2s",
 		Doc:     "How long a batch of keys waits for a free connection. coordsvc then retries the keys.",
-		Limit:   between(time.Millisecond, 5*time.Minute),
+		Limit:   durationRange(time.Millisecond, 5*time.Minute),
 		field:   func(s *Settings) any { return &s.Pool.AcquireTimeout },
 	},
 	{
 		Path:    "pool.max-waiters",
 		Default: "1024",
 		Doc:     "Maximum number of batches that may wait for a connection, across all brokers.",
-		Limit:   from(1, 1_000_000),
+		Limit:   intRange(1, 1_000_000),
 		field:   func(s *Settings) any { return &s.Pool.MaxWaiters },
 	},
 
@@ -501,7 +501,7 @@ var table = []*Setting{
 		Path:    "lookup.max-keys",
 		Default: "10000",
 		Doc:     "Maximum number of keys in one call.",
-		Limit:   from(1, 1_000_000),
+		Limit:   intRange(1, 1_000_000),
 		field:   func(s *Settings) any { return &s.Lookup.MaxKeys },
 	},
 	{
@@ -509,28 +509,28 @@ var table = []*Setting{
 		Default: "500",
 		Doc: "Maximum number of keys in one request to Kafka 3.0 or later. " +
 			"coordsvc splits a large call, so that small calls don't have to wait until it has finished.",
-		Limit: from(1, 10_000),
+		Limit: intRange(1, 10_000),
 		field: func(s *Settings) any { return &s.Lookup.ChunkKeys },
 	},
 	{
 		Path:    "lookup.pipeline-window",
 		Default: "32",
 		Doc:     "Maximum number of requests in flight on one connection to a broker older than Kafka 3.0.",
-		Limit:   from(1, 1024),
+		Limit:   intRange(1, 1024),
 		field:   func(s *Settings) any { return &s.Lookup.PipelineWindow },
 	},
 	{
 		Path:    "lookup.default-timeout",
 		Default: "5s",
 		Doc:     "Timeout of a call that does not set one.",
-		Limit:   between(time.Millisecond, time.Hour),
+		Limit:   durationRange(time.Millisecond, time.Hour),
 		field:   func(s *Settings) any { return &s.Lookup.DefaultTimeout },
 	},
 	{
 		Path:    "lookup.max-timeout",
 		Default: "30s",
 		Doc:     "Maximum timeout of a call. If a call asks for more, coordsvc uses this value.",
-		Limit:   between(time.Millisecond, time.Hour),
+		Limit:   durationRange(time.Millisecond, time.Hour),
 		field:   func(s *Settings) any { return &s.Lookup.MaxTimeout },
 	},
 	{
@@ -578,7 +578,7 @@ var table = []*Setting{
 		Default: "1h5m",
 		Doc: "Close a REST connection that has been idle for this long. " +
 			"Keep it above the idle timeout of your load balancer (60 minutes for Envoy), or clients may get a 502.",
-		Limit: between(time.Second, 24*time.Hour),
+		Limit: durationRange(time.Second, 24*time.Hour),
 		field: func(s *Settings) any { return &s.HTTP.IdleTimeout },
 	},
 	{
@@ -601,7 +601,7 @@ var table = []*Setting{
 		Doc: "How often to check the coordinator partitions for the metric coordsvc_key_partitions; 0s turns this off. " +
 			"The same check updates coordsvc_quorum_up and coordsvc_broker_disk_failed. " +
 			"It needs the same Kafka permissions as ok-to-stop. If Kafka denies access, coordsvc waits at least 15 minutes before it tries again.",
-		Limit: between(0, time.Hour),
+		Limit: durationRange(0, time.Hour),
 		field: func(s *Settings) any { return &s.Admin.KeyPartitionsInterval },
 	},
 
@@ -627,7 +627,7 @@ var table = []*Setting{
 		Path:    "tls.client-auth",
 		Default: "off",
 		Doc:     "Require a certificate from each client (require), or do not ask for one (off).",
-		// The other words are those of Kafka's ssl.client.auth, and what YAML makes of off.
+		// Also accept the values of Kafka's ssl.client.auth, and booleans, because YAML 1.1 reads off as false.
 		Limit: oneOf("off", "require").or(map[string]string{"none": "off", "false": "off", "required": "require", "true": "require"}),
 		field: func(s *Settings) any { return &s.TLS.ClientAuth },
 	},
@@ -677,7 +677,7 @@ var table = []*Setting{
 		Path:    "auth.oidc.clock-skew",
 		Default: "1m",
 		Doc:     "Maximum clock skew between the issuer and this machine.",
-		Limit:   between(0, 10*time.Minute),
+		Limit:   durationRange(0, 10*time.Minute),
 		field:   func(s *Settings) any { return &s.Auth.OIDC.ClockSkew },
 	},
 	{
@@ -692,7 +692,7 @@ var table = []*Setting{
 		Path:    "limits.max-calls-in-flight",
 		Default: "2000",
 		Doc:     "Maximum number of calls in flight, across all callers and both gRPC and REST.",
-		Limit:   from(1, 1_000_000),
+		Limit:   intRange(1, 1_000_000),
 		field:   func(s *Settings) any { return &s.Limits.MaxCallsInFlight },
 	},
 	{
@@ -700,28 +700,28 @@ var table = []*Setting{
 		Default: "0B",
 		Doc: "Maximum estimated memory for all calls in flight; 0B derives it from the process's memory limit. " +
 			"Kafka's responses have a separate limit of the same size. 0B means half of GOMEMLIMIT, or 1GiB if there is no such limit, but never less than the largest call needs.",
-		Limit: sizes(0, 1<<40),
+		Limit: sizeRange(0, 1<<40),
 		field: func(s *Settings) any { return &s.Limits.MaxCallsMemory },
 	},
 	{
 		Path:    "limits.max-message-bytes",
 		Default: "8MiB",
 		Doc:     "Maximum size of a request on both ports: a gRPC message or a REST body. 8MiB is enough for 10,000 keys of 800 bytes each.",
-		Limit:   sizes(64<<10, 1<<30),
+		Limit:   sizeRange(64<<10, 1<<30),
 		field:   func(s *Settings) any { return &s.Limits.MaxMessageBytes },
 	},
 	{
 		Path:    "limits.max-connection-age",
 		Default: "5m",
 		Doc:     "Ask a client to reconnect once its connection is this old. No call is lost.",
-		Limit:   between(time.Second, 24*time.Hour),
+		Limit:   durationRange(time.Second, 24*time.Hour),
 		field:   func(s *Settings) any { return &s.Limits.MaxConnectionAge },
 	},
 	{
 		Path:    "limits.max-waiting-keys",
 		Default: "1000000",
 		Doc:     "Maximum number of keys that may wait for Kafka, across all callers. This limits memory use if Kafka stops responding.",
-		Limit:   from(1, 100_000_000),
+		Limit:   intRange(1, 100_000_000),
 		field:   func(s *Settings) any { return &s.Limits.MaxWaitingKeys },
 	},
 
@@ -752,7 +752,7 @@ var table = []*Setting{
 		Path:    "tracing.sample-ratio",
 		Default: "0.01",
 		Doc:     "Fraction of calls to trace, from 0 (none) to 1 (all). If a call has a W3C traceparent header, that header decides.",
-		Limit:   share(),
+		Limit:   fraction(),
 		field:   func(s *Settings) any { return &s.Tracing.SampleRatio },
 	},
 
@@ -760,7 +760,7 @@ var table = []*Setting{
 		Path:    "shutdown.drain-delay",
 		Default: "5s",
 		Doc:     "How long to keep serving calls after a shutdown signal, while the readiness check already fails. A second signal stops the process immediately.",
-		Limit:   between(0, 10*time.Minute),
+		Limit:   durationRange(0, 10*time.Minute),
 		field:   func(s *Settings) any { return &s.Shutdown.DrainDelay },
 	},
 	{
@@ -768,7 +768,7 @@ var table = []*Setting{
 		Default: "35s",
 		Doc: "How long calls in flight may take after the drain delay before coordsvc cancels them. " +
 			"Keep it above lookup.max-timeout, and give the process a grace period that is longer than the sum of both shutdown settings.",
-		Limit: between(100*time.Millisecond, time.Hour),
+		Limit: durationRange(100*time.Millisecond, time.Hour),
 		field: func(s *Settings) any { return &s.Shutdown.DrainTimeout },
 	},
 }

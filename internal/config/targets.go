@@ -12,8 +12,8 @@ type Target struct {
 	Origin  Origin
 }
 
-// OverriddenTargets returns the brokers and services that the settings name besides the target in force, which is the
-// server of t, or else kafka.brokers.
+// OverriddenTargets returns the brokers and services that appear in the settings, but that the command doesn't use. The
+// command uses t.Server if it is set, and otherwise kafka.brokers.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings

@@ -13,18 +13,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// This file has the settings that tell the commands at the terminal whom to ask. The service accepts
-// them in its file and environment, and does not use them.
+// This file handles the terminal settings, which tell the command-line client which service or cluster to query. The
+// service accepts them in its settings file and environment, but doesn't use them.
 
-// A Choice is the value of one setting of the terminal. The zero Choice is not set.
+// A Choice is the value and the origin of one terminal setting. The zero Choice means that the setting is not set.
 type Choice struct {
 	Value  string
 	Origin Origin
 }
 
-// Terminal has the settings of the terminal that are in force.
+// Terminal holds the terminal settings, which tell a command which service or cluster to query.
 type Terminal struct {
-	// Server is the URL of a service. If it is empty, the commands ask Kafka.
+	// Server is the URL of a coordsvc service. If it is empty, the commands connect to Kafka directly.
 	Server Choice
 	// At most one of Token and TokenFile is set.
 	Token, TokenFile          Choice
@@ -38,7 +38,7 @@ type Terminal struct {
 
 const allowPlainToken = "allow-plain-token"
 
-// terminalTable has only what the readers of the file and of the environment need.
+// terminalTable lists the terminal settings. Its rows fill in only the fields that fromFile and fromEnviron need.
 var terminalTable = func() (rows []*Setting) {
 	for _, path := range []string{"server", "token", "token-file", "ca-file", "cert-file", "key-file", "cluster"} {
 		rows = append(rows, &Setting{Path: path, Secret: path == "token", field: func(*Settings) any { return new(string) }})
@@ -58,25 +58,28 @@ func isGroup(node ast.Node) bool {
 	return len(pairs) > 0
 }
 
-// serviceTwins has the settings of the service that people may mean instead.
-var serviceTwins = map[string]string{
+// similarServiceSettings maps a terminal setting to the service setting that the user may have meant instead.
+var similarServiceSettings = map[string]string{
 	"token": "auth.token-file", "token-file": "auth.token-file",
 	"ca-file": "tls.client-ca-file or kafka.tls.ca-file", "cert-file": "tls.cert-file", "key-file": "tls.key-file",
 }
 
-// keepTerminal keeps the values for Terminal. A token-file that lost its indentation must not leave
-// a service open without a word, so it warns if such a setting has no server to belong to.
+// keepTerminal saves the values of the terminal settings for [Loaded.Terminal].
+//
+// If auth.token-file loses its indentation, it becomes the terminal setting token-file, and the service would silently
+// run without authentication. So when a service starts, keepTerminal warns about such settings, unless server is set
+// too.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
-		twin := serviceTwins[s.Path]
-		mayMeanTwin := listens && twin != "" && given["server"] == nil
+		similar := similarServiceSettings[s.Path]
+		mayMeanSimilar := listens && similar != "" && given["server"] == nil
 
 		for _, v := range given[s.Path] {
 			isTokenOfShell := s.Path == "token" && v.origin.Source != SourceFile
 			if v.value.items != nil {
 				mistakes = append(mistakes, &Error{Setting: s.Path, Origin: v.origin, Reason: "must be a single value, not a list"})
-			} else if mayMeanTwin && !isTokenOfShell {
-				l.Warnings = append(l.Warnings, fmt.Sprintf("%s (%s) is only for commands with --server; the service reads %s", s.Path, v.origin, twin))
+			} else if mayMeanSimilar && !isTokenOfShell {
+				l.Warnings = append(l.Warnings, fmt.Sprintf("%s (%s) is only for commands with --server; the service reads %s", s.Path, v.origin, similar))
 			}
 			l.terminal = append(l.terminal, v)
 		}
@@ -84,22 +87,24 @@ func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistake
 	return mistakes
 }
 
-// Terminal decides whom a command asks. flags has the flags on the command line, by the paths of their settings.
-// The error is an *Error.
+// Terminal resolves the terminal settings, and so decides whether a command queries a service or Kafka. flags holds the
+// values of the command's flags, keyed by the path of their setting. The error is an *Error.
 func (l *Loaded) Terminal(flags map[string]string) (*Terminal, error) {
 	values := slices.Clone(l.terminal)
 	for path, text := range flags {
 		values = append(values, located{path, raw{text: text}, Origin{SourceFlag, "--" + path}})
 	}
 	t := strongest(values)
-	if filed := strongest(slices.DeleteFunc(slices.Clone(values), notInFile)); filed.Server.Value != "" && !sameURL(filed.Server.Value, t.Server.Value) {
-		t = strongest(slices.DeleteFunc(values, inFile)) // the token and the cluster of the file belong to its server
+	if fileOnly := strongest(slices.DeleteFunc(slices.Clone(values), notInFile)); fileOnly.Server.Value != "" && !sameURL(fileOnly.Server.Value, t.Server.Value) {
+		t = strongest(slices.DeleteFunc(values, inFile)) // the file's token and cluster are meant only for the file's server
 	}
+
 	if t.TokenFile.Origin.Source > t.Token.Origin.Source {
 		t.Token = Choice{}
 	} else if t.Token.Value != "" {
 		t.TokenFile = Choice{}
 	}
+
 	if allow := &t.AllowPlainToken; allow.Value != "" {
 		allowed, err := parseBool(allow.Value)
 		if err != nil {
@@ -107,7 +112,8 @@ func (l *Loaded) Terminal(flags map[string]string) (*Terminal, error) {
 		}
 		allow.Value = strconv.FormatBool(allowed)
 	}
-	return t, l.weighBrokers(t)
+
+	return t, l.chooseServerOrBrokers(t)
 }
 
 func inFile(v located) bool    { return v.origin.Source == SourceFile }
@@ -115,7 +121,8 @@ func notInFile(v located) bool { return !inFile(v) }
 
 func sameURL(a, b string) bool { return strings.TrimRight(a, "/") == strings.TrimRight(b, "/") }
 
-// strongest takes the last value of each setting.
+// strongest builds a Terminal from the last value of each setting. values must be ordered from the weakest source to the
+// strongest.
 func strongest(values []located) *Terminal {
 	t := new(Terminal)
 	for i, choice := range t.choices() {
@@ -125,18 +132,20 @@ func strongest(values []located) *Terminal {
 			}
 		}
 		if terminalTable[i].isPath() {
-			choice.Value = redact.Path(choice.Value) // see hideSecret
+			choice.Value = redact.Path(choice.Value) // the path may be a misplaced secret; see hideSecret
 		}
 	}
 	return t
 }
 
-// weighBrokers drops the server and the current cluster if a stronger source names brokers.
-func (l *Loaded) weighBrokers(t *Terminal) error {
+// chooseServerOrBrokers decides between a service and a direct connection to Kafka. It clears t.Server and t.Cluster if
+// the brokers come from a stronger source. Without a server, it also clears the token and the TLS files.
+func (l *Loaded) chooseServerOrBrokers(t *Terminal) error {
 	brokers := l.Origin(brokersSetting)
 	if file := l.Origin(propertiesFile); brokers.Source == SourceProperties || file.Source == SourceFlag && brokers.Source != SourceFlag {
 		brokers = file
 	}
+
 	switch server := t.Server.Origin; {
 	case server.Source == SourceFlag && brokers.Source == SourceFlag:
 		return &Error{Origin: server, Reason: "queries a service, but " + brokers.Name + " connects to Kafka directly; give only one of them"}
@@ -151,6 +160,7 @@ func (l *Loaded) weighBrokers(t *Terminal) error {
 		l.warnAboutKafkaFlags(t)
 		return nil
 	}
+
 	if brokers.Source > t.Cluster.Origin.Source {
 		t.Cluster = Choice{}
 	}

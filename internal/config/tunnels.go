@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// This file has the settings that change where coordsvc dials.
+// This file handles kafka.address-map and kafka.proxy, which change the address that coordsvc dials to reach a broker.
 
 func addressMap() Limit {
 	return Limit{
@@ -46,7 +46,8 @@ func (k *Kafka) Targets() map[string]string {
 	return targets
 }
 
-// socksProxy adds the scheme to host:port, so that package redact finds the password. Its errors never quote the value.
+// socksProxy allows the URL of a SOCKS5 proxy. It adds socks5:// if the scheme is missing, because package redact needs
+// a scheme to find the password. Its errors never quote the value.
 func socksProxy() Limit {
 	return Limit{
 		Syntax: "URL",
@@ -56,6 +57,7 @@ func socksProxy() Limit {
 			}
 			return text
 		},
+
 		check: func(value any) error {
 			u, err := url.Parse(value.(string))
 			switch {

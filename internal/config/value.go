@@ -11,11 +11,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// raw is a value before its setting reads it.
+// raw is a value as the user wrote it, before it is parsed as the type of its setting.
 type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
-	// firstLine is the start of a YAML value without quotes that goes on in the next line, or "".
+	// firstLine is the first line of an unquoted YAML value that spans several lines, and otherwise "". The later lines
+	// may be a wrongly indented secret, so output shows only this one.
 	firstLine string
 }
 
@@ -49,13 +50,14 @@ func (s *Setting) assign(dst *Settings, value raw) error {
 		}
 		value.text = secret
 	}
+
 	parsed, err := s.parse(value)
 	if err == nil && s.Limit.check != nil {
 		err = s.Limit.check(parsed)
 	}
 	if err != nil {
 		if s.Secret && value.items == nil {
-			// The error quotes the value.
+			// Don't return err, because it quotes the value.
 			return errors.New("the value is not valid; it is a secret and not shown here")
 		}
 		err = s.withoutSecret(err, value)
@@ -64,6 +66,7 @@ func (s *Setting) assign(dst *Settings, value raw) error {
 		}
 		return err
 	}
+
 	switch field := s.field(dst).(type) {
 	case *string:
 		*field = parsed.(string)
@@ -93,6 +96,7 @@ func (s *Setting) parse(value raw) (any, error) {
 		}
 		return list, err
 	}
+
 	if value.items != nil {
 		return nil, errors.New("a list is given where one value is expected")
 	}
@@ -109,13 +113,13 @@ func (s *Setting) parse(value raw) (any, error) {
 		return spelling.Duration(value.text)
 	default:
 		if s.Secret {
-			return value.text, nil // each character counts
+			return value.text, nil // don't trim a secret: spaces and quotes may be part of it
 		}
 		return s.Limit.spelled(strings.TrimRight(value.text, "\r\n")), nil
 	}
 }
 
-// format writes the value in force in a form that assign accepts.
+// format returns the setting's value in from, in a form that assign accepts.
 func (s *Setting) format(from *Settings) string {
 	switch field := s.field(from).(type) {
 	case *string:
@@ -136,7 +140,7 @@ func (s *Setting) format(from *Settings) string {
 	return ""
 }
 
-// formatDuration writes 3m, where Duration.String writes 3m0s.
+// formatDuration is like Duration.String, but drops trailing zero units: it returns 3m instead of 3m0s.
 func formatDuration(d time.Duration) string {
 	text := d.String()
 	if strings.HasSuffix(text, "m0s") {
