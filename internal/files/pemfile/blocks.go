@@ -1,7 +1,8 @@
-// Package pemfile reads the certificates and private keys in files as people have them.
+// Package pemfile reads certificates, private keys and certificate revocation lists (CRLs). It accepts PEM and DER, and
+// tolerates the damage that copying and pasting does to PEM text.
 //
-// Package encoding/pem skips a block that it cannot read, so that a CA disappears without
-// a word. Here each BEGIN line leads to a block or to an error with its line.
+// Package encoding/pem silently skips a block that it can't read, so a CA can go missing unnoticed. This package instead
+// reports a damaged certificate, key or CRL as an error with its line number.
 package pemfile
 
 import (
@@ -12,16 +13,16 @@ import (
 	"strings"
 )
 
-// block is one object in a file: what stands between a BEGIN and an END line.
+// A block is one object in a file, such as a certificate. In PEM, it is the text between a BEGIN and an END line.
 type block struct {
 	label     string // CERTIFICATE, for example
-	line      int    // of its BEGIN line; 0 if the file is in binary form (DER)
+	line      int    // the number of the BEGIN line, or 0 if the file is binary (DER)
 	der       []byte
-	encrypted bool // as in RFC 1421, which old versions of OpenSSL write
+	encrypted bool // the block uses the legacy encryption of RFC 1421, as old OpenSSL versions do
 }
 
-// place begins an error about the block.
-func (b block) place() string {
+// errorPrefix returns "line N: " to begin an error about the block, or "" if the file is binary.
+func (b block) errorPrefix() string {
 	if b.line == 0 {
 		return ""
 	}
@@ -29,27 +30,28 @@ func (b block) place() string {
 }
 
 var (
-	// boundary matches BEGIN and END lines, also if they share a line with something else,
-	// are indented, or have lost a dash. It also matches headings that people write. Errors
-	// show the label, so its words are short: a long one is the data of a key.
+	// boundary matches BEGIN and END lines, even if they are indented, have lost a dash or share a line with other text.
+	// It also matches headings that people write in the same style. The words of a label are limited to 16 characters,
+	// because errors show the label, and a longer word may be key data.
 	boundary = regexp.MustCompile(`(?i)[-–—]+ *(BEGIN|END) +([A-Z0-9]{1,16}\b(?: +[A-Z0-9]{1,16}\b){0,7}) *[-–—]{0,5}`)
-	// data matches the first line of an object.
+	// data matches the first line of a block's base64 data.
 	data    = regexp.MustCompile(`(?m)^\s*[A-Za-z0-9+/]{32}`)
 	comment = regexp.MustCompile(`(?m)^[ \t]*#.*$`)
-	// plain removes what Windows, web pages, JSON and YAML add. PEM is ASCII, so UTF-16
-	// without its zeros is the same text.
-	plain = strings.NewReplacer("\x00", "", "\ufeff", "", "\u200b", "", "\u00a0", " ", "\r\n", "\n", "\r", "\n", `\r`, "", `\n`, "\n")
+	// normalizer removes the characters that Windows, web pages, JSON and YAML add to PEM text. It also decodes UTF-16:
+	// PEM is ASCII, so dropping the zero bytes is enough.
+	normalizer = strings.NewReplacer("\x00", "", "\ufeff", "", "\u200b", "", "\u00a0", " ", "\r\n", "\n", "\r", "\n", `\r`, "", `\n`, "\n")
 )
 
-// parse returns the blocks of a file in the order of the file. It skips a BEGIN or END line
-// without data, because it is a heading.
+// parse returns the blocks of a file in order. It skips a BEGIN or END line that encloses no data, because such a line
+// is only a heading.
 func parse(content []byte) ([]block, error) {
 	if isDER(content) {
 		return parseDER(content)
 	}
-	text := comment.ReplaceAllString(plain.Replace(string(content)), "")
+
+	text := comment.ReplaceAllString(normalizer.Replace(string(content)), "")
 	var found []block
-	var open *block // its END line is missing yet
+	var open *block // the block whose END line has not been seen yet
 	line, counted, bodyStart := 1, 0, 0
 	for _, at := range boundary.FindAllStringSubmatchIndex(text, -1) {
 		line += strings.Count(text[counted:at[0]], "\n")
@@ -58,6 +60,7 @@ func parse(content []byte) ([]block, error) {
 		label := strings.ToUpper(strings.Join(strings.Fields(text[at[4]:at[5]]), " "))
 		body := text[bodyStart:at[0]]
 		bodyStart = at[1]
+
 		switch {
 		case !begins && open != nil && open.label == label:
 			if err := open.decode(body); err == nil {
@@ -73,11 +76,13 @@ func parse(content []byte) ([]block, error) {
 		case !begins:
 			return nil, fmt.Errorf("line %d: BEGIN %s is followed by END %s in line %d", open.line, open.label, label, line)
 		}
+
 		open = nil
 		if begins {
 			open = &block{label: label, line: line}
 		}
 	}
+
 	if open != nil && data.MatchString(text[bodyStart:]) {
 		return nil, open.unfinished()
 	}

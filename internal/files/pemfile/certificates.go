@@ -18,8 +18,8 @@ const (
 	labelEncrypted   = "ENCRYPTED PRIVATE KEY"
 )
 
-// CACertificates returns the certificates of a file with CAs. If Go cannot parse one of them,
-// it logs a warning with the subject and returns the others. The error is a *reload.Error.
+// CACertificates returns the certificates in a CA file. If Go can't parse some of them, it logs a warning with their
+// subjects, and returns the rest. The error is a *reload.Error.
 func CACertificates(file reload.File, content []byte, logger *slog.Logger) ([]*x509.Certificate, error) {
 	found, err := readCACertificates(content, logger.With("setting", file.Setting, "file", file.Path))
 	if err != nil {
@@ -28,7 +28,7 @@ func CACertificates(file reload.File, content []byte, logger *slog.Logger) ([]*x
 	return found, nil
 }
 
-// Pool returns the same as CACertificates, as package tls needs it.
+// Pool is like CACertificates, but returns the certificates as a pool for package tls.
 func Pool(file reload.File, content []byte, logger *slog.Logger) (*x509.CertPool, error) {
 	found, err := CACertificates(file, content, logger)
 	if err != nil {
@@ -50,6 +50,7 @@ func readCACertificates(content []byte, logger *slog.Logger) ([]*x509.Certificat
 	if err != nil {
 		return nil, err
 	}
+
 	var found []*x509.Certificate
 	var refused error
 	for _, b := range encoded {
@@ -61,13 +62,15 @@ func readCACertificates(content []byte, logger *slog.Logger) ([]*x509.Certificat
 			}
 			continue
 		}
+
 		subject, notACertificate := readNames(b.der)
 		if notACertificate != nil {
 			return nil, b.unreadable(err)
 		}
 		logger.Warn("cannot use one of the CA certificates; the others are in use", "subject", subject.String(), "line", b.line, "error", err)
-		refused = fmt.Errorf("%sthe certificate of %q cannot be used: %w", b.place(), subject, err)
+		refused = fmt.Errorf("%sthe certificate of %q cannot be used: %w", b.errorPrefix(), subject, err)
 	}
+
 	if len(found) == 0 {
 		return nil, refused
 	}
@@ -76,38 +79,39 @@ func readCACertificates(content []byte, logger *slog.Logger) ([]*x509.Certificat
 
 func (b block) isCertificate() bool { return strings.HasSuffix(b.label, labelCertificate) }
 
-// certificates returns the blocks that hold certificates, at least one.
+// certificates returns the blocks that hold certificates, or an error if there are none.
 func certificates(content []byte, blocks []block) ([]block, error) {
 	var found []block
 	for _, b := range blocks {
 		switch b.label {
 		case "TRUSTED CERTIFICATE":
-			certificate, err := untrust(b)
+			certificate, err := stripTrustSettings(b)
 			if err != nil {
 				return nil, err
 			}
 			found = append(found, certificate)
 		case "PKCS7", "CMS":
-			return nil, fmt.Errorf("%sit contains certificates in PKCS #7 format; convert them: openssl pkcs7 -print_certs -in FILE -out NEW", b.place())
+			return nil, fmt.Errorf("%sit contains certificates in PKCS #7 format; convert them: openssl pkcs7 -print_certs -in FILE -out NEW", b.errorPrefix())
 		default:
-			if b.isCertificate() { // such as ROOT CERTIFICATE, which people write
+			if b.isCertificate() { // includes made-up labels such as ROOT CERTIFICATE
 				found = append(found, b)
 			}
 		}
 	}
+
 	if len(found) == 0 {
-		return nil, errors.New("it contains no certificate in PEM format" + only(blocks) + describe(content))
+		return nil, errors.New("it contains no certificate in PEM format" + listLabels(blocks) + formatHint(content))
 	}
 	return found, nil
 }
 
-// untrust returns the certificate in a TRUSTED CERTIFICATE of OpenSSL. After it OpenSSL
-// writes what the certificate is trusted for. We cannot apply such limits, so we refuse them.
-func untrust(b block) (block, error) {
+// stripTrustSettings returns the certificate inside an OpenSSL TRUSTED CERTIFICATE block. Such a block can also restrict
+// what the certificate is trusted for. coordsvc can't enforce these restrictions, so it rejects a block that has any.
+func stripTrustSettings(b block) (block, error) {
 	var certificate asn1.RawValue
 	settings, err := asn1.Unmarshal(b.der, &certificate)
 	if err != nil {
-		return b, fmt.Errorf("%sthe %s cannot be read: %w", b.place(), b.label, err)
+		return b, fmt.Errorf("%sthe %s cannot be read: %w", b.errorPrefix(), b.label, err)
 	}
 	var trust struct {
 		Trusted  []asn1.ObjectIdentifier `asn1:"optional"`
@@ -115,12 +119,12 @@ func untrust(b block) (block, error) {
 	}
 	if len(settings) > 0 {
 		if _, err := asn1.Unmarshal(settings, &trust); err != nil || len(trust.Trusted)+len(trust.Rejected) > 0 {
-			return b, fmt.Errorf("%sthe %s limits its use, which coordsvc cannot check; if you trust it, convert it: openssl x509 -in FILE -out NEW", b.place(), b.label)
+			return b, fmt.Errorf("%sthe %s limits its use, which coordsvc cannot check; if you trust it, convert it: openssl x509 -in FILE -out NEW", b.errorPrefix(), b.label)
 		}
 	}
 	return block{label: labelCertificate, line: b.line, der: certificate.FullBytes}, nil
 }
 
 func (b block) unreadable(err error) error {
-	return fmt.Errorf("%sthe %s that begins here cannot be read: %w", b.place(), b.label, err)
+	return fmt.Errorf("%sthe %s that begins here cannot be read: %w", b.errorPrefix(), b.label, err)
 }

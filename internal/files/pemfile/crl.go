@@ -13,19 +13,20 @@ import (
 
 const labelCRL = "X509 CRL"
 
-// CRLs are lists of revoked certificates. They use the old functions of package x509, because the
-// new ones refuse lists of version 1, which OpenSSL writes by default.
+// CRLs is a set of certificate revocation lists. It uses the deprecated CRL functions of package x509, because their
+// replacements reject version 1 lists, which OpenSSL writes by default.
 type CRLs []crl
 
 type crl struct {
 	list   *pkix.CertificateList
 	issuer string
 	scope  scope
-	// incomplete is not nil if the list can prove that a certificate is revoked, but not the opposite.
+	// incomplete says why the list may omit some revoked certificates, or is nil. An incomplete list can prove that a
+	// certificate is revoked, but not that it is valid.
 	incomplete error
 }
 
-// ReadCRLs returns the lists in a file in PEM or binary form, at least one.
+// ReadCRLs returns the revocation lists in a PEM or DER file, or an error if there are none.
 func ReadCRLs(content []byte) (CRLs, error) {
 	blocks := []block{{label: labelCRL, der: content}}
 	if !isDER(content) {
@@ -34,6 +35,7 @@ func ReadCRLs(content []byte) (CRLs, error) {
 			return nil, err
 		}
 	}
+
 	var found CRLs
 	for _, b := range blocks {
 		if b.label != labelCRL {
@@ -41,7 +43,7 @@ func ReadCRLs(content []byte) (CRLs, error) {
 		}
 		list, err := x509.ParseDERCRL(b.der) //nolint:staticcheck // see CRLs
 		if err != nil {
-			return nil, fmt.Errorf("%sthe certificate revocation list is damaged", b.place())
+			return nil, fmt.Errorf("%sthe certificate revocation list is damaged", b.errorPrefix())
 		}
 		l := crl{list: list, issuer: list.TBSCertList.Issuer.String()}
 		if readExtension(list.TBSCertList.Extensions, oidScope, &l.scope) {
@@ -51,14 +53,15 @@ func ReadCRLs(content []byte) (CRLs, error) {
 		}
 		found = append(found, l)
 	}
+
 	if found == nil {
-		return nil, errors.New("it contains no certificate revocation list (X509 CRL)" + only(blocks))
+		return nil, errors.New("it contains no certificate revocation list (X509 CRL)" + listLabels(blocks))
 	}
 	return found, nil
 }
 
-// Check returns an error if a certificate of a verified chain is revoked. As with openssl verify
-// -crl_check, a complete and current list must cover the first certificate.
+// Check returns an error if a certificate in a verified chain is revoked. Like openssl verify -crl_check, it also fails
+// unless a complete, unexpired list covers the leaf certificate.
 func (c CRLs) Check(chain []*x509.Certificate, now time.Time) error {
 	for i, certificate := range chain[:max(1, len(chain)-1)] {
 		revoked, unknown := c.status(certificate, chain[min(i+1, len(chain)-1)], now)
@@ -72,14 +75,16 @@ func (c CRLs) Check(chain []*x509.Certificate, now time.Time) error {
 	return nil
 }
 
-// status reports whether the certificate is revoked. If no list can prove the opposite, unknown says why.
+// status reports whether the certificate is revoked. unknown is nil if a complete, unexpired list covers the
+// certificate, and otherwise says why none does.
 func (c CRLs) status(certificate, issuer *x509.Certificate, now time.Time) (revoked bool, unknown error) {
 	lists := c.signedBy(issuer)
 	if len(lists) == 0 {
 		return false, fmt.Errorf("there is no certificate revocation list from %q", certificate.Issuer)
 	}
+
 	var covering []crl
-	var newest *crl // of the lists that are complete and current
+	var newest *crl // the newest list that is complete and has not expired
 	var flaw error
 	for _, l := range lists {
 		if err := l.whyIrrelevant(certificate, issuer, now); err != nil {
@@ -92,19 +97,21 @@ func (c CRLs) status(certificate, issuer *x509.Certificate, now time.Time) (revo
 			flaw = l.incomplete
 		case !l.isCurrent(now):
 			flaw = errors.New("has expired")
-		case newest == nil || l.start().After(newest.start()):
+		case newest == nil || l.issuedAt().After(newest.issuedAt()):
 			newest = &l
 		}
 	}
+
 	if newest == nil {
 		unknown = fmt.Errorf("the certificate revocation list from %q %w", certificate.Issuer, flaw)
-	} else { // a CA can end a hold, so older lists do not count
-		covering = slices.DeleteFunc(covering, func(l crl) bool { return l.start().Before(newest.start()) })
+	} else { // ignore older lists, because a CA can lift a temporary revocation (a hold)
+		covering = slices.DeleteFunc(covering, func(l crl) bool { return l.issuedAt().Before(newest.issuedAt()) })
 	}
 	return slices.ContainsFunc(covering, func(l crl) bool { return l.revokes(certificate) }), unknown
 }
 
-// whyIrrelevant returns an error if the list says nothing about the certificate. The error follows the name of the list.
+// whyIrrelevant returns an error if the list says nothing about the certificate. The error's text completes a sentence
+// that begins with "the certificate revocation list".
 func (l crl) whyIrrelevant(certificate, issuer *x509.Certificate, now time.Time) error {
 	switch {
 	case issuer.KeyUsage != 0 && issuer.KeyUsage&x509.KeyUsageCRLSign == 0:
@@ -113,8 +120,8 @@ func (l crl) whyIrrelevant(certificate, issuer *x509.Certificate, now time.Time)
 		return errors.New("is indirect; add a list that has only the certificates of this CA")
 	case !l.scope.covers(certificate, l.list.TBSCertList.Issuer):
 		return fmt.Errorf("is for other certificates (issuingDistributionPoint); add the list for %q", certificate.Subject)
-	case now.Before(l.start()):
-		return fmt.Errorf("is not valid before %s; check the clock of this machine", l.start().UTC().Format(time.RFC3339))
+	case now.Before(l.issuedAt()):
+		return fmt.Errorf("is not valid before %s; check the clock of this machine", l.issuedAt().UTC().Format(time.RFC3339))
 	default:
 		return nil
 	}
@@ -134,13 +141,13 @@ func (l crl) revokes(certificate *x509.Certificate) bool {
 		if revoked.SerialNumber.Cmp(certificate.SerialNumber) != 0 {
 			return false
 		}
-		const removeFromCRL = 8 // ends a hold
+		const removeFromCRL = 8 // the reason code that lifts a temporary revocation
 		var reason asn1.Enumerated
 		return !readExtension(revoked.Extensions, oidReasonCode, &reason) || reason != removeFromCRL
 	})
 }
 
-func (l crl) start() time.Time { return l.list.TBSCertList.ThisUpdate }
+func (l crl) issuedAt() time.Time { return l.list.TBSCertList.ThisUpdate }
 
 func (l crl) isCurrent(now time.Time) bool {
 	end := l.list.TBSCertList.NextUpdate

@@ -30,7 +30,8 @@ type scope struct {
 	OnlyAttributes bool          `asn1:"optional,tag:5"`
 }
 
-// A distributionPoint in a certificate names a list that covers it. Package x509 keeps only the URLs.
+// A distributionPoint is the part of a certificate that names a revocation list for it. We parse it ourselves, because
+// package x509 keeps only the URLs.
 type distributionPoint struct {
 	Point       pointName     `asn1:"optional,tag:0"`
 	OnlyReasons asn1.RawValue `asn1:"optional,tag:1"`
@@ -43,7 +44,7 @@ type pointName struct {
 	Relative pkix.RelativeDistinguishedNameSET `asn1:"optional,tag:1"`
 }
 
-// names returns the names in a form that can be compared.
+// names returns the names of the distribution point, normalized so that they can be compared as strings.
 func (p pointName) names(issuer pkix.RDNSequence) (names []string) {
 	const directoryName = 4
 	if p.Relative != nil {
@@ -92,7 +93,8 @@ func (s scope) covers(certificate *x509.Certificate, issuer pkix.RDNSequence) bo
 	})
 }
 
-// whyIncomplete returns an error if the list may lack revoked certificates of its scope. The error follows the name of the list.
+// whyIncomplete returns an error if the list may omit revoked certificates within its scope. The error's text completes
+// a sentence that begins with "the certificate revocation list".
 func (l crl) whyIncomplete() error {
 	const advice = "; add the complete list of this CA"
 	if l.scope.OnlyReasons.FullBytes != nil {

@@ -13,7 +13,7 @@ import (
 // Decrypt returns the private key of a file in PEM format, without its encryption. If the file
 // has no encrypted key, Decrypt returns the content unchanged.
 func Decrypt(content []byte, password string) ([]byte, error) {
-	blocks, _ := parse(content) // KeyPair reports its mistakes
+	blocks, _ := parse(content) // KeyPair reports a parse error later
 	i := slices.IndexFunc(blocks, func(b block) bool { return b.isKey() && (b.encrypted || b.label == labelEncrypted) })
 	if i < 0 {
 		return content, nil
@@ -29,7 +29,7 @@ func Decrypt(content []byte, password string) ([]byte, error) {
 		der, err = decryptOld(content, password)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%sthe key cannot be decrypted; check its password: %w", blocks[i].place(), err)
+		return nil, fmt.Errorf("%sthe key cannot be decrypted; check its password: %w", blocks[i].errorPrefix(), err)
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: labelKey, Bytes: der}), nil
 }

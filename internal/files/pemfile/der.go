@@ -7,8 +7,8 @@ import (
 	"math/big"
 )
 
-// isDER reports whether the file is in binary form: a sequence (0x30) with a length that text
-// does not have, or one that fills the file.
+// isDER reports whether content is binary (DER) rather than PEM text. DER begins with an ASN.1 sequence tag, 0x30, but
+// that is also the digit 0. So the length byte after it must be non-ASCII, or the sequence must fill the whole file.
 func isDER(content []byte) bool {
 	if len(content) < 2 || content[0] != 0x30 {
 		return false
@@ -25,6 +25,7 @@ func parseDER(content []byte) ([]block, error) {
 	if _, err := parseKey(content); err == nil {
 		return []block{{label: labelKey, der: content}}, nil
 	}
+
 	var store struct {
 		Version int
 		Content asn1.RawValue
@@ -32,6 +33,7 @@ func parseDER(content []byte) ([]block, error) {
 	if _, err := asn1.Unmarshal(content, &store); err == nil && store.Version == 3 {
 		return nil, errors.New("it is a PKCS #12 store (.p12, .pfx or .jks), not PEM; convert it: openssl pkcs12 -nodes -in FILE -out NEW")
 	}
+
 	var message struct {
 		Type    asn1.ObjectIdentifier
 		Content asn1.RawValue
@@ -39,11 +41,12 @@ func parseDER(content []byte) ([]block, error) {
 	if _, err := asn1.Unmarshal(content, &message); err == nil {
 		return nil, errors.New("it is in PKCS #7 format (.p7b or .p7c), not PEM; convert it: openssl pkcs7 -inform DER -print_certs -in FILE -out NEW")
 	}
+
 	return nil, errors.New("it is binary (DER), but neither a certificate nor an unencrypted private key; convert it to PEM")
 }
 
-// names are the issuer and the subject of a certificate, encoded. They can be read also if
-// package x509 refuses the certificate.
+// names holds the DER-encoded issuer and subject of a certificate. readNames can read them even if package x509 rejects
+// the certificate.
 type names struct{ issuer, subject []byte }
 
 func readNames(der []byte) (names, error) {
@@ -64,7 +67,7 @@ func readNames(der []byte) (names, error) {
 	return names{certificate.Signed.Issuer.FullBytes, certificate.Signed.Subject.FullBytes}, nil
 }
 
-// String returns the subject as people read it.
+// String returns the subject in readable form, such as "CN=kafka,O=Example".
 func (n names) String() string {
 	var subject pkix.RDNSequence
 	if _, err := asn1.Unmarshal(n.subject, &subject); err != nil {

@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// describe names the form of a file without any PEM block that we look for.
-func describe(content []byte) string {
+// formatHint returns the end of an error message about a file without the expected PEM block. It says what the file
+// seems to be instead, such as a Java keystore, or is "" if the format is not recognized.
+func formatHint(content []byte) string {
 	start := bytes.TrimSpace(content)
 	if len(start) == 0 {
 		return "; it is empty"
@@ -24,8 +25,9 @@ func describe(content []byte) string {
 	return ""
 }
 
-// only names the blocks that a file has instead of the one that we look for.
-func only(blocks []block) string {
+// listLabels returns the end of an error message that lists the PEM blocks found in a file, such as ", only
+// CERTIFICATE".
+func listLabels(blocks []block) string {
 	const maxShown = 5
 	var labels []string
 	for _, b := range blocks {

@@ -13,13 +13,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
-// KeyPair returns the certificate of one file with the private key of another, which may
-// be the same. The other certificates follow in the order that TLS demands. The error is a
-// *reload.Error that names the file to correct.
+// KeyPair builds a TLS certificate from a certificate file and a key file, which may be the same file. It sorts the
+// certificate chain into the order that TLS requires. The error is a *reload.Error that names the file to correct.
 func KeyPair(certFile, keyFile reload.File, certContent, keyContent []byte) (tls.Certificate, error) {
 	fail := func(file reload.File, err error) (tls.Certificate, error) {
 		return tls.Certificate{}, &reload.Error{File: file, Err: err}
 	}
+
 	certBlocks, err := parse(certContent)
 	if err != nil {
 		return fail(certFile, err)
@@ -28,6 +28,7 @@ func KeyPair(certFile, keyFile reload.File, certContent, keyContent []byte) (tls
 	if err != nil {
 		return fail(keyFile, err)
 	}
+
 	chain, err := certificates(certContent, certBlocks)
 	if err != nil {
 		if slices.ContainsFunc(certBlocks, block.isKey) && !slices.ContainsFunc(keyBlocks, block.isKey) {
@@ -39,6 +40,7 @@ func KeyPair(certFile, keyFile reload.File, certContent, keyContent []byte) (tls
 	if err != nil {
 		return fail(keyFile, err)
 	}
+
 	leaf, err := certificateOf(key, chain)
 	switch {
 	case err != nil:
@@ -58,14 +60,14 @@ func (b block) isKey() bool { return strings.HasSuffix(b.label, labelKey) }
 func privateKey(content []byte, blocks []block) (crypto.Signer, error) {
 	i := slices.IndexFunc(blocks, block.isKey)
 	if i < 0 {
-		return nil, errors.New("it contains no private key in PEM format" + only(blocks) + describe(content))
+		return nil, errors.New("it contains no private key in PEM format" + listLabels(blocks) + formatHint(content))
 	}
 	b := blocks[i]
 	switch {
 	case b.encrypted || b.label == labelEncrypted:
-		return nil, fmt.Errorf("%sthe key is encrypted; decrypt it (openssl pkey -in FILE -out NEW) and let only the service read it", b.place())
+		return nil, fmt.Errorf("%sthe key is encrypted; decrypt it (openssl pkey -in FILE -out NEW) and let only the service read it", b.errorPrefix())
 	case b.label == "OPENSSH PRIVATE KEY":
-		return nil, fmt.Errorf("%sit is an SSH key; TLS needs the key that belongs to the certificate", b.place())
+		return nil, fmt.Errorf("%sit is an SSH key; TLS needs the key that belongs to the certificate", b.errorPrefix())
 	}
 	key, err := parseKey(b.der)
 	if err != nil {
@@ -74,7 +76,8 @@ func privateKey(content []byte, blocks []block) (crypto.Signer, error) {
 	return key, nil
 }
 
-// parseKey ignores the label: programs write PKCS #8 under the labels of the older forms.
+// parseKey tries every private key format instead of trusting the PEM label, because some programs write PKCS #8 keys
+// under the labels of older formats.
 func parseKey(der []byte) (crypto.Signer, error) {
 	if key, err := x509.ParsePKCS1PrivateKey(der); err == nil {
 		return key, nil
@@ -93,8 +96,8 @@ func parseKey(der []byte) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// certificateOf returns the certificate of the key, or nil if there is none. Only the first
-// certificate must be readable: the others are for the peer.
+// certificateOf returns the certificate that matches the key, or nil if there is none. Only the first certificate in
+// chain must be parsable, because the rest are just passed on to the peer.
 func certificateOf(key crypto.Signer, chain []block) (*x509.Certificate, error) {
 	for i, b := range chain {
 		certificate, err := x509.ParseCertificate(b.der)
@@ -131,6 +134,7 @@ func ordered(leaf *x509.Certificate, chain []block) ([][]byte, error) {
 			rest = append(rest, link{names, b.der})
 		}
 	}
+
 	encoded, issuer := [][]byte{leaf.Raw}, leaf.RawIssuer
 	for len(rest) > 0 {
 		next := max(0, slices.IndexFunc(rest, func(l link) bool { return bytes.Equal(l.subject, issuer) }))
