@@ -1,4 +1,4 @@
-// Package keystore reads the certificates and keys in the stores of Java: JKS and PKCS #12.
+// Package keystore reads the certificates and keys in Java keystores and truststores: JKS and PKCS #12.
 package keystore
 
 import (
@@ -11,12 +11,12 @@ import (
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 )
 
-// Store is a store with its passwords. Its first bytes show its format: keytool writes PKCS #12
-// into files with the name .jks.
+// A Store is the content of a keystore or truststore, with its passwords. The format is detected from the content,
+// because keytool also writes PKCS #12 into files named .jks.
 type Store struct {
 	Content  []byte
 	Password string
-	// KeyPassword is the password of the private key. If it is empty, Password counts.
+	// KeyPassword is the password of the private key. If it is empty, Password is used.
 	KeyPassword string
 }
 
@@ -48,7 +48,7 @@ func (s Store) Trusted() ([]byte, error) {
 		if entry, err := entries.GetTrustedCertificateEntry(alias); err == nil {
 			found = append(found, encode("CERTIFICATE", entry.Certificate.Content)...)
 		} else if chain, err := entries.GetPrivateKeyEntryCertificateChain(alias); err == nil && len(chain) > 0 {
-			found = append(found, encode("CERTIFICATE", chain[0].Content)...) // Java trusts it too
+			found = append(found, encode("CERTIFICATE", chain[0].Content)...) // Java trusts a key's certificate too
 		}
 	}
 	if found == nil {
@@ -57,16 +57,18 @@ func (s Store) Trusted() ([]byte, error) {
 	return found, nil
 }
 
-// KeyPairs returns each private key with its certificates, in PEM format. It skips keys that
-// have another password, if at least one key opens.
+// KeyPairs returns each private key with its certificates, in PEM format. It skips keys that the password doesn't
+// decrypt, and fails only if no key is left.
 func (s Store) KeyPairs() ([][]byte, error) {
 	if isPKCS12(s.Content) {
 		return s.keyPairsPKCS12()
 	}
+
 	entries, err := s.loadJKS()
 	if err != nil {
 		return nil, err
 	}
+
 	var pairs [][]byte
 	failure := errors.New("the store has no private key")
 	for _, alias := range entries.Aliases() {
@@ -84,6 +86,7 @@ func (s Store) KeyPairs() ([][]byte, error) {
 		}
 		pairs = append(pairs, found)
 	}
+
 	if pairs == nil {
 		return nil, failure
 	}

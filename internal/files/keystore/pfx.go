@@ -11,8 +11,8 @@ import (
 	"slices"
 )
 
-// This file has the outer structure of a PKCS #12 store (RFC 7292), for two things that package
-// pkcs12 lacks: a limit on its time, and stores with several keys.
+// This file parses the outer structure of a PKCS #12 store (RFC 7292). It adds two things that package pkcs12 lacks: a
+// limit on the time spent hashing the password, and support for stores with several keys.
 
 type pfx struct {
 	Version  int
@@ -32,7 +32,8 @@ type macData struct {
 	Rounds int `asn1:"optional,default:1"`
 }
 
-// plainSafe is a list of bags that is not encrypted as a whole. Each key in it has its own encryption.
+// A plainSafe is a list of bags (PKCS #12's word for entries) that is not encrypted as a whole. Each key in it is
+// encrypted separately.
 type plainSafe struct {
 	Type asn1.ObjectIdentifier
 	Bags []byte `asn1:"explicit,tag:0"`
@@ -47,8 +48,8 @@ var (
 )
 
 const (
-	maxRounds = 5_000_000 // as in Java
-	maxKeys   = 100       // each key decrypts the certificates again
+	maxRounds = 5_000_000 // the limit on password hash iterations; Java has the same
+	maxKeys   = 100       // limits the time, because the certificates are decrypted again for each key
 )
 
 // checkRounds refuses a store whose password would take minutes to check.
@@ -71,19 +72,22 @@ func splitByKey(content []byte, password string) ([][]byte, error) {
 	if _, err := asn1.Unmarshal(store.AuthSafe.Safes, &safes); err != nil {
 		return nil, err
 	}
+
 	for i, encoded := range safes {
 		var safe plainSafe
 		var bags []asn1.RawValue
 		if _, err := asn1.Unmarshal(encoded.FullBytes, &safe); err != nil {
-			continue // it is encrypted
+			continue // this safe is encrypted as a whole
 		}
 		if _, err := asn1.Unmarshal(safe.Bags, &bags); err != nil {
 			return nil, err
 		}
+
 		others := slices.DeleteFunc(slices.Clone(bags), isKey)
 		if len(bags)-len(others) > maxKeys {
 			return nil, fmt.Errorf("it has more than %d keys", maxKeys)
 		}
+
 		var stores [][]byte
 		for _, key := range slices.DeleteFunc(bags, func(bag asn1.RawValue) bool { return !isKey(bag) }) {
 			safe.Bags = marshal(append(slices.Clip(others), key))
@@ -98,6 +102,7 @@ func splitByKey(content []byte, password string) ([][]byte, error) {
 			return stores, nil
 		}
 	}
+
 	return nil, errors.New("it has several keys in an encrypted list; export one of them into a new store")
 }
 
@@ -107,7 +112,7 @@ func isKey(bag asn1.RawValue) bool {
 	return err == nil && (kind.Equal(oidKeyBag) || kind.Equal(oidShroudedKeyBag))
 }
 
-// sign gives the store the MAC of RFC 9579. The store never leaves the memory, so one round and a
+// sign computes a new MAC for the store, in the format of RFC 9579. The store exists only in memory, so one round and a
 // fixed salt are enough.
 func (p *pfx) sign(password string) error {
 	type algorithm = pkix.AlgorithmIdentifier

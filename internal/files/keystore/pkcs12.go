@@ -24,7 +24,7 @@ func (s Store) trustedPKCS12() ([]byte, error) {
 		return encodeAll(certificates), nil
 	}
 	if s.Password != "" && !errors.Is(err, pkcs12.ErrIncorrectPassword) {
-		// Java opens a store without encryption with any password.
+		// Java opens an unencrypted store whatever the password is, so try again without one.
 		if certificates, err := pkcs12.DecodeTrustStore(s.Content, ""); err == nil {
 			return encodeAll(certificates), nil
 		}
@@ -40,6 +40,7 @@ func (s Store) keyPairsPKCS12() ([][]byte, error) {
 	if err != nil {
 		return nil, explainPKCS12(err)
 	}
+
 	var pairs [][]byte
 	for _, key := range keys {
 		der, err := x509.MarshalPKCS8PrivateKey(key)
@@ -54,6 +55,7 @@ func (s Store) keyPairsPKCS12() ([][]byte, error) {
 			pairs = append(pairs, append(encode("PRIVATE KEY", der), encodeAll(chain)...))
 		}
 	}
+
 	if pairs == nil {
 		return nil, errors.New("no private key of the store has a certificate")
 	}
@@ -84,11 +86,12 @@ func (s Store) decodeKeys() (keys []any, certificates []*x509.Certificate, err e
 	return keys, certificates, nil
 }
 
-// severalKeys is the error of package pkcs12 for a second key. The package has verified the password by then.
+// severalKeys is the error text of package pkcs12 for a store with more than one key. When it returns this error, it has
+// already verified the password.
 const severalKeys = "pkcs12: expected exactly one key bag"
 
-// chainOf returns the certificate of a key and its issuers. The certificates of other keys must
-// stay out, because the client chooses its key by the issuers in the chain.
+// chainOf returns the certificate of a key, followed by its issuers. It leaves out the certificates of other keys,
+// because the TLS client chooses among its keys by the issuers in their chains.
 func chainOf(key any, certificates []*x509.Certificate) []*x509.Certificate {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
