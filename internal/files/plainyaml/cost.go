@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// The time or the memory of the YAML parser grows with the square of these numbers. 65,000 open
-// brackets take half a minute, and 32,000 nested lists take more than a gigabyte.
+// These limits protect the YAML parser, whose time or memory grows quadratically with each of these counts. For example,
+// 65,000 open brackets take half a minute, and 32,000 nested lists take more than a gigabyte.
 const (
 	maxBrackets = 1000
-	maxKeys     = 8000 // valid settings of MaxSize bytes have fewer
-	maxDashes   = 100  // at the start of one line
+	maxKeys     = 8000 // a valid settings file of MaxSize bytes has fewer keys
+	maxDashes   = 100  // nested lists that begin on one line, as in "- - - x"
 )
 
 var (
@@ -19,7 +19,7 @@ var (
 	nestedLists = regexp.MustCompile(fmt.Sprintf(`(?m)^[ \t]*([-?:][ \t]+){%d}`, maxDashes+1))
 )
 
-// tooCostly returns why the parser must not get the text, or "".
+// tooCostly returns an error message if parsing the text would take too much time or memory, and otherwise "".
 func tooCostly(text string) string {
 	switch {
 	case strings.Count(text, "[")+strings.Count(text, "{") > maxBrackets:

@@ -1,5 +1,5 @@
-// Package plainyaml reads YAML files that people write and that contain only keys and
-// values. It refuses texts that would stall or crash the parser.
+// Package plainyaml reads hand-written YAML files that contain only plain keys and values. It rejects input that would
+// hang or crash the parser.
 package plainyaml
 
 import (
@@ -36,6 +36,7 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 			tree, mistake = nil, &SyntaxError{1, "the file cannot be parsed as YAML"}
 		}
 	}()
+
 	if len(content) > MaxSize {
 		return nil, &SyntaxError{1, fmt.Sprintf("the file is larger than %d KiB", MaxSize>>10)}
 	}
@@ -50,24 +51,28 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 	if before, _, found := strings.Cut(text, "\x00"); found {
 		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line contains a NUL byte, so this is not a text file"}
 	}
-	text = strings.ReplaceAll(text, "\r\n", "\n") // the parser counts some of these lines twice
+
+	text = strings.ReplaceAll(text, "\r\n", "\n") // the parser sometimes counts CRLF as two lines
 	if reason := tooCostly(text); reason != "" {
 		return nil, &SyntaxError{1, reason}
 	}
+
 	tree, err = parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey())
 	if err == nil {
 		return tree, nil
 	}
+
 	var syntax yaml.Error
 	if !errors.As(err, &syntax) || syntax.GetToken() == nil {
 		return nil, &SyntaxError{1, "not valid YAML"}
 	}
 	at := syntax.GetToken().Position.Line
-	return nil, &SyntaxError{at, "not valid YAML: " + cause(text, at, withoutText(syntax.GetMessage()))}
+	return nil, &SyntaxError{at, "not valid YAML: " + explainLine(text, at, withoutQuotedText(syntax.GetMessage()))}
 }
 
-// cause names a character that looks like a blank, or else returns the message of the parser.
-func cause(text string, at int, message string) string {
+// explainLine returns the reason for a syntax error in line number at. If the line is indented with a tab or contains a
+// no-break space, it says so, because both look like spaces. Otherwise it returns the parser's message.
+func explainLine(text string, at int, message string) string {
 	lines := strings.Split(text, "\n")
 	if at < 1 || at > len(lines) {
 		return message
@@ -83,8 +88,8 @@ func cause(text string, at int, message string) string {
 	}
 }
 
-// withoutText returns a message of the parser without the text that it quotes, which may be a secret.
-func withoutText(message string) string {
+// withoutQuotedText returns the parser's message without the text that it quotes, which may be a secret.
+func withoutQuotedText(message string) string {
 	switch {
 	case strings.Contains(message, "header option"):
 		return "a value begins with > or |; put it in single quotes"
@@ -122,14 +127,13 @@ func Text(node ast.Node) (string, bool) {
 	case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.InfinityNode, *ast.NanNode:
 		return n.GetToken().Value, true
 	case *ast.MappingNode:
-		return joined(n)
+		return rejoinAtColon(n)
 	default:
 		return "", false
 	}
 }
 
-// FirstOfLines returns the first line of a value without quotes that goes on in the next line. For
-// any other node it returns "".
+// FirstOfLines returns the first line of an unquoted value that spans several lines. For any other node it returns "".
 func FirstOfLines(node ast.Node) string {
 	n, ok := node.(*ast.StringNode)
 	if !ok || n.Token.Type != token.StringType {
@@ -141,9 +145,9 @@ func FirstOfLines(node ast.Node) string {
 	return ""
 }
 
-// joined returns a text with a colon, such as kafka-1:9092, that the parser splits into a key and a
-// value. It does so in a list inside braces, although YAML needs a blank after the colon of a key.
-func joined(n *ast.MappingNode) (string, bool) {
+// rejoinAtColon restores a value such as kafka-1:9092 that the parser has wrongly split into a key and a value. The
+// parser does that in a list inside braces, although YAML requires a space after the colon of a key.
+func rejoinAtColon(n *ast.MappingNode) (string, bool) {
 	if len(n.Values) != 1 {
 		return "", false
 	}

@@ -9,14 +9,15 @@ import (
 )
 
 const (
-	// MaxFileSize limits the memory that a wrong path can take. A bundle of all public CAs has
-	// 200 KiB.
+	// MaxFileSize limits the memory that is wasted if a setting names the wrong file. For comparison, a bundle of all
+	// public CAs is 200 KiB.
 	MaxFileSize = 1 << 20
 	// MaxTotalSize limits files that are read together, such as those of a directory.
 	MaxTotalSize = 8 << 20
 )
 
-// The errors for input over a limit. They follow the path of the file.
+// These errors mean that MaxFileSize or MaxTotalSize was exceeded. Their text completes a sentence that begins with the
+// file's path.
 var (
 	ErrTooLarge = fmt.Errorf("is larger than %d MiB", MaxFileSize>>20)
 	ErrTooMuch  = fmt.Errorf("is larger than %d MiB together with the files before it", MaxTotalSize>>20)
@@ -47,7 +48,7 @@ func Read(path string) ([]byte, error) {
 	return content, nil
 }
 
-// withoutPath removes the path from err, because Error has it too.
+// withoutPath removes the path from err, because the [Error] that wraps err already names the file.
 func withoutPath(err error) error {
 	var pathError *fs.PathError
 	if errors.As(err, &pathError) {

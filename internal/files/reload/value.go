@@ -14,7 +14,7 @@ import (
 
 // File is a file that a setting names.
 type File struct {
-	Setting string // for messages: tls.cert-file
+	Setting string // the name of the setting, such as tls.cert-file, for messages
 	Path    string
 }
 
@@ -36,16 +36,16 @@ type Value[T any] struct {
 	current atomic.Pointer[T]
 
 	mu     sync.Mutex
-	inUse  digest // of the files that current was made from
-	tried  digest // of the files, or the error, of the last reading
+	inUse  digest // the digest of the files that current was made from
+	tried  digest // the digest of the files as last read, or of the error if reading failed
 	status Status
 }
 
-// Status is the result of the last reading.
+// Status describes the outcome of the last attempt to load the files.
 type Status struct {
 	// Loaded is the time at which the current value was made.
 	Loaded time.Time
-	// Err says why the current files cannot be used. It is nil if the value is made from them.
+	// Err says why the files on disk can't be used. It is nil if the current value was made from them.
 	Err error
 }
 
@@ -64,7 +64,7 @@ func Load[T any](files []File, parse func(contents [][]byte) (*T, error)) (*Valu
 // Get returns the current value. The caller must not change it.
 func (v *Value[T]) Get() *T { return v.current.Load() }
 
-// Status returns the result of the last reading.
+// Status returns the outcome of the last attempt to load the files.
 func (v *Value[T]) Status() Status {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -74,12 +74,12 @@ func (v *Value[T]) Status() Status {
 // Files returns the files that the value is made from.
 func (v *Value[T]) Files() []File { return v.files }
 
-// maxReadings limits how often Check reads files that cannot be used. It may have read one
+// maxReadings limits how often one Check reads the files. Check reads unusable files again, because it may have read one
 // old and one new file while another program was replacing them.
 const maxReadings = 3
 
-// Check reads the files again and replaces the value if they have changed. If they are as in
-// the last Check, it returns false and no error, so that callers log each error once.
+// Check reads the files again, and replaces the value if they have changed. If nothing has changed since the last Check,
+// it returns false and nil even if the files are unusable, so that callers log each error only once.
 func (v *Value[T]) Check() (changed bool, err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -101,7 +101,8 @@ func (v *Value[T]) Check() (changed bool, err error) {
 	return true, v.status.Err
 }
 
-// replace makes a new value. The caller holds mu.
+// replace parses contents and makes the result the current value. Its arguments are the results of readAll. The caller
+// holds mu.
 func (v *Value[T]) replace(contents [][]byte, seen digest, err error) error {
 	if err != nil || seen == v.inUse { // seen == inUse: somebody has undone a change
 		return err

@@ -17,7 +17,7 @@ type Watched interface {
 	Status() Status
 }
 
-// Watch checks the values at this interval until ctx is done. It logs changes.
+// Watch checks the values periodically until ctx is done, and logs each change. every is the time between checks.
 func Watch(ctx context.Context, every time.Duration, logger *slog.Logger, values ...Watched) {
 	if len(values) == 0 {
 		return

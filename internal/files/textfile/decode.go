@@ -1,5 +1,5 @@
-// Package textfile reads text as people save it: with or without a byte order mark, in
-// UTF-8 or in the UTF-16 of Windows, and with a line end after the last line.
+// Package textfile decodes text files in the forms that editors save them in: UTF-8 with or without a byte order mark,
+// or Windows' UTF-16, and with or without a final line break.
 package textfile
 
 import (
@@ -21,7 +21,7 @@ type LineError struct {
 
 func (e *LineError) Error() string { return fmt.Sprintf("line %d %s", e.Line, e.Reason) }
 
-// Decode returns the text of a file without its byte order mark and its last line ends.
+// Decode returns the text of a file without its byte order mark and trailing line breaks.
 // An error gives the cause and never quotes the file.
 func Decode(content []byte) (string, error) {
 	decoded, _, err := transform.Bytes(decoder(), content)
@@ -29,10 +29,11 @@ func Decode(content []byte) (string, error) {
 		return "", err
 	}
 	text := string(decoded)
-	if zeros := strings.Count(text, "\x00"); 3*zeros > len(text) { // UTF-16 and UTF-32 hold at least half zeros for most text
+	if zeros := strings.Count(text, "\x00"); 3*zeros > len(text) { // most text is at least half zero bytes in UTF-16 and UTF-32
 		return "", errors.New("it looks like UTF-16 without a byte order mark, or UTF-32; save it as UTF-8")
 	}
-	// The decoder replaces what it cannot read by U+FFFD, which a valid text can hold too.
+	// The decoder replaces what it can't read with U+FFFD. Valid UTF-8 may contain that character too, so check the
+	// content.
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 && !utf8.Valid(content) {
 		return "", &LineError{1 + strings.Count(text[:i], "\n"), "contains a character that is not UTF-8; save the file as UTF-8"}
 	}
@@ -40,8 +41,9 @@ func Decode(content []byte) (string, error) {
 }
 
 // NewReader returns a reader of the text in r as UTF-8, without a byte order mark. It is for
-// text that is too long for Decode. It does not check the text, and leaves the last line end.
+// text that is too long for Decode. It does not check the text, and keeps trailing line breaks.
 func NewReader(r io.Reader) io.Reader { return transform.NewReader(r, decoder()) }
 
-// decoder passes text on as it is if it has no byte order mark.
+// decoder returns a transformer that decodes text according to its byte order mark, and leaves text without one
+// unchanged.
 func decoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }

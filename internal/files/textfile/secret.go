@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Secret returns the password in a file or in an environment variable. Blanks at its ends
-// belong to it. An error gives the reason and never quotes the secret.
+// Secret returns the password in the content of a file or an environment variable. It keeps leading and trailing spaces,
+// which may be part of the password. An error gives the reason and never quotes the secret.
 func Secret(content []byte) (string, error) {
 	secret, err := Decode(content)
 	if err != nil {
@@ -15,7 +15,7 @@ func Secret(content []byte) (string, error) {
 	return secret, checkSecret(secret)
 }
 
-// Token is like Secret, but drops blanks and empty lines around the token.
+// Token is like Secret, but drops spaces and empty lines around the token.
 func Token(content []byte) (string, error) {
 	text, err := Decode(content)
 	if err != nil {
@@ -31,7 +31,7 @@ func checkSecret(secret string) error {
 		return errors.New("it is empty")
 	case strings.ContainsAny(secret, "\r\n"):
 		return errors.New("it has more than one line; it must contain only the secret")
-	case strings.ContainsAny(secret, "\x00\x01"): // SASL separates the parts of its messages by these
+	case strings.ContainsAny(secret, "\x00\x01"): // SASL messages use these bytes as separators
 		return errors.New("it contains a control character (NUL or SOH)")
 	}
 	return nil
