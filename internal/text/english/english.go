@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// Number returns "1,012". n must not be negative.
+// Number formats n with thousands separators, as in "1,012". n must not be negative.
 func Number(n int) string {
 	digits := strconv.Itoa(n)
 	for i := len(digits) - 3; i > 0; i -= 3 {
@@ -19,10 +19,10 @@ func Number(n int) string {
 	return digits
 }
 
-// Count returns "1 group" or "1,012 groups".
+// Count returns n with the noun in the singular or plural, as in "1 group" or "1,012 groups".
 func Count(n int, noun string) string { return Number(n) + " " + Form(n, noun, noun+"s") }
 
-// Form returns the words that fit n things, such as "is" or "are".
+// Form returns singular if n is 1, and plural otherwise. Use it for words such as "is" and "are".
 func Form(n int, singular, plural string) string {
 	if n == 1 {
 		return singular
@@ -30,13 +30,14 @@ func Form(n int, singular, plural string) string {
 	return plural
 }
 
-// And returns "1, 2 and 3".
+// And joins the items as in "1, 2 and 3".
 func And[T any](items []T) string { return list(items, " and ") }
 
-// Or returns "1, 2 or 3".
+// Or joins the items as in "1, 2 or 3".
 func Or[T any](items []T) string { return list(items, " or ") }
 
-// Some returns "a, b and 3 more": at most limit of the items, which are the first of total things.
+// Some lists at most limit items and counts the rest, as in "a, b and 3 more". total is the length of the full list, of
+// which items may be only the beginning.
 func Some(items []string, limit, total int) string {
 	items = items[:min(limit, len(items))]
 	if more := total - len(items); more > 0 {
@@ -63,7 +64,8 @@ func list[T any](items []T, beforeLast string) string {
 // Brokers returns "broker 2", or "brokers 1, 2 and 3".
 func Brokers(nodes []int32) string { return Form(len(nodes), "broker ", "brokers ") + And(nodes) }
 
-// Nodes returns "brokers 1 and 2", or "broker 1 and controller 9". The controllers are among the nodes.
+// Nodes names the nodes by their role, as in "brokers 1 and 2" or "broker 1 and controller 9". controllers must be a
+// subset of nodes.
 func Nodes(nodes, controllers []int32) string {
 	brokers := slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return slices.Contains(controllers, node) })
 	var parts []string

@@ -5,8 +5,8 @@ import (
 	"math"
 )
 
-// CoordinatorIDHint explains a number that looks like the id of a coordinator in client logs. It returns ""
-// for other numbers.
+// CoordinatorIDHint explains a node id such as 2147483646, which the Java client logs for its connection to a
+// coordinator. It returns "" if n doesn't look like such an id.
 func CoordinatorIDHint(n int) string {
 	const highestBroker = 1_000_000
 	if n < math.MaxInt32-highestBroker || n > math.MaxInt32 {

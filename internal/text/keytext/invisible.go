@@ -6,12 +6,12 @@ import (
 	"unicode"
 )
 
-// Invisible reports whether a reader cannot see the character, or takes it for a blank.
+// Invisible reports whether a reader cannot see the character, or could mistake it for a space.
 func Invisible(r rune) bool {
 	return !unicode.IsPrint(r) || r > unicode.MaxASCII && unicode.In(r, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
 }
 
-// HasInvisible reports whether the text has an invisible character, or a blank at one end.
+// HasInvisible reports whether the text has an invisible character, or begins or ends with whitespace.
 func HasInvisible(text string) bool {
 	return strings.ContainsFunc(text, Invisible) || hasBlankEnd(text)
 }

@@ -7,8 +7,9 @@ import (
 	"unicode/utf16"
 )
 
-// EscapeJSON escapes the control, format and separator characters that JSON allows. They could move the
-// cursor or change the direction of writing. They occur only in strings, so the values stay the same.
+// EscapeJSON escapes the control, format and separator characters that JSON allows unescaped, because in a terminal they
+// could move the cursor or reverse the text direction. They can occur only inside strings, so the JSON keeps its
+// meaning.
 func EscapeJSON(text []byte) []byte {
 	hidden := func(r rune) bool { return r > '~' && unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) }
 	if !bytes.ContainsFunc(text, hidden) {

@@ -10,16 +10,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// A Warning describes keys that are probably not what the user meant. Kafka has a coordinator for
-// every text, so a line of a table or a key with a blank too many gets a valid but useless result.
+// A Warning describes keys that are probably not what the user meant. Kafka returns a coordinator for any string, so a
+// pasted table row or a key with a stray space gets a valid but useless result.
 type Warning struct {
-	// First is the index of the first such key, and Count the number of all.
+	// First is the index of the first key with this problem, and Count is the number of keys that have it.
 	First, Count int
-	// Problem completes a sentence that begins with one key. Advice can follow after a semicolon.
+	// Problem completes a sentence that begins with a key, as in "has quotes". Advice says what to do about it.
 	Problem, Advice string
 }
 
-// Text returns the whole warning, given the first such key.
+// Text returns the complete message. key is the key at index First.
 func (w Warning) Text(key string) string {
 	const shownBytes = 60
 
@@ -37,12 +37,13 @@ const (
 	asIs       = "coordsvc looks up the keys as they are; "
 )
 
+// An oddity is a sign that a key is a mistake, with the text of its warning.
 type oddity struct {
 	is              func(key string) bool
 	problem, advice string
 }
 
-// oddities has the most specific ones first. A key counts only for its first one.
+// oddities lists the most specific oddities first, because only the first match counts for each key.
 var oddities = []oddity{
 	{containsAny("\x00"), "contains a NUL byte, as UTF-16 text does", asIs + "save the list as UTF-8"},
 	{containsAny("\r"), "has a carriage return", asIs + "end the lines with a line feed"},
@@ -52,14 +53,16 @@ var oddities = []oddity{
 	{isQuoted, "has quotes", asIs + "remove the quotes unless they are part of the key"},
 }
 
-// listOddities are those of lines. A comment comes first, because it may have commas or quotes too.
+// listOddities applies to keys that were read one per line. The check for a comment comes first, because a comment may
+// contain commas or quotes too.
 var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", ListAdvice}}, oddities)
 
-// jsonOddities are those of a JSON array, whose strings may have kept the line ends of a file.
+// jsonOddities applies to keys from a JSON array, whose strings may still contain the line breaks of the file they came
+// from.
 var jsonOddities = slices.Insert(slices.Clone(oddities), 1,
 	oddity{containsAny("\r\n"), "has a line end", asIs + "strip the line ends, and send each line as a separate string"})
 
-// Warnings returns one warning for each kind of odd keys, the most specific one first.
+// Warnings returns one warning for each kind of problem in the keys, with the most specific problem first.
 func Warnings(keys []string) []Warning { return warningsOf(keys, oddities) }
 
 // JSONWarnings is Warnings for the strings of a JSON array.
@@ -95,15 +98,18 @@ func isComment(line string) bool { return strings.HasPrefix(line, "#") }
 
 func isQuoted(key string) bool { return len(key) > 1 && spelling.Plain(key) != key }
 
-// isRow finds tabs, commas and the columns of kafka-consumer-groups.sh --describe.
+// isRow reports whether a key looks like a list or a table row: it has separators such as tabs or commas, or runs of
+// spaces as in the output of kafka-consumer-groups.sh --describe.
 func isRow(key string) bool {
 	return strings.ContainsAny(key, "\t,;|") && strings.TrimSpace(key) != "" || strings.Contains(strings.TrimSpace(key), "  ")
 }
 
-// headers are names of the column with the keys, as spelling.Choose compares them.
+// headers lists common titles for a column of keys. spelling.Choose ignores letter case and separators when it compares
+// them.
 var headers = []string{"group", "groups", "group-id", "consumer-group", "transactional-id", "key", "keys"}
 
-// isHeader also finds GROUP TOPIC PARTITION, which has lost the width of its columns.
+// isHeader reports whether a line looks like a table header. That includes an upper-case line such as "GROUP TOPIC
+// PARTITION", whose columns are separated by single spaces.
 func isHeader(key string) bool {
 	if first, _, more := strings.Cut(key, " "); more && key == strings.ToUpper(key) {
 		key = first

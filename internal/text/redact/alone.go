@@ -10,8 +10,8 @@ import (
 	"unicode"
 )
 
-// This file is about a secret that stands alone in the place of a name, a path or a value. Only its
-// form tells it from them.
+// This file detects a secret that was given by mistake as a name, a path or another value. No "password=" marks such a
+// secret, so it can be recognized only by what it looks like.
 
 const word = `((\p{Lu}+|\p{Lu}?\p{Ll}+(\p{Lu}{1,3}\p{Ll}+)*\p{Lu}*)\d{0,4}|\d{1,4})`
 
@@ -20,8 +20,8 @@ var words = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^` + word + `([ ._-]+` + word + `)*$`)
 })
 
-// IsName reports whether a text has the form of a name, such as dial-timeout, clientId or
-// KAFKA_1_USER. One word with digits has the form of a password.
+// IsName reports whether text looks like a name, such as dial-timeout, clientId or KAFKA_1_USER. A single word that
+// contains digits doesn't count, because it looks more like a password.
 func IsName(text string) bool {
 	const longest = 80
 	if len(text) > longest || !words().MatchString(text) || IsRandom(text) {
@@ -31,16 +31,16 @@ func IsName(text string) bool {
 }
 
 var (
-	hostName  = regexp.MustCompile(`^(\w+://)?[a-z0-9-]+(\.[a-z0-9-]+)+(:\w{0,6})?$`)
-	longRun   = regexp.MustCompile(`[\w+/-]{24,}|[A-Za-z0-9]{8,}`)                         // base64, or a long word
-	rareStart = regexp.MustCompile(`[0-9][A-Za-z]|[a-z][A-Z]{2}|[a-z][A-Z][a-z]?[A-Z0-9]`) // which words seldom have
+	hostName     = regexp.MustCompile(`^(\w+://)?[a-z0-9-]+(\.[a-z0-9-]+)+(:\w{0,6})?$`)
+	longRun      = regexp.MustCompile(`[\w+/-]{24,}|[A-Za-z0-9]{8,}`)                         // base64, or a long word
+	rareSequence = regexp.MustCompile(`[0-9][A-Za-z]|[a-z][A-Z]{2}|[a-z][A-Z][a-z]?[A-Z0-9]`) // sequences that are rare in real words
 )
 
 // IsRandom reports whether a part of the text looks like a generated password or token.
 func IsRandom(text string) bool {
 	for field := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
 		if !hostName.MatchString(field) && slices.ContainsFunc(longRun.FindAllString(field, -1), func(run string) bool {
-			return len(rareStart.FindAllString(run, 2)) == 2
+			return len(rareSequence.FindAllString(run, 2)) == 2
 		}) {
 			return true
 		}
@@ -54,8 +54,10 @@ var (
 	lowerCase    = regexp.MustCompile(`^[a-z0-9._-]*$`)
 )
 
-// Path returns the path of a file for a message. It replaces the part that does not exist, unless the
-// path ends in a type such as .pem, or has a directory and then only plain names.
+// Path returns a file path in a form that is safe to show, because users sometimes give a secret where a path is
+// expected. A path that exists is returned unchanged. Otherwise, Path replaces the part that doesn't exist with Mark,
+// unless the text clearly is a path: it ends in a known extension such as .pem, or it is a directory followed only by
+// plain names.
 func Path(path string) string {
 	if path == "" || exists(path) {
 		return path
@@ -79,11 +81,11 @@ func Path(path string) string {
 	return known + Mark
 }
 
-// PathAdvice follows an error about a path that Path has changed.
+// PathAdvice is the text to append to an error about a path that Path has redacted.
 const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
 
-// Join returns the path of name in dir. If there is no such file and name may be a secret, it returns
-// name, because a directory before it would make it look like a path.
+// Join is like filepath.Join, but returns name alone if the file doesn't exist and name may be a secret. With a
+// directory in front, the secret could pass for a path, and Path would show it.
 func Join(dir, name string) string {
 	if path := filepath.Join(dir, name); exists(path) || Path(name) == name {
 		return path

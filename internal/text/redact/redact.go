@@ -1,5 +1,5 @@
-// Package redact removes secrets from text that should have none. A secret gets into another
-// setting if a file loses a line end or a quote, or if someone pastes a whole connection string.
+// Package redact removes secrets from values that shouldn't contain any. A secret can end up in another setting if a
+// line break or a quote is missing from a file, or if someone pastes a whole connection string.
 package redact
 
 import (
@@ -15,11 +15,11 @@ var beforeSecret = regexp.MustCompile(strings.Join([]string{
 	`(?i:(password|passwd|pwd|passphrase|secret|token|key|sig|signature|assertion|user\.info|jaas\.config|key\.pem)["']?\s*=)`,
 	`(?i:(^|[\s.{,]|\\n)["']?(password|passphrase|client[-.]secret)["']?[\s:])`, // YAML, or properties without =
 	`PRIVATE KEY-`,
-	`://[^?#=]*[?#=]|^[^/]+/[^?#]*[?#]`, // the query or fragment of a URL, also without its ? or its scheme
+	`://[^?#=]*[?#=]|^[^/]+/[^?#]*[?#]`, // a URL's query or fragment, even if the ? or the scheme is missing
 	`^eyJ`,                              // a JWT
 }, "|"))
 
-// userOfURL matches the user and the password of a URL, also if they have characters that need an escape.
+// userOfURL matches the user name and password in a URL, even if they contain special characters that were not escaped.
 var userOfURL = regexp.MustCompile(`(?s)://.*@`)
 
 // Text returns a value without the parts that may be secrets.
@@ -29,7 +29,7 @@ func Text(value string) string {
 		end = at[1]
 	}
 	if user := userOfURL.FindStringIndex(value); user != nil && user[0] < end && end < user[1] {
-		end = user[0] + len("://") // the @ may be in the query, or the ? in the password
+		end = user[0] + len("://") // hide the rest: we can't tell an @ in the query from a ? in the password
 	}
 	text := userOfURL.ReplaceAllLiteralString(value[:end], "://"+Mark+"@")
 	if end < len(value) {

@@ -10,14 +10,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// Quote returns text as one word of bash and zsh. The word has only visible characters and blanks, so
-// print it as it is.
+// Quote quotes text as a single word for bash and zsh. The result contains only visible characters and spaces, so it is
+// safe to print.
 //
-// If the text has invisible characters, the word has escapes in $'…'. A shell without this form, such as
-// dash, still reads one word and runs nothing in it, but keeps the dollar sign and the escapes. All other
-// words mean the same in every POSIX shell.
+// If text has invisible characters, Quote escapes them with $'…'. A shell without that syntax, such as dash, still reads
+// one word and executes nothing in it, but keeps the dollar sign and the escapes. All other results mean the same in
+// every POSIX shell.
 //
-// No program can get an argument with a zero byte. Print no command for such a text, as Line does.
+// An argument can't contain a zero byte, so don't print a command for such a text. Line checks for this.
 func Quote(text string) string {
 	special := func(r rune) bool {
 		return r >= utf8.RuneSelf || !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_./:=@%+,", r)
@@ -44,8 +44,8 @@ func Line(words ...string) string {
 	return strings.Join(quoted, " ")
 }
 
-// Flag returns the words for a flag of coordsvc and its value. As a word of its own, a value that begins
-// with a dash would be another flag.
+// Flag returns the arguments for a coordsvc flag and its value. It joins them with "=" if the value begins with a dash,
+// because the value would otherwise be parsed as another flag.
 func Flag(name, value string) []string {
 	if strings.HasPrefix(value, "-") {
 		return []string{name + "=" + value}
@@ -53,8 +53,8 @@ func Flag(name, value string) []string {
 	return []string{name, value}
 }
 
-// escape writes a quote as a number, too. Then a shell without $'…' still reads one word. The same goes
-// for the exclamation mark, which old shells expand here.
+// escape returns word in $'…' form, with octal escapes. It escapes a single quote in octal too, so that a shell without
+// this syntax still reads one word. It also escapes "!", which triggers history expansion in old shells.
 func escape(word string) string {
 	var text strings.Builder
 	for _, b := range []byte(word) {

@@ -8,14 +8,16 @@ import (
 
 var (
 	inQuotes = regexp.MustCompile(`(?s)^(".*"|'.*'|[“”„].*[“”]|[‘’].*’)$`)
-	// placeholder matches what shells, Kubernetes, Windows and templates replace, and what manuals write.
+	// placeholder matches variables that a shell, Kubernetes, Windows or a template should have replaced, and
+	// placeholders from manuals such as <password>.
 	placeholder = regexp.MustCompile(`\$\{[^{}]+\}|\{\{[^{}]+\}\}|^(\$\([^()]+\)|\$[A-Z_][A-Z0-9_]*|%\w+%|<[\w -]+>)$`)
-	// driveWithoutSlash matches C:kafkaca.pem, also after a directory that made the path absolute.
+	// driveWithoutSlash matches a Windows path that has lost its backslashes, such as C:kafkaca.pem, even if a directory
+	// was put in front of it.
 	driveWithoutSlash = regexp.MustCompile(`(^|/)[A-Za-z]:[^/\\]`)
 )
 
-// Doubt returns the likely mistake in a value that counts as written, or "". It is the text of a
-// warning, because a real password can have any form. It never contains the value.
+// Doubt returns a warning if a value that is used verbatim looks like a mistake, and otherwise "". It must not become an
+// error, because a real password can look like anything. The warning never contains the value.
 func Doubt(value string) string {
 	switch {
 	case inQuotes.MatchString(value):

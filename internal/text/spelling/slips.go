@@ -5,17 +5,19 @@ import (
 	"unicode/utf8"
 )
 
-// Typed is a name that somebody may have mistyped. It is quick enough for millions of comparisons.
+// Typed is a name that somebody may have mistyped, prepared for comparison with candidates. A comparison is fast enough
+// to run millions of times.
 type Typed struct {
 	folded Folded
 	limit  int
 }
 
-// NewTyped allows one slip in a name of at least 3 letters, and two from 8 letters on.
+// NewTyped prepares name for comparisons. It tolerates one slip (typo) if the name has at least 3 letters, and two slips
+// if it has at least 8.
 func NewTyped(name string) *Typed {
 	t := &Typed{folded: Fold(name)}
 	switch n := len(t.folded); {
-	case n > longest:
+	case n > maxNameLength:
 	case n >= 8:
 		t.limit = 2
 	case n >= 3:
@@ -44,8 +46,9 @@ func Fold(name string) Folded {
 	return Folded(folded)
 }
 
-// Slips returns how many bytes to insert, delete, change or swap to get the candidate, and whether
-// these are few enough. Letter case, separators and invisible characters do not count.
+// Slips returns the number of typos between the name and the candidate, and whether they are few enough for a match. A
+// typo inserts, deletes or changes a byte, or swaps two adjacent bytes. Letter case, separators and invisible characters
+// don't count. The number is exact only if ok is true.
 func (t *Typed) Slips(candidate string) (slips int, ok bool) { return t.SlipsTo(Fold(candidate)) }
 
 // SlipsTo is Slips for a folded candidate.
@@ -60,7 +63,7 @@ func (t *Typed) SlipsTo(candidate Folded) (slips int, ok bool) {
 	return slips, slips <= t.limit
 }
 
-// A slip replaces a few bytes of one name with a few bytes of the other.
+// A slip is one kind of typo. Its fields say how many bytes it covers in each of the two names, so {1, 0} is a deletion.
 type slip struct{ a, b int }
 
 var (
@@ -73,8 +76,8 @@ func (s slip) fits(a, b Folded) bool { return s.a <= len(a) && s.b <= len(b) }
 
 func swapped(a, b Folded) bool { return a[0] == b[1] && a[1] == b[0] }
 
-// countSlips returns 3 for more than two slips. The names must have no common start and no common end.
-// One slip is then at the start, and a second one at the end.
+// countSlips returns the number of slips between a and b, or 3 if there are more than two. The caller must have removed
+// their common prefix and suffix, so that one slip must be at the very start, and a second slip at the very end.
 func countSlips(a, b Folded) int {
 	switch longer := max(len(a), len(b)); {
 	case longer <= 1:
@@ -106,15 +109,15 @@ func differAtEnd(a, b Folded) bool {
 	return false
 }
 
-// word is the number of bytes that the CPU compares in one step.
-const word = 8
+// wordSize is the number of bytes that the CPU compares in one step.
+const wordSize = 8
 
-// trimStart removes the common start.
+// trimStart removes the common prefix of a and b.
 func trimStart(a, b Folded) (_, _ Folded) {
 	shorter := min(len(a), len(b))
 	n := 0
-	for n+word <= shorter && a[n:n+word] == b[n:n+word] {
-		n += word
+	for n+wordSize <= shorter && a[n:n+wordSize] == b[n:n+wordSize] {
+		n += wordSize
 	}
 	for n < shorter && a[n] == b[n] {
 		n++
@@ -122,11 +125,11 @@ func trimStart(a, b Folded) (_, _ Folded) {
 	return a[n:], b[n:]
 }
 
-// trimEnd removes the common end.
+// trimEnd removes the common suffix of a and b.
 func trimEnd(a, b Folded) (_, _ Folded) {
-	for min(len(a), len(b)) >= word && a[len(a)-word:] == b[len(b)-word:] {
-		a = a[:len(a)-word]
-		b = b[:len(b)-word]
+	for min(len(a), len(b)) >= wordSize && a[len(a)-wordSize:] == b[len(b)-wordSize:] {
+		a = a[:len(a)-wordSize]
+		b = b[:len(b)-wordSize]
 	}
 	for min(len(a), len(b)) > 0 && a[len(a)-1] == b[len(b)-1] {
 		a = a[:len(a)-1]

@@ -1,18 +1,20 @@
-// Package spelling reads names and values as people write them. It accepts every form that
-// has only one meaning, and suggests a name for one that does not exist.
+// Package spelling parses names and values leniently. It accepts every spelling that is unambiguous, and suggests the
+// closest known name for an unknown one.
+//
+//   - A slip is a single typo: one byte is inserted, deleted or changed, or two adjacent bytes are swapped.
+//   - A doubt is the text of a warning about a value that is valid, but looks like a mistake.
 package spelling
 
 import "strings"
 
-// longest is the longest name that is compared: longer ones are no slips of a finger.
-const longest = 100
+// maxNameLength is the length of the longest name that is checked for typos. A longer text is hardly a mistyped name.
+const maxNameLength = 100
 
-// Nearest is the candidate that was probably meant, or "". Letters of either case are
-// equal, and so are the words of a name whatever joins them: dial-timeout,
-// dial_timeout, dialTimeout. A candidate is also met by its last part: "brokers" means
-// kafka.brokers.
+// Nearest returns the candidate that the user probably meant, or "" if none is close. It ignores letter case, dashes and
+// underscores, so dial-timeout, dial_timeout and dialTimeout are equal. The last part of a dotted candidate matches too,
+// so "brokers" finds kafka.brokers.
 func Nearest(given string, candidates []string) string {
-	if len(given) > longest {
+	if len(given) > maxNameLength {
 		return ""
 	}
 	folded := fold(given)
@@ -30,9 +32,9 @@ func Nearest(given string, candidates []string) string {
 	return best
 }
 
-var joints = strings.NewReplacer("_", "", "-", "")
+var separators = strings.NewReplacer("_", "", "-", "")
 
-func fold(name string) string { return joints.Replace(strings.ToLower(name)) }
+func fold(name string) string { return separators.Replace(strings.ToLower(name)) }
 
 // editDistance is the number of bytes to insert, delete or change (Levenshtein).
 func editDistance(a, b string) int {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Plain returns text without the blanks and quotes around it. Docker keeps the quotes of an
-// env file, and pasted text brings blanks.
+// Plain returns text without surrounding whitespace and quotes. Both get there by accident: Docker keeps the quotes in
+// an env file, and pasted text often includes spaces.
 func Plain(text string) string {
 	text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
 	for _, quote := range []string{`"`, `'`} {
@@ -21,8 +21,8 @@ func Plain(text string) string {
 	return text
 }
 
-// Choose returns the allowed value that text names in any case and with any joints, so that
-// scram_sha_512 is SCRAM-SHA-512. If there is none, it returns text.
+// Choose returns the allowed value that matches text, ignoring letter case, spaces, dashes and underscores. For example,
+// scram_sha_512 matches SCRAM-SHA-512. If no value matches, it returns text.
 func Choose(text string, allowed []string) string {
 	given := fold(strings.ReplaceAll(Plain(text), " ", ""))
 	for _, value := range allowed {
@@ -33,7 +33,7 @@ func Choose(text string, allowed []string) string {
 	return text
 }
 
-// booleans has the words of YAML 1.1 in addition to Go's.
+// booleans lists the words that Go or YAML 1.1 accepts as a boolean, in lower case.
 var booleans = map[string]bool{
 	"true": true, "t": true, "1": true, "yes": true, "y": true, "on": true,
 	"false": false, "f": false, "0": false, "no": false, "n": false, "off": false,
@@ -55,7 +55,7 @@ var durationUnits = map[string]time.Duration{
 	"d": 24 * time.Hour, "day": 24 * time.Hour,
 }
 
-// durationPart is one number and its unit, with the blanks after them.
+// durationPart matches one number and its unit, and the spaces after them.
 var durationPart = regexp.MustCompile(`^([0-9]+(?:\.[0-9]*)?) *([a-z]+) *`)
 
 // Duration reads a duration such as 500ms, 30 sec, 1h30m or 7d.
@@ -67,6 +67,7 @@ func Duration(text string) (time.Duration, error) {
 	if _, err := strconv.ParseFloat(given, 64); err == nil {
 		return 0, fmt.Errorf("%q has no unit; write %ss for seconds, or use ms, m or h", text, given)
 	}
+
 	wrong := fmt.Errorf("%q is not a duration; write for example 500ms, 5s, 3m or 1h30m", text)
 	rest := strings.TrimPrefix(strings.ToLower(given), "pt") // ISO 8601, as in Java: PT30S
 	var sum float64
@@ -86,6 +87,7 @@ func Duration(text string) (time.Duration, error) {
 		sum += number * float64(unit)
 		rest = rest[len(part[0]):]
 	}
+
 	if sum > math.MaxInt64/2 {
 		return 0, fmt.Errorf("%q is out of range", text)
 	}
