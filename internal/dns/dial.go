@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// nextAddressAfter is how long an address may be silent before the next one is dialed too, as in RFC 8305.
+// nextAddressAfter is how long to wait for one address before dialing the next one in parallel, as in RFC 8305.
 const nextAddressAfter = 250 * time.Millisecond
 
 // A Dialer resolves a name first, and starts the timeout of the dial only afterwards.
 type Dialer struct {
-	// Lookup resolves names. Nil means that Dial gets the name.
+	// Lookup resolves names. If it is nil, Dial gets the unresolved name.
 	Lookup LookupFunc
 	// LookupTimeout limits Lookup. Zero leaves that to the resolver.
 	LookupTimeout time.Duration
@@ -36,7 +36,8 @@ func (d Dialer) DialContext(ctx context.Context, network, addr string) (net.Conn
 	return d.DialAny(ctx, network, addrs)
 }
 
-// DialAny returns the first connection that opens to one of the results of [Resolve], or else the error of the first address.
+// DialAny dials addrs, which come from [Resolve], and returns the first connection that succeeds. If all dials fail, it
+// returns the error of the first address.
 func (d Dialer) DialAny(ctx context.Context, network string, addrs []string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
 	defer cancel()
@@ -91,8 +92,8 @@ func (d Dialer) DialAny(ctx context.Context, network string, addrs []string) (ne
 	return nil, errs[0]
 }
 
-// AlternateFamilies returns the results of [Resolve] with IPv6 and IPv4 in turn, so that a family that drops packets
-// doesn't hide the other (RFC 8305, section 4). The first address stays first.
+// AlternateFamilies reorders the results of [Resolve] so that IPv6 and IPv4 addresses alternate (RFC 8305, section 4).
+// If one family drops all packets, the other is then still tried early. The first address stays first.
 func AlternateFamilies(addrs []string) (ordered []string) {
 	isIPv6 := func(addr string) bool { return strings.HasPrefix(addr, "[") }
 

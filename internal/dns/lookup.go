@@ -1,4 +1,4 @@
-// Package dns gives name resolution time of its own.
+// Package dns resolves host names, and keeps the wait for DNS from counting against other timeouts.
 //
 // If a name server is down, the resolver asks the next one only after about five seconds. A timeout that is meant for a
 // broker or another server would cancel the query before that, and then blame the wrong server. So queries report to
@@ -22,8 +22,8 @@ const queryTimeout = time.Minute
 // Advice says what to do about an [Error].
 const Advice = "check the name servers in /etc/resolv.conf, or allow a longer timeout if they are only slow"
 
-// An Error says that DNS has neither resolved a name nor said that it doesn't exist. It shows nothing about the server
-// with that name.
+// An Error means that DNS gave no answer: it neither resolved the name, nor said that the name doesn't exist. So the
+// server with that name may well be healthy.
 type Error struct {
 	Name string
 	Err  error // nil while the query is running
@@ -34,7 +34,8 @@ func (e *Error) Error() string {
 		return "DNS has not resolved " + e.Name + " yet"
 	}
 
-	// The resolver's text can have a new source port each time, so the log would repeat the same warning.
+	// Leave out the resolver's own text. It can name a new source port each time, so the log wouldn't recognize repeated
+	// warnings.
 	cause := "the name servers are unreachable or returned an error"
 	if failed, ok := errors.AsType[net.Error](e.Err); ok && failed.Timeout() {
 		cause = "no name server responded in time"
@@ -49,8 +50,8 @@ func (e *Error) Unwrap() error { return e.Err }
 // Failed reports whether err's chain has an [Error].
 func Failed(err error) bool { return errors.As(err, new(*Error)) }
 
-// Query calls a method of a resolver, and reports the wait to the [Watch] in ctx. If the name doesn't exist, it returns
-// the resolver's error. Any other failure is an [Error].
+// Query calls ask, which is a resolver method, and reports the wait to the [Watch] in ctx. If the name doesn't exist, it
+// returns a [net.DNSError]. Any other failure is an [Error].
 func Query[T any](ctx context.Context, name string, ask func(context.Context, string) (T, error)) (T, error) {
 	watch := watchOf(ctx)
 	watch.add(1, name)
@@ -73,8 +74,9 @@ func Query[T any](ctx context.Context, name string, ask func(context.Context, st
 	return found, &Error{Name: name, Err: err}
 }
 
-// isUnknownToSystemd reports whether a name without a dot got SERVFAIL, which is how systemd-resolved says that it doesn't
-// know such a name. Go tells SERVFAIL from an unreachable name server only by an undocumented text, which a test checks.
+// isUnknownToSystemd reports whether a name without a dot got SERVFAIL, which is how systemd-resolved says that it
+// doesn't know such a name. In Go's error, only an undocumented text distinguishes SERVFAIL from an unreachable name
+// server, so a test checks that text.
 func isUnknownToSystemd(name string, failed *net.DNSError) bool {
 	isSingleLabel := !strings.ContainsAny(name, ".:") && !strings.Contains(failed.Name, ".") // an SRV query has a longer name
 	return isSingleLabel && failed.IsTemporary && failed.Err == "server misbehaving"

@@ -36,8 +36,8 @@ func WithTimeout(parent context.Context, timeout time.Duration) (context.Context
 	}
 }
 
-// A timeoutContext can end with [context.DeadlineExceeded] at a time that is not known in advance, which the contexts of
-// the standard library can't.
+// A timeoutContext is a context whose timeout can be paused. A standard context won't do, because it can only end with
+// [context.DeadlineExceeded] at a time that is fixed in advance.
 type timeoutContext struct {
 	context.Context
 

@@ -7,15 +7,16 @@ import (
 	"time"
 )
 
-// A Watch records when some work waits for DNS. The zero value is ready, and is safe for concurrent use.
+// A Watch records how long an operation waits for DNS. Queries find it in their context (see Attach). The zero value is
+// ready to use, and is safe for concurrent use.
 type Watch struct {
 	onChange func(waiting bool) // may be nil; called with mu held
 
-	mu        sync.Mutex // locked before that of a follower
-	names     []string   // of the running queries
+	mu        sync.Mutex // lock it before a follower's mu
+	names     []string   // the names that are being resolved, oldest first
 	since     time.Time  // when the current wait began
 	total     time.Duration
-	followers []*Watch
+	followers []*Watch // the Watches that get this one's queries too; see ShareWith
 }
 
 type watchKey struct{}

@@ -12,7 +12,8 @@ import (
 // GivesUpAfter is how long Go's resolver waits for two silent name servers.
 const GivesUpAfter = 20 * time.Second
 
-// Slow resolves every name to the addresses after a delay. Without addresses, it says that the name doesn't exist.
+// Slow returns a resolver that resolves every name to the addresses after a delay. If there are no addresses, the
+// resolver reports that the name doesn't exist.
 func Slow(delay time.Duration, addresses ...string) dns.LookupFunc {
 	return func(ctx context.Context, host string) ([]string, error) {
 		select {
