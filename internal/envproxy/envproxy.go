@@ -1,6 +1,7 @@
 // Package envproxy chooses the HTTP proxy from the environment, and names it in errors.
 //
-// Without it, an error of the proxy looks like one of the server, and advice changes the wrong setting.
+// Otherwise, a failure of the proxy would look like a failure of the server, and the user would change the wrong
+// setting.
 package envproxy
 
 import (
@@ -18,15 +19,15 @@ import (
 	"golang.org/x/net/http/httpproxy"
 )
 
-// A proxy is the proxy for one target.
+// A proxy is the HTTP proxy that an environment variable selects for one target URL.
 type proxy struct {
 	url      *url.URL
 	variable string
 	target   *url.URL
 }
 
-// choose returns nil if requests to target use no proxy. Releases of Go disagree on whether upper or lower case
-// wins, so we decide that here.
+// choose returns the proxy for target, or nil if there is none. It prefers upper-case variables such as HTTPS_PROXY
+// itself, because Go versions disagree on whether upper or lower case wins.
 func choose(target *url.URL) *proxy {
 	variable := strings.ToUpper(target.Scheme) + "_PROXY"
 	if os.Getenv(variable) == "" {
@@ -37,7 +38,7 @@ func choose(target *url.URL) *proxy {
 	cfg.HTTPSProxy = cfg.HTTPProxy
 	cfg.NoProxy = cmp.Or(os.Getenv("NO_PROXY"), cfg.NoProxy)
 	at, err := cfg.ProxyFunc()(target)
-	if at == nil || err != nil { // a CGI program must ignore HTTP_PROXY, which its caller can set
+	if at == nil || err != nil { // err means that we run as a CGI program, which must not trust HTTP_PROXY
 		return nil
 	}
 	return &proxy{url: at, variable: variable, target: target}
@@ -51,33 +52,35 @@ func chooseFor(target string) *proxy {
 	return choose(u)
 }
 
-// garbled reports whether a character without an escape has moved a part of the login into the address.
-func (p *proxy) garbled() bool {
+// hasLoginInAddress reports whether part of the proxy's credentials was parsed as its address. That happens if they
+// contain an unescaped character such as "/" or "#".
+func (p *proxy) hasLoginInAddress() bool {
 	return strings.Contains(p.url.Opaque+p.url.Path+p.url.RawQuery+p.url.Fragment, "@")
 }
 
-// String names the proxy without its login.
+// String names the proxy without its credentials.
 func (p *proxy) String() string {
-	if p.garbled() {
+	if p.hasLoginInAddress() {
 		return "the proxy in " + p.variable
 	}
 	return fmt.Sprintf("the proxy %s://%s in %s", p.url.Scheme, p.url.Host, p.variable)
 }
 
-// URL is a function for [http.Transport.Proxy].
+// URL returns the URL of the proxy for a request, or nil if there is none. Use it as [http.Transport.Proxy].
 func URL(request *http.Request) (*url.URL, error) {
 	p := choose(request.URL)
 	switch {
 	case p == nil:
 		return nil, nil
-	case p.garbled(): // the error of a dial would show that part
+	case p.hasLoginInAddress(): // a dial error would reveal part of the credentials
 		return nil, p.fault(true, "is not a valid URL; escape special characters of the user and the password")
 	default:
 		return p.url, nil
 	}
 }
 
-// Use makes a transport use the proxy, and lets [Fault] recognize a refused tunnel.
+// Use configures transport to use the proxy from the environment. It also lets [Fault] recognize that the proxy refused
+// a CONNECT request.
 func Use(transport *http.Transport) {
 	transport.Proxy = URL
 	transport.OnProxyConnectResponse = func(_ context.Context, _ *url.URL, connect *http.Request, response *http.Response) error {
@@ -89,7 +92,8 @@ func Use(transport *http.Transport) {
 	}
 }
 
-// Route returns words to put after target in a message, or "" if requests to target use no proxy.
+// Route returns a suffix such as " (through the proxy …)" to put after target in a message, or "" if target uses no
+// proxy.
 func Route(target string) string {
 	if p := chooseFor(target); p != nil {
 		return fmt.Sprintf(" (through %s)", p)
@@ -97,7 +101,8 @@ func Route(target string) string {
 	return ""
 }
 
-// Exposure returns the host of target and the route to it if the network or a proxy can read the requests. Otherwise it returns "".
+// Exposure checks whether others can read requests to target, because they go over plain HTTP to another machine or
+// through a proxy. If so, it returns the host followed by its [Route], for a warning. Otherwise it returns "".
 func Exposure(target string) string {
 	u, err := url.Parse(target)
 	if err != nil || u.Scheme != "http" {
@@ -111,8 +116,8 @@ func Exposure(target string) string {
 	return u.Host + route
 }
 
-// An Error says that a request failed at the proxy. It wraps no error, so that callers do not take
-// the proxy's certificate for the server's.
+// An Error means that a request failed at the proxy. It wraps no error, so that callers don't mistake a problem with the
+// proxy's certificate for a problem with the server's.
 type Error struct {
 	// Lasting means that a retry fails too, until a setting changes.
 	Lasting bool
@@ -126,21 +131,23 @@ func (p *proxy) fault(lasting bool, format string, args ...any) *Error {
 	return &Error{Lasting: lasting, text: p.String() + " " + fmt.Sprintf(format, args...)}
 }
 
-// refusal does not quote the proxy's own words, which may repeat the login.
+// refusal returns the error for an HTTP status with which the proxy refused a request. It doesn't quote the proxy's
+// response, which may repeat the credentials.
 func (p *proxy) refusal(code int) *Error {
 	status := strings.TrimSpace(fmt.Sprintf("HTTP %d %s", code, http.StatusText(code)))
 	if code == http.StatusProxyAuthRequired {
 		return p.fault(true, "needs a login (%s); check the user and the password in %s", status, p.variable)
 	}
-	mayPass := code >= http.StatusInternalServerError || code == http.StatusTooManyRequests
-	return p.fault(!mayPass, "does not connect to %s (%s); %s", p.target.Host, status, p.advice())
+	isTemporary := code >= http.StatusInternalServerError || code == http.StatusTooManyRequests
+	return p.fault(!isTemporary, "does not connect to %s (%s); %s", p.target.Host, status, p.advice())
 }
 
 func (p *proxy) advice() string {
 	return "check that the proxy allows and reaches " + p.target.Hostname() + ", or add this host to NO_PROXY if it needs no proxy"
 }
 
-// Fault returns the proxy's failure in an error of [http.Client.Do]. It returns nil if the server can be the cause too.
+// Fault examines an error of [http.Client.Do], and returns an [Error] if the proxy caused it. It returns nil if the
+// server may be the cause.
 func Fault(err error) *Error {
 	if fault, ok := errors.AsType[*Error](err); ok {
 		return fault
@@ -161,8 +168,8 @@ func Fault(err error) *Error {
 	return p.fault(untrusted, "cannot be used (%s); check the proxy, or correct %s", connect.Err, p.variable)
 }
 
-// Doubt returns advice if the proxy may have written a response in the server's place, and otherwise "". A proxy can
-// do that only for http://.
+// Doubt returns advice if a response with this status code may have come from the proxy instead of the server, and
+// otherwise "". That is possible only for http:// targets, because a proxy can't alter a TLS connection.
 func Doubt(target string, code int) string {
 	p := chooseFor(target)
 	switch {
