@@ -1,5 +1,5 @@
-// Package openfiles recognizes that coordsvc has run out of file descriptors. A connection that fails for this reason has
-// sent nothing, so it shows nothing about the server.
+// Package openfiles recognizes that coordsvc has run out of file descriptors. A connection that fails for this reason
+// never reached the server, so the failure must not be blamed on the server.
 package openfiles
 
 import (
@@ -26,12 +26,13 @@ func (e *shortageError) Error() string { return e.text }
 
 func (e *shortageError) Unwrap() error { return e.errno }
 
-// Shortage returns an error that names the cause if err comes from a lack of file descriptors, and otherwise nil.
+// Shortage checks whether err was caused by a lack of file descriptors. If so, it returns an error that says whether the
+// process or the machine ran out. Otherwise it returns nil.
 func Shortage(err error) error {
 	query, _ := errors.AsType[*net.DNSError](err)
 
 	for _, shortage := range []*shortageError{errProcess, errMachine} {
-		// Go's resolver keeps only the text of the system's error.
+		// Go's resolver keeps only the text of the system error, so errors.Is can't find it in a DNS error.
 		isInQuery := query != nil && strings.HasSuffix(query.Err, shortage.errno.Error())
 		if isInQuery || errors.Is(err, shortage.errno) {
 			return shortage

@@ -1,5 +1,6 @@
-// Package waits records what a call waits for, so that its log line, its span and its timeout can name the longest wait.
-// Code that may block calls [Begin]. That costs almost nothing unless the context has a [Record], and lookups have none.
+// Package waits records what a call waits for, so that its log line, its span and its timeout error can name the longest
+// wait. Code that may block calls [Begin], which costs almost nothing unless the context has a [Record]. Lookups have no
+// Record, so they stay cheap.
 package waits
 
 import (
@@ -12,7 +13,7 @@ import (
 // A Cause says what a call waits for.
 type Cause string
 
-// The causes. They complete the words "waited for".
+// These are the causes of a wait. Each text completes the phrase "waited for".
 const (
 	Turn       Cause = "its turn"
 	SharedRead Cause = "a read shared with other calls"
@@ -24,7 +25,7 @@ const (
 	Response   Cause = "a response"
 )
 
-// A Wait is a time in which a part of a call was blocked. Broker and API are empty if they don't apply.
+// A Wait is a period during which part of a call was blocked. Broker and API are empty if they don't apply.
 type Wait struct {
 	Cause       Cause
 	Broker, API string
@@ -44,7 +45,7 @@ func (w Wait) String() string {
 	}
 }
 
-// A Record has the longest wait of one call. It is safe for concurrent use, and a nil Record records nothing.
+// A Record keeps the longest wait of one call. It is safe for concurrent use, and a nil Record records nothing.
 type Record struct {
 	mu      sync.Mutex
 	longest Wait
@@ -53,7 +54,7 @@ type Record struct {
 
 type recordKey struct{}
 
-// With returns a context whose waits go to r.
+// With returns a context whose waits are recorded in r.
 func With(ctx context.Context, r *Record) context.Context {
 	return context.WithValue(ctx, recordKey{}, r)
 }
@@ -64,10 +65,11 @@ func Of(ctx context.Context) *Record {
 	return r
 }
 
-// Begin starts a wait of the call that ctx belongs to. The caller must call end.
+// Begin records the start of a wait in the Record of ctx, if there is one. The caller must call end when the wait is
+// over.
 func Begin(ctx context.Context, w Wait) (end func()) { return Of(ctx).Begin(w) }
 
-// Begin starts a wait. The caller must call end.
+// Begin records the start of a wait. The caller must call end when the wait is over.
 func (r *Record) Begin(w Wait) (end func()) {
 	if r == nil {
 		return func() {}
