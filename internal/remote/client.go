@@ -1,7 +1,7 @@
-// Package remote calls a coordsvc service over REST, for the commands at the terminal.
+// Package remote is the REST client with which the commands call a coordsvc service when --server is set.
 //
-// A Client has the methods of the service in this process, and its errors are gRPC statuses too.
-// If the service cannot be used, the message is one sentence with the cause (failures.go).
+// A Client has the same methods as the in-process service, and also returns its errors as gRPC statuses. If the service
+// can't be used, the error's message gives the cause in one sentence (failures.go).
 package remote
 
 import (
@@ -29,7 +29,7 @@ import (
 // A Client asks one service about one of its Kafka clusters.
 type Client struct {
 	base      *url.URL
-	route     string // names the proxy from the environment, or is ""
+	route     string // " (through the proxy …)" for messages, or "" if there is no proxy
 	cluster   string
 	timeout   time.Duration
 	userAgent string
@@ -38,11 +38,11 @@ type Client struct {
 
 	answered         atomic.Bool // the service has responded, so the URL is right
 	wantsCertificate atomic.Bool // a server asked for a client certificate
-	sawHTTP2         atomic.Bool // a server without TLS began with a frame of HTTP/2
+	sawHTTP2         atomic.Bool // a server without TLS began with an HTTP/2 frame, as gRPC servers do
 }
 
-// New reads the files of the settings, and does not connect yet. timeout is that of the requests.
-// An error is a mistake in the settings. The caller must call Close.
+// New returns a Client. It reads the token and TLS files that the settings name, but doesn't connect yet. timeout is how
+// long the service may take for one call. An error means that the settings are wrong. The caller must call Close.
 func New(settings *config.Terminal, timeout time.Duration, userAgent string, dial DialFunc) (*Client, error) {
 	base, err := parseURL(settings.Server)
 	if err != nil {
@@ -60,7 +60,7 @@ func New(settings *config.Terminal, timeout time.Duration, userAgent string, dia
 	return c, nil
 }
 
-// TokenURL returns the URL that gets the token, or "" if there is no token.
+// TokenURL returns the URL to which the client sends its token, or "" if there is no token.
 func (c *Client) TokenURL() string {
 	if c.token.value == "" {
 		return ""
@@ -71,7 +71,7 @@ func (c *Client) TokenURL() string {
 // Close closes the connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// maxResponseBytes is more than 10,000 explanations of long keys need.
+// maxResponseBytes limits the size of a response. It is enough for the results of explain for 10,000 long keys.
 const maxResponseBytes = 256 << 20
 
 // call sends req in the query of a GET or in the body of a POST, and fills resp.
@@ -80,6 +80,7 @@ func (c *Client) call(ctx context.Context, method, path string, req, resp proto.
 	if err != nil {
 		return err
 	}
+
 	response, err := c.http.Do(request)
 	if err != nil {
 		return c.connectionFailure(ctx, err)
@@ -89,12 +90,13 @@ func (c *Client) call(ctx context.Context, method, path string, req, resp proto.
 	if err != nil {
 		return c.connectionFailure(ctx, err)
 	}
+
 	if response.StatusCode == http.StatusOK && decode(body, resp) == nil {
 		c.answered.Store(true)
 		return nil
 	}
 	if refused := statusIn(body); refused != nil {
-		return c.refusal(ctx, path, req, refused)
+		return c.serviceError(ctx, path, req, refused)
 	}
 	return c.foreignResponse(response, body)
 }
@@ -104,6 +106,7 @@ func (c *Client) newRequest(ctx context.Context, method, path string, req proto.
 		req = proto.Clone(req)
 		req.ProtoReflect().Set(field, protoreflect.ValueOfString(c.cluster))
 	}
+
 	target, body := c.base.JoinPath(path), []byte(nil)
 	var err error
 	if method == http.MethodGet {
@@ -115,11 +118,12 @@ func (c *Client) newRequest(ctx context.Context, method, path string, req proto.
 	if err != nil {
 		return nil, err
 	}
+
 	request.Header.Set("Accept", "application/json")
 	request.Header.Set("User-Agent", c.userAgent)
 	if body != nil {
 		request.Header.Set("Content-Type", "application/json")
-		request.Header["Idempotency-Key"] = nil // net/http then repeats the call if an idle connection was closed
+		request.Header["Idempotency-Key"] = nil // not sent, but lets net/http retry the POST if an idle connection was closed
 	}
 	if token := c.token.current(); token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
@@ -127,7 +131,8 @@ func (c *Client) newRequest(ctx context.Context, method, path string, req proto.
 	return request, nil
 }
 
-// queryOf leaves out the fields that are not set, so an older service refuses only options that the user gave.
+// queryOf encodes req as URL query parameters. It leaves out unset fields, so that an older service rejects an option
+// that it doesn't know only if the user gave it.
 func queryOf(req proto.Message) url.Values {
 	query := url.Values{}
 	for field, value := range req.ProtoReflect().Range {
@@ -146,17 +151,18 @@ func queryValue(field protoreflect.FieldDescriptor, value protoreflect.Value) st
 	switch field.Kind() {
 	case protoreflect.EnumKind:
 		return string(field.Enum().Values().ByNumber(value.Enum()).Name())
-	case protoreflect.MessageKind: // requests have no other messages
+	case protoreflect.MessageKind: // Duration is the only nested message in these requests
 		return strconv.FormatFloat(value.Message().Interface().(*durationpb.Duration).AsDuration().Seconds(), 'f', 9, 64) + "s"
 	default:
 		return fmt.Sprint(value.Interface())
 	}
 }
 
-// lenient reads the responses of a newer service too.
+// lenient ignores unknown fields, so that the client can read the responses of a newer service.
 var lenient = protojson.UnmarshalOptions{DiscardUnknown: true}
 
-// decode refuses JSON that has only unknown fields. It would look like an empty list.
+// decode parses a JSON response into resp. It rejects an object that has only unknown fields, because a response from
+// some other server would then pass for an empty list.
 func decode(body []byte, resp proto.Message) error {
 	if err := lenient.Unmarshal(body, resp); err != nil || proto.Size(resp) > 0 {
 		return err

@@ -25,13 +25,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/openfiles"
 )
 
-// Reasons in the ErrorInfo of the errors that this package makes.
+// These are the reasons in the ErrorInfo detail of the errors that this package creates.
 const (
 	// ReasonUnreachable means that the service did not respond, or that another server responded.
 	ReasonUnreachable = "SERVICE_UNREACHABLE"
 	// ReasonUnauthenticated means that the service does not accept the credentials.
 	ReasonUnauthenticated = "UNAUTHENTICATED"
-	// ReasonTooOld means that the service lacks an RPC or a field. The message begins with such a field.
+	// ReasonTooOld means that the service doesn't know an RPC or a request field. For a field, the message begins with
+	// the field's name and a colon.
 	ReasonTooOld = "SERVICE_TOO_OLD"
 	// ReasonTooLarge means that the service or a proxy refuses the size of the request.
 	ReasonTooLarge = "REQUEST_TOO_LARGE"
@@ -48,35 +49,39 @@ func failure(code codes.Code, reason string, retriable bool, format string, args
 	return s.Err()
 }
 
-// outage returns an error that a restart of the service can cause.
-func outage(format string, args ...any) error {
+// temporaryFailure returns a retriable error, for a failure that may go away by itself, as when the service is
+// restarting.
+func temporaryFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, true, format, args...)
 }
 
-// mismatch returns an error that lasts until somebody changes a setting. If the service has responded
-// before, the settings are right, and a proxy is only waiting for its return.
-func (c *Client) mismatch(format string, args ...any) error {
+// settingsFailure returns an error for a failure that suggests a wrong setting, such as the URL, so a retry won't help.
+// The error is retriable only if the service has responded before. In that case the settings are right, and a proxy is
+// probably responding while the service is down.
+func (c *Client) settingsFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, c.answered.Load(), format, args...)
 }
 
 func (c *Client) notTheService(what string) error {
-	return c.mismatch("%s %s, so it is not the API of coordsvc; check the URL and its path, and whether a proxy requires its own login", c.base, what)
+	return c.settingsFailure("%s %s, so it is not the API of coordsvc; check the URL and its path, and whether a proxy requires its own login", c.base, what)
 }
 
 func (c *Client) grpcPort() error {
-	return c.mismatch("%s is a gRPC port; give the URL of the REST port, which is 8080 by default", c.base)
+	return c.settingsFailure("%s is a gRPC port; give the URL of the REST port, which is 8080 by default", c.base)
 }
 
 func (c *Client) refusesTLS(how string) error {
-	return c.mismatch("%s%s refuses the TLS connection (%s); if it needs a client certificate, give a trusted certificate with --cert-file and --key-file", c.base, c.route, how)
+	return c.settingsFailure("%s%s refuses the TLS connection (%s); if it needs a client certificate, give a trusted certificate with --cert-file and --key-file", c.base, c.route, how)
 }
 
-// connectionFailure returns the error of a call without a response.
+// connectionFailure returns the error for a call that got no complete HTTP response, with the likely cause and what to
+// do.
 func (c *Client) connectionFailure(ctx context.Context, err error) error {
 	proxy := envproxy.Fault(err)
 	if failed, ok := errors.AsType[*url.Error](err); ok {
-		err = failed.Err // without the query
+		err = failed.Err // drop the URL, which includes the query
 	}
+
 	shortage := openfiles.Shortage(err)
 	unresolved, _ := errors.AsType[*dns.Error](err)
 	untrusted, _ := errors.AsType[*tls.CertificateVerificationError](err)
@@ -85,38 +90,39 @@ func (c *Client) connectionFailure(ctx context.Context, err error) error {
 	plainHTTP := errors.Is(err, http.ErrSchemeMismatch)
 	network, _ := errors.AsType[net.Error](err)
 	timedOut := network != nil && network.Timeout()
+
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case shortage != nil:
-		return outage("cannot reach the service at %s%s: %s; raise the limit of open files (ulimit -n)", c.base, c.route, shortage)
+		return temporaryFailure("cannot reach the service at %s%s: %s; raise the limit of open files (ulimit -n)", c.base, c.route, shortage)
 	case unresolved != nil:
-		return outage("cannot reach the service at %s%s: %s; %s", c.base, c.route, unresolved, dns.Advice)
+		return temporaryFailure("cannot reach the service at %s%s: %s; %s", c.base, c.route, unresolved, dns.Advice)
 	case proxy != nil && proxy.Lasting:
-		return c.mismatch("%s", proxy)
+		return c.settingsFailure("%s", proxy)
 	case proxy != nil:
-		return outage("%s", proxy)
+		return temporaryFailure("%s", proxy)
 	case c.sawHTTP2.Load() && c.route == "":
 		return c.grpcPort()
 	case unknownCA:
-		return c.mismatch("the certificate of %s%s is from a CA that this machine does not trust; give the CA with --ca-file", c.base, c.route)
+		return c.settingsFailure("the certificate of %s%s is from a CA that this machine does not trust; give the CA with --ca-file", c.base, c.route)
 	case untrusted != nil:
-		return c.mismatch("the certificate of %s%s is not valid: %s", c.base, c.route, untrusted.Err)
+		return c.settingsFailure("the certificate of %s%s is not valid: %s", c.base, c.route, untrusted.Err)
 	case plainHTTP && c.route == "":
-		return c.mismatch("%s responds without TLS; check the host and the port, and write http:// only if the service runs without TLS", c.base)
+		return c.settingsFailure("%s responds without TLS; check the host and the port, and write http:// only if the service runs without TLS", c.base)
 	case plainHTTP || notTLS:
-		return c.mismatch("the response from %s%s is not TLS; check the host and the port", c.base, c.route)
-	case strings.Contains(err.Error(), "remote error: tls:"): // the type of an alert is private, and HTTP/2 keeps only its text
+		return c.settingsFailure("the response from %s%s is not TLS; check the host and the port", c.base, c.route)
+	case strings.Contains(err.Error(), "remote error: tls:"): // a TLS alert has no exported type, and HTTP/2 keeps only its text
 		_, alert, _ := strings.Cut(err.Error(), "remote error: tls: ")
 		return c.refusesTLS(alert)
 	case timedOut && c.route != "":
-		return outage("no response from %s%s in time; check the proxy and the service, or raise --timeout", c.base, c.route)
+		return temporaryFailure("no response from %s%s in time; check the proxy and the service, or raise --timeout", c.base, c.route)
 	case timedOut:
-		return outage("the service at %s does not respond in time; check the network, or raise --timeout", c.base)
+		return temporaryFailure("the service at %s does not respond in time; check the network, or raise --timeout", c.base)
 	case c.wantsCertificate.Load() && !c.answered.Load(): // with TLS 1.3, our first write can fail before we read the alert
 		return c.refusesTLS("it closed the connection after the handshake")
 	default:
-		return outage("cannot reach the service at %s%s: %s", c.base, c.route, err)
+		return temporaryFailure("cannot reach the service at %s%s: %s", c.base, c.route, err)
 	}
 }
 
@@ -129,26 +135,27 @@ func (c *Client) foreignResponse(response *http.Response, body []byte) error {
 		what = "an HTML page (" + what + ")"
 	}
 	doubt := envproxy.Doubt(c.base.String(), code)
-	mayPass := code >= http.StatusInternalServerError || code == http.StatusTooManyRequests
+	isTemporary := code >= http.StatusInternalServerError || code == http.StatusTooManyRequests
+
 	switch target, err := response.Location(); {
 	case strings.HasPrefix(contentType, "application/grpc"):
 		return c.grpcPort()
 	case code == http.StatusBadRequest && c.base.Scheme == "http" && bytes.Contains(body, []byte("HTTPS")):
-		return c.mismatch("%s uses TLS; write https:// instead of http://", c.base)
+		return c.settingsFailure("%s uses TLS; write https:// instead of http://", c.base)
 	case code == http.StatusRequestEntityTooLarge:
 		return failure(codes.ResourceExhausted, ReasonTooLarge, false, "a proxy at %s%s rejects the request as too large, with %s; raise its limit", c.base, c.route, what)
 	case doubt != "":
-		return failure(codes.Unavailable, ReasonUnreachable, mayPass || c.answered.Load(), "the call to %s got %s; %s", c.base, what, doubt)
+		return failure(codes.Unavailable, ReasonUnreachable, isTemporary || c.answered.Load(), "the call to %s got %s; %s", c.base, what, doubt)
 	case err == nil && code/100 == 3:
-		return c.mismatch("%s redirects to %s://%s, but coordsvc does not follow redirects; give the URL of the API itself", c.base, target.Scheme, target.Host)
-	case mayPass:
-		return outage("a proxy at %s returns %s instead of a response from coordsvc; check that the service is running", c.base, what)
+		return c.settingsFailure("%s redirects to %s://%s, but coordsvc does not follow redirects; give the URL of the API itself", c.base, target.Scheme, target.Host)
+	case isTemporary:
+		return temporaryFailure("a proxy at %s returns %s instead of a response from coordsvc; check that the service is running", c.base, what)
 	default:
 		return c.notTheService("returns " + what)
 	}
 }
 
-// statusIn returns the error in a body that coordsvc wrote, or nil.
+// statusIn returns the gRPC status in a response body, or nil if the body is not an error that coordsvc wrote.
 func statusIn(body []byte) *status.Status {
 	var p statuspb.Status
 	if lenient.Unmarshal(body, &p) != nil || p.GetCode() == 0 {
@@ -171,8 +178,9 @@ func detail[T proto.Message](s *status.Status) (found T) {
 
 const tooOld = "the service at %s is too old for this %s; upgrade it, or connect to Kafka directly"
 
-// refusal rewords the errors that the service writes for programmers. It returns the others unchanged.
-func (c *Client) refusal(ctx context.Context, path string, req proto.Message, s *status.Status) error {
+// serviceError converts an error status from the service. It rewords authentication failures, unknown fields and unknown
+// paths, whose messages are meant for API programmers, and returns any other status unchanged.
+func (c *Client) serviceError(ctx context.Context, path string, req proto.Message, s *status.Status) error {
 	info := detail[*errdetails.ErrorInfo](s)
 	switch info.GetReason() {
 	case ReasonUnauthenticated:
@@ -184,12 +192,12 @@ func (c *Client) refusal(ctx context.Context, path string, req proto.Message, s 
 			}
 		}
 	case "NOT_FOUND":
-		if path != brokersPath { // which every release has
+		if path != brokersPath { // every version serves brokersPath, so use it to tell an old service from a wrong URL
 			if _, err := get[coordsvcv1.ListBrokersResponse](ctx, c, brokersPath, new(coordsvcv1.ListClustersRequest)); status.Code(err) != codes.Unavailable {
 				return failure(codes.InvalidArgument, ReasonTooOld, false, tooOld, c.base, "command")
 			}
 		}
-		return c.mismatch("coordsvc has no API under %s; give the URL of the REST port without /v1 or /console, and let a proxy remove its path prefix", c.base)
+		return c.settingsFailure("coordsvc has no API under %s; give the URL of the REST port without /v1 or /console, and let a proxy remove its path prefix", c.base)
 	}
 	c.answered.Store(true)
 	return s.Err()

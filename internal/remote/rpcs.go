@@ -36,8 +36,8 @@ func (c *Client) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) 
 	return get[coordsvcv1.ListKeysResponse](ctx, c, "/v1/keys", req)
 }
 
-// OkToStop calls the RPC of that name. A service without the field topics checks only the internal
-// topics. Its objections hold, but its SAFE becomes an error.
+// OkToStop calls the RPC of that name. An old service, whose response has no topics field, checks only the internal
+// topics. Its reasons not to stop are still valid, but its SAFE can't be trusted, so OkToStop returns an error instead.
 func (c *Client) OkToStop(ctx context.Context, req *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
 	resp, err := get[coordsvcv1.OkToStopResponse](ctx, c, "/v1/brokers:okToStop", req)
 	if err != nil || resp.GetTopics() != nil {
@@ -55,8 +55,8 @@ func (c *Client) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*
 	return get[coordsvcv1.IsWholeResponse](ctx, c, "/v1/cluster:isWhole", req)
 }
 
-// ListBrokers returns the brokers after the service has tried them, or after the timeout. It leaves out
-// the bootstrap addresses that the service did not need, because nothing is known about them.
+// ListBrokers returns the brokers. It polls until the service has tried to connect to each of them, or until the
+// timeout. It leaves out bootstrap addresses that the service never needed, because nothing is known about them.
 func (c *Client) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	untried := func(b *coordsvcv1.Broker) bool { return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED }
 	named := func(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
@@ -68,7 +68,7 @@ func (c *Client) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersReq
 	})
 }
 
-// ListClusters returns the clusters after the service has tried them, or after the timeout.
+// ListClusters returns the clusters. It polls until the service has tried to reach each of them, or until the timeout.
 func (c *Client) ListClusters(ctx context.Context, req *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
 	return getSettled(ctx, c, "/v1/clusters", req, func(list *coordsvcv1.ListClustersResponse) bool {
 		return !slices.ContainsFunc(list.GetClusters(), func(cluster *coordsvcv1.Cluster) bool {
@@ -93,6 +93,7 @@ func get[T any, M message[T]](ctx context.Context, c *Client, path string, req p
 // settlePoll is the pause between two calls to a service that has just started.
 const settlePoll = 100 * time.Millisecond
 
+// getSettled repeats a GET until settled returns true for the response, or until the client's timeout has passed.
 func getSettled[T any, M message[T]](ctx context.Context, c *Client, path string, req proto.Message, settled func(M) bool) (M, error) {
 	for deadline := time.Now().Add(c.timeout); ; {
 		resp, err := get[T, M](ctx, c, path, req)

@@ -18,7 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// parseURL never quotes the value, because a URL can hold a secret.
+// parseURL parses and checks the URL of the service. Its errors never quote the value, because a URL can contain a
+// secret.
 func parseURL(server config.Choice) (*url.URL, error) {
 	u, err := url.Parse(spelling.Plain(strings.TrimSpace(server.Value)))
 	var reason string
@@ -39,7 +40,7 @@ func parseURL(server config.Choice) (*url.URL, error) {
 type token struct {
 	value  string
 	origin config.Origin
-	file   string // a file that can be read again, or ""
+	file   string // the token file if it can be read again, unlike a pipe; otherwise ""
 }
 
 func newToken(settings *config.Terminal) (*token, error) {
@@ -48,7 +49,7 @@ func newToken(settings *config.Terminal) (*token, error) {
 	var err error
 	if file := settings.TokenFile; file.Origin.Source != config.SourceDefault {
 		t.origin = file.Origin
-		if content, err = readFile(file.Value); err != nil { // people pass the token itself, so the path is a secret
+		if content, err = readFile(file.Value); err != nil { // don't show the path: users may pass the token itself
 			return nil, &config.Error{Origin: t.origin, Reason: "cannot read the token file: " + err.Error()}
 		}
 		if info, err := os.Stat(file.Value); err == nil && info.Mode().IsRegular() {
@@ -63,8 +64,8 @@ func newToken(settings *config.Terminal) (*token, error) {
 	return t, nil
 }
 
-// current reads the file again, because --wait and watch can outlive a token. While the file is
-// unusable, the first token counts.
+// current returns the token to send. It reads the token file again, because --wait and watch can run for longer than a
+// token is valid. While the file is unusable, it returns the token that was read at the start.
 func (t *token) current() string {
 	if t.file != "" {
 		content, _ := readFile(t.file)
@@ -105,6 +106,7 @@ func tlsConfig(settings *config.Terminal) (*tls.Config, error) {
 			return nil, err
 		}
 	}
+
 	cert, key := settings.CertFile, settings.KeyFile
 	switch {
 	case cert.Value == "" && key.Value == "":
@@ -114,6 +116,7 @@ func tlsConfig(settings *config.Terminal) (*tls.Config, error) {
 	case key.Value == "":
 		key = cert
 	}
+
 	certFile, certContent, err := readChoice(cert)
 	if err != nil {
 		return nil, err
@@ -124,6 +127,7 @@ func tlsConfig(settings *config.Terminal) (*tls.Config, error) {
 			return nil, err
 		}
 	}
+
 	pair, err := pemfile.KeyPair(certFile, keyFile, certContent, keyContent)
 	secure.Certificates = []tls.Certificate{pair}
 	return secure, err
@@ -141,7 +145,8 @@ func readChoice(choice config.Choice) (reload.File, []byte, error) {
 // maxFileBytes is enough for all CAs of an operating system.
 const maxFileBytes = 4 << 20
 
-// readFile returns an error without the path.
+// readFile returns the content of a file of at most maxFileBytes. Its errors don't contain the path, which may be a
+// secret.
 func readFile(path string) (content []byte, err error) {
 	file, err := os.Open(path)
 	if err == nil {

@@ -15,7 +15,7 @@ import (
 const (
 	// responseSlack is the time for the network, on top of the time that the service may take.
 	responseSlack = 2 * time.Second
-	// transferTime is the time for a long request and its response on a slow link.
+	// transferTime is the extra time for transferring a large call and its response over a slow link.
 	transferTime = 2 * time.Minute
 	maxRedirects = 5
 )
@@ -24,29 +24,32 @@ const (
 type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
 func (c *Client) newHTTPClient(secure *tls.Config, dial DialFunc) *http.Client {
-	step := max(c.timeout, responseSlack)
+	stepTimeout := max(c.timeout, responseSlack)
 	if dial == nil {
-		dial = dns.Dialer{Lookup: dns.LookupHost, LookupTimeout: step, Timeout: step}.DialContext
+		dial = dns.Dialer{Lookup: dns.LookupHost, LookupTimeout: stepTimeout, Timeout: stepTimeout}.DialContext
 	}
+
 	if secure != nil {
-		own := append(secure.Certificates, tls.Certificate{})[0] // an empty one means none
+		own := append(secure.Certificates, tls.Certificate{})[0] // the client certificate, or an empty one to send none
 		secure.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			c.wantsCertificate.Store(true)
 			return &own, nil
 		}
 	}
+
 	overtime := c.timeout / 5 // a verdict may take this much longer than its timeout
 	transport := &http.Transport{
 		TLSClientConfig: secure, ForceAttemptHTTP2: true,
-		TLSHandshakeTimeout: step, ResponseHeaderTimeout: c.timeout + overtime + responseSlack,
-		HTTP2: &http.HTTP2Config{SendPingTimeout: step, PingTimeout: step}, // watch must not keep a dead connection
+		TLSHandshakeTimeout: stepTimeout, ResponseHeaderTimeout: c.timeout + overtime + responseSlack,
+		// Pings let the watch command notice a dead connection.
+		HTTP2: &http.HTTP2Config{SendPingTimeout: stepTimeout, PingTimeout: stepTimeout},
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dial(ctx, network, address)
 			if err != nil {
 				return nil, err
 			}
-			if c.route != "" && c.base.Scheme == "https" { // net/http would wait a minute for the tunnel
-				_ = conn.SetReadDeadline(time.Now().Add(step)) // fails only if conn is closed
+			if c.route != "" && c.base.Scheme == "https" { // net/http would wait a minute for the proxy to answer CONNECT
+				_ = conn.SetReadDeadline(time.Now().Add(stepTimeout)) // fails only if conn is closed
 			}
 			return &watchedConn{Conn: conn, client: c}, nil
 		},
@@ -55,8 +58,8 @@ func (c *Client) newHTTPClient(secure *tls.Config, dial DialFunc) *http.Client {
 	return &http.Client{Timeout: c.timeout + transferTime, CheckRedirect: c.checkRedirect, Transport: transport}
 }
 
-// checkRedirect follows a redirect only on the same port of the same host. net/http would also give
-// the token to other ports and to subdomains.
+// checkRedirect follows a redirect only if it keeps the scheme, host, port and method. By default, net/http would also
+// send the token to other ports and to subdomains.
 func (c *Client) checkRedirect(next *http.Request, via []*http.Request) error {
 	if next.URL.Scheme != c.base.Scheme || next.URL.Host != c.base.Host || next.Method != via[0].Method || len(via) > maxRedirects {
 		return http.ErrUseLastResponse
@@ -64,8 +67,8 @@ func (c *Client) checkRedirect(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// A watchedConn recognizes a gRPC server, which begins with a SETTINGS frame of HTTP/2. net/http would
-// log these bytes, or return one of several errors, depending on who writes first.
+// A watchedConn detects that the server is a gRPC server, whose first bytes are an HTTP/2 SETTINGS frame. Without it,
+// net/http would log these bytes or return one of several errors, depending on which side writes first.
 type watchedConn struct {
 	net.Conn
 
@@ -74,12 +77,12 @@ type watchedConn struct {
 }
 
 func (c *watchedConn) Read(p []byte) (int, error) {
-	const settingsFrame = 4 // follows the length, which has 3 bytes
+	const settingsFrame = 4 // the frame type, which follows the 3-byte length
 	n, err := c.Conn.Read(p)
 	first := !c.begun
 	c.begun = true
 	if first {
-		_ = c.SetReadDeadline(time.Time{}) // the proxy has responded
+		_ = c.SetReadDeadline(time.Time{}) // clear the deadline for the proxy's response to CONNECT, if one was set
 	}
 	if first && n > 3 && p[0] == 0 && p[1] == 0 && p[3] == settingsFrame {
 		c.client.sawHTTP2.Store(true)
