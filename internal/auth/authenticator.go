@@ -20,15 +20,15 @@ import (
 type Config struct {
 	// Certificates reports whether the TLS handshake requires a client certificate.
 	Certificates bool
-	// AllowedSubjects has the names that client certificates may have; empty allows all.
+	// AllowedSubjects lists the accepted names of client certificates. If it is empty, every name is accepted.
 	AllowedSubjects []string
-	// TokenFile has the bearer tokens. It is empty if there are none.
+	// TokenFile is the path of the file of bearer tokens, or empty if there is no such file.
 	TokenFile string
 	OIDC      OIDC
 	// PolicyFile says which caller may look up which keys. If it is empty, every caller may
 	// look up every key.
 	PolicyFile string
-	// Clusters has the names of the Kafka clusters, which the policy can use.
+	// Clusters lists the names of the Kafka clusters, which the policy's rules may refer to.
 	Clusters []string
 	// Logger gets warnings about the files; nil discards them.
 	Logger *slog.Logger
@@ -37,7 +37,7 @@ type Config struct {
 // Bearer reports whether callers must send a bearer token.
 func (c Config) Bearer() bool { return c.TokenFile != "" || c.OIDC.Issuer != "" }
 
-// Open reports whether every client may call.
+// Open reports whether clients may call without any credentials.
 func (c Config) Open() bool { return !c.Bearer() && !c.Certificates }
 
 // Authenticator decides who may call. Its methods can be called concurrently.
@@ -50,12 +50,13 @@ type Authenticator struct {
 	watched  []reload.Watched
 }
 
-// New reads the files. It does not contact the issuer, so the service starts even if the
-// issuer is down.
+// New returns an Authenticator, after reading the files that cfg names. It does not contact the OIDC issuer, so the
+// service starts even if the issuer is down.
 func New(cfg Config) (*Authenticator, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
+
 	a := &Authenticator{cfg: cfg}
 	var err error
 	if a.subjects, err = parseSubjects(cfg.AllowedSubjects); err != nil {
@@ -68,9 +69,11 @@ func New(cfg Config) (*Authenticator, error) {
 	if len(cfg.AllowedSubjects) > 0 && !cfg.Certificates {
 		return nil, &SettingError{"auth.allowed-subjects", errors.New("is set, but client certificates are not required; set tls.client-auth to require")}
 	}
+
 	if a.tokens, err = load(a, "auth.token-file", cfg.TokenFile, parseTokens); err != nil {
 		return nil, err
 	}
+
 	readPolicy := func(content []byte) (*policy, error) {
 		read, err := parsePolicy(content, cfg.Clusters)
 		if err != nil {
@@ -84,13 +87,14 @@ func New(cfg Config) (*Authenticator, error) {
 	if a.policy, err = load(a, "auth.policy-file", cfg.PolicyFile, readPolicy); err != nil {
 		return nil, err
 	}
+
 	if cfg.OIDC.Issuer != "" {
 		a.jwts, err = a.newVerifier(cfg.OIDC)
 	}
 	return a, err
 }
 
-// SettingError is an error in the value of a setting. Errors in a file are a *reload.Error.
+// SettingError is an error in the value of a setting. An error in the content of a file is a *reload.Error instead.
 type SettingError struct {
 	Setting string
 	Err     error
@@ -99,7 +103,8 @@ type SettingError struct {
 func (e *SettingError) Error() string { return e.Setting + ": " + e.Err.Error() }
 func (e *SettingError) Unwrap() error { return e.Err }
 
-// load reads a file and follows it. It returns nil if path is empty.
+// load parses a file, and registers it with a, so that Run reloads the file when it changes. It returns nil if path is
+// empty.
 func load[T any](a *Authenticator, setting, path string, parse func([]byte) (*T, error)) (*reload.Value[T], error) {
 	if path == "" {
 		return nil, nil
@@ -136,10 +141,10 @@ func (a *Authenticator) newVerifier(cfg OIDC) (*verifier, error) {
 		a.watched = append(a.watched, cas)
 		roots = func() *x509.CertPool { return cas.Get().Pool }
 	}
-	return &verifier{OIDC: cfg, keys: newKeySet(cfg.Issuer, roots, usualKeyTimes)}, nil
+	return &verifier{OIDC: cfg, keys: newKeySet(cfg.Issuer, roots, defaultKeyTimes)}, nil
 }
 
-// Run follows the files and the issuer's keys until ctx is done.
+// Run reloads the files when they change, and refreshes the OIDC issuer's keys, until ctx is done.
 func (a *Authenticator) Run(ctx context.Context, every time.Duration, logger *slog.Logger) {
 	var running sync.WaitGroup
 	running.Go(func() { reload.Watch(ctx, every, logger, a.watched...) })
@@ -149,8 +154,8 @@ func (a *Authenticator) Run(ctx context.Context, every time.Duration, logger *sl
 	running.Wait()
 }
 
-// Errors returns the current error of each setting, or nil: a changed file that cannot be
-// used, or an issuer that does not respond.
+// Errors returns the current error of each setting that Run keeps up to date, or nil for a setting that works. An error
+// means that a changed file cannot be used, or that the issuer's keys cannot be fetched.
 func (a *Authenticator) Errors() map[string]error {
 	errs := map[string]error{}
 	for _, v := range a.watched {
@@ -164,22 +169,22 @@ func (a *Authenticator) Errors() map[string]error {
 
 // Credentials are what a caller has sent.
 type Credentials struct {
-	Authorization []string             // the values of the header
+	Authorization []string             // the values of the Authorization header
 	TLS           *tls.ConnectionState // nil: the connection is not encrypted
 }
 
-// Authenticate returns the caller. The error is a *RefusalError.
-func (a *Authenticator) Authenticate(ctx context.Context, shown Credentials) (Caller, error) {
+// Authenticate checks the credentials, and returns the caller that they identify. The error is a *RefusalError.
+func (a *Authenticator) Authenticate(ctx context.Context, credentials Credentials) (Caller, error) {
 	var caller Caller
 	if a.cfg.Certificates {
-		names, refusal := a.subjects.names(shown.TLS)
+		names, refusal := a.subjects.names(credentials.TLS)
 		if refusal != nil {
 			return Caller{}, refusal
 		}
 		caller.Names = names
 	}
 	if a.cfg.Bearer() {
-		name, refusal := a.bearer(ctx, shown.Authorization)
+		name, refusal := a.bearer(ctx, credentials.Authorization)
 		if refusal != nil {
 			return Caller{}, refusal
 		}
@@ -196,6 +201,7 @@ func (a *Authenticator) bearer(ctx context.Context, authorization []string) (nam
 	default:
 		return "", refuse(Unauthenticated, CauseMalformed, "the call has more than one authorization header")
 	}
+
 	scheme, token, _ := strings.Cut(authorization[0], " ")
 	token = strings.Trim(token, " ")
 	if len(token) > maxTokenLength {
@@ -204,6 +210,7 @@ func (a *Authenticator) bearer(ctx context.Context, authorization []string) (nam
 	if !strings.EqualFold(scheme, "Bearer") || !isBearerToken(token) {
 		return "", refuse(Unauthenticated, CauseMalformed, "the authorization header must have the form Bearer TOKEN")
 	}
+
 	if a.tokens != nil {
 		if name, ok := a.tokens.Get().find(token); ok {
 			return name, nil
@@ -247,7 +254,7 @@ func (a *Authenticator) TopicFilter(caller Caller, cluster string) func(topic st
 		return nil
 	}
 	p := a.policy.Get()
-	return hasPrefix(func() []string { return p.topics(caller, cluster) })
+	return prefixFilter(func() []string { return p.topicPrefixes(caller, cluster) })
 }
 
 // KeyFilter returns a function that reports whether the caller may look up a key in a cluster. It returns
@@ -257,21 +264,22 @@ func (a *Authenticator) KeyFilter(caller Caller, cluster string, keyType coordsv
 		return nil
 	}
 	p := a.policy.Get()
-	return hasPrefix(func() []string { return p.allowed(caller, cluster, keyType) })
+	return prefixFilter(func() []string { return p.keyPrefixes(caller, cluster, keyType) })
 }
 
-// hasPrefix returns a filter of names. It finds the prefixes at its first use, because most calls never use it.
-func hasPrefix(find func() []string) func(name string) bool {
+// prefixFilter returns a function that reports whether a name begins with one of the prefixes that find returns. It
+// calls find only when the filter is first used, because most calls never use the filter.
+func prefixFilter(find func() []string) func(name string) bool {
 	shortest := sync.OnceValue(func() []string { return shortestPrefixes(find()) })
-	return func(name string) bool { // a list calls it for each key of the cluster
+	return func(name string) bool { // must be fast, because a list of keys calls it for every key in the cluster
 		prefixes := shortest()
 		at, found := slices.BinarySearch(prefixes, name)
 		return found || at > 0 && strings.HasPrefix(name, prefixes[at-1])
 	}
 }
 
-// shortestPrefixes sorts the prefixes, and drops each one that begins with another. If a name has one
-// of them, it is then the last one that does not sort after the name.
+// shortestPrefixes sorts the prefixes, and drops every prefix that begins with another prefix. The result allows a
+// binary search, because the only prefix that can match a name is the last one that does not sort after the name.
 func shortestPrefixes(prefixes []string) (kept []string) {
 	for _, prefix := range slices.Sorted(slices.Values(prefixes)) {
 		if kept == nil || !strings.HasPrefix(prefix, kept[len(kept)-1]) {
@@ -290,7 +298,7 @@ func (a *Authenticator) ClusterFilter(caller Caller) (maySee func(cluster string
 	p := a.policy.Get()
 	switch {
 	case !p.hideOtherClusters:
-	case slices.ContainsFunc(p.rules, func(r rule) bool { return r.names(caller) }):
+	case slices.ContainsFunc(p.rules, func(r rule) bool { return r.matchesCaller(caller) }):
 		maySee = func(cluster string) bool {
 			return slices.ContainsFunc(p.rules, func(r rule) bool { return r.isFor(caller, cluster) })
 		}

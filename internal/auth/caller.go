@@ -5,11 +5,10 @@ import (
 	"strings"
 )
 
-// Caller is the owner of accepted credentials. It is the zero Caller if no credentials are
-// required.
+// A Caller is a client whose credentials were accepted. If no credentials are required, every client is the zero Caller.
 type Caller struct {
-	// Names has the name from the token, then those from the certificate. Each begins with
-	// its kind: token:, jwt: or cert:.
+	// Names lists the name from the token first, and then the names from the certificate. Each name begins with its
+	// kind: token:, jwt: or cert:.
 	Names []string
 }
 
@@ -34,18 +33,18 @@ const (
 	Unavailable
 )
 
-// RefusalError is the error of a refused call. The caller reads its text, so it says what to
-// do, but not which credentials are accepted.
+// RefusalError is the error of a refused call. Its message goes to the caller, so it says what to do, but doesn't
+// reveal which credentials are accepted.
 type RefusalError struct {
 	Kind Kind
-	// Cause is one word for programs and metrics, one of the constants below.
+	// Cause identifies the refusal for programs and metrics. It is one of the Cause constants below.
 	Cause   string
 	Message string
-	// Denied has the indexes of the keys that the policy does not allow.
+	// Denied lists the indexes of the call's keys that the policy does not allow.
 	Denied []int
 }
 
-// The causes.
+// These are the values of RefusalError.Cause.
 const (
 	CauseNoCredentials      = "NO_CREDENTIALS"
 	CauseMalformed          = "MALFORMED_CREDENTIALS"
@@ -65,7 +64,8 @@ func refuse(kind Kind, cause, format string, args ...any) *RefusalError {
 	return &RefusalError{Kind: kind, Cause: cause, Message: fmt.Sprintf(format, args...)}
 }
 
-// pattern is a name. A star at its end stands for any rest.
+// A pattern matches one name exactly. If it ends in a star, it matches every name that begins with the text before the
+// star.
 type pattern string
 
 func (p pattern) matches(name string) bool {

@@ -16,7 +16,7 @@ type CAs struct {
 	byDER map[string]*x509.Certificate
 }
 
-// LoadCAs reads a file with CAs. The result follows the file.
+// LoadCAs reads a file of CA certificates, and returns a value that can be reloaded when the file changes.
 func LoadCAs(file reload.File, logger *slog.Logger) (*reload.Value[CAs], error) {
 	return reload.Load([]reload.File{file}, func(contents [][]byte) (*CAs, error) {
 		certificates, err := pemfile.CACertificates(file, contents[0], logger)
@@ -32,9 +32,9 @@ func LoadCAs(file reload.File, logger *slog.Logger) (*reload.Value[CAs], error) 
 	})
 }
 
-// StillTrust reports whether a certificate that a handshake has verified is still valid: it
-// has not expired since, and its CA is still in the file. Otherwise an open connection could
-// outlive both.
+// StillTrust reports whether a client certificate that passed the TLS handshake is still valid: it has not expired
+// since then, and its CA is still in the file. Without this check, an open connection would keep working after the
+// certificate has expired or its CA was removed.
 func (a *CAs) StillTrust(chains [][]*x509.Certificate) bool {
 	now := time.Now()
 	for _, chain := range chains {
@@ -49,7 +49,7 @@ func (a *CAs) StillTrust(chains [][]*x509.Certificate) bool {
 	return a.verify(chains)
 }
 
-// verify looks for a new chain, for example to a CA whose own certificate was renewed.
+// verify reports whether the client certificate has another valid chain, such as one to a CA whose certificate was renewed.
 func (a *CAs) verify(chains [][]*x509.Certificate) bool {
 	if len(chains) == 0 || len(chains[0]) == 0 {
 		return false
@@ -66,8 +66,8 @@ func (a *CAs) verify(chains [][]*x509.Certificate) bool {
 	return err == nil
 }
 
-// ExpiredSubject returns the subject of the CA whose end package x509 names in the text of
-// an error, or "". The text of such an error does not say which certificate has expired.
+// ExpiredSubject returns the subject of the expired CA that an error message of package x509 refers to, or "". The
+// message doesn't say which certificate has expired, so ExpiredSubject finds the CA by the expiry time in the message.
 func (a *CAs) ExpiredSubject(text string) string {
 	for _, certificate := range a.byDER {
 		if strings.HasSuffix(text, " is after "+certificate.NotAfter.Format(time.RFC3339)) {

@@ -17,9 +17,9 @@ func TestNameOfTheIssuer(t *testing.T) {
 	defer server.Close()
 
 	synctest.Test(t, func(t *testing.T) {
-		set := newKeySet(strings.Replace(server.URL, "127.0.0.1", "localhost", 1), nil, usualKeyTimes)
+		set := newKeySet(strings.Replace(server.URL, "127.0.0.1", "localhost", 1), nil, defaultKeyTimes)
 
-		set.lookupHost = dnstest.Slow(2*usualKeyTimes.timeout, "127.0.0.1")
+		set.lookupHost = dnstest.Slow(2*defaultKeyTimes.timeout, "127.0.0.1")
 		_, err := set.fetch(t.Context())
 		require.ErrorContains(t, err, "returned 404", "the request must reach the server")
 

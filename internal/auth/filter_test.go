@@ -24,7 +24,7 @@ func TestAFilterAllowsTheNamesWithAPrefix(t *testing.T) {
 	}
 	for range 1_000 {
 		prefixes := texts(random.IntN(8))
-		maySee := hasPrefix(func() []string { return prefixes })
+		maySee := prefixFilter(func() []string { return prefixes })
 		for _, name := range texts(30) {
 			want := slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 			require.Equal(t, want, maySee(name), "%q with %q", name, prefixes)
@@ -39,7 +39,7 @@ func BenchmarkFilter(b *testing.B) {
 		prefixes = append(prefixes, fmt.Sprintf("team-%04d-", n))
 	}
 	for b.Loop() {
-		maySee := hasPrefix(func() []string { return prefixes })
+		maySee := prefixFilter(func() []string { return prefixes })
 		for range 200_000 {
 			maySee("team-1000-orders")
 		}

@@ -16,10 +16,11 @@ import (
 // publicKeys are the keys of an issuer that can verify signatures (RFC 7517).
 type publicKeys []jose.JSONWebKey
 
-// minRSABits is the minimum of NIST SP 800-131A.
+// minRSABits is the smallest RSA key size that NIST SP 800-131A allows.
 const minRSABits = 2048
 
-// parseKeys skips keys of other kinds, which an issuer may publish as well.
+// parseKeys returns those of an issuer's keys that can verify signatures and are strong enough. It skips the rest,
+// because an issuer may also publish keys for other purposes.
 func parseKeys(published []json.RawMessage) (publicKeys, error) {
 	var keys publicKeys
 	for _, text := range published {
@@ -34,8 +35,8 @@ func parseKeys(published []json.RawMessage) (publicKeys, error) {
 	return keys, nil
 }
 
-// parseKey ignores the certificates of a key. We trust it because of the issuer's URL, and
-// issuers publish certificates that do not match or cannot be parsed.
+// parseKey parses a JSON Web Key, but ignores its certificates, because some issuers publish certificates that don't
+// match the key or cannot be parsed. We trust the key because it came from the issuer's URL.
 func parseKey(text json.RawMessage) (key jose.JSONWebKey, err error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(text, &fields); err != nil {
@@ -64,10 +65,11 @@ func isStrong(key jose.JSONWebKey) bool {
 	}
 }
 
-// choose returns the key that the token names. Key ids may repeat with other algorithms, and
-// a token may have none: then its algorithm must leave one key. We never try several, because
-// anybody could make us verify many signatures. known is false if the issuer may have a newer
-// key.
+// choose returns the only key that fits the key id and the algorithm in a token's header. Keys for different algorithms
+// may share an id. If the token has no key id, the algorithm alone must identify the key. We never try several keys,
+// because anybody could then make us verify many signatures.
+//
+// known is false if the token's key is not among keys, in which case the issuer may have published it since the last fetch.
 func (keys publicKeys) choose(header jose.Header) (key jose.JSONWebKey, known bool, refusal *RefusalError) {
 	var named, fitting publicKeys
 	for _, k := range keys {
@@ -79,6 +81,7 @@ func (keys publicKeys) choose(header jose.Header) (key jose.JSONWebKey, known bo
 			fitting = append(fitting, k)
 		}
 	}
+
 	switch {
 	case len(fitting) == 1:
 		return fitting[0], true, nil
@@ -95,7 +98,7 @@ func (keys publicKeys) choose(header jose.Header) (key jose.JSONWebKey, known bo
 	}
 }
 
-// fits reports whether the algorithm can use the key. The algorithm is one of algorithms.
+// fits reports whether the key can be used with the algorithm, which must be in the list [algorithms].
 func fits(key jose.JSONWebKey, algorithm string) bool {
 	if key.Algorithm != "" && key.Algorithm != algorithm {
 		return false

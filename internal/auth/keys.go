@@ -22,10 +22,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
-// keySet keeps the public keys of an issuer. It fetches them in the background: at the start,
-// every keyTimes.refresh, and if a token names an unknown key. Anybody can send such tokens,
-// so these fetches are keyTimes.cooldown apart. While the issuer is down, the last keys stay
-// in use.
+// keySet keeps the public keys of an OIDC issuer. It fetches them in the background: at startup, every
+// keyTimes.refresh, and when a token names an unknown key. Anybody can send a token with an unknown key, so such a
+// token starts a fetch only if the last fetch ended at least keyTimes.cooldown ago. While the issuer is down, the last
+// keys stay in use.
 type keySet struct {
 	issuer     string
 	roots      func() *x509.CertPool // nil: the CAs of the system
@@ -38,22 +38,22 @@ type keySet struct {
 
 	mu      sync.Mutex
 	pending chan struct{} // closed when the requested fetch ends; nil if none is requested
-	ended   time.Time     // of the last fetch
-	err     error         // of the last fetch
+	ended   time.Time     // when the last fetch ended
+	err     error         // why the last fetch failed, or nil
 	closed  bool
 }
 
 type keyTimes struct {
-	refresh  time.Duration // between fetches
-	cooldown time.Duration // between fetches for unknown keys
-	retry    time.Duration // after the first failed fetch; doubles after each further one
-	timeout  time.Duration // of a fetch, without its waits for DNS
+	refresh  time.Duration // the time between regular fetches
+	cooldown time.Duration // the minimum time after a fetch before an unknown key can start another
+	retry    time.Duration // the wait after a failed fetch; doubles with each further failure
+	timeout  time.Duration // limits a fetch, not counting the time that it waits for DNS
 }
 
-var usualKeyTimes = keyTimes{refresh: 5 * time.Minute, cooldown: 10 * time.Second, retry: time.Second, timeout: 5 * time.Second}
+var defaultKeyTimes = keyTimes{refresh: 5 * time.Minute, cooldown: 10 * time.Second, retry: time.Second, timeout: 5 * time.Second}
 
 const (
-	// maxWaiting limits the calls that wait for a fetch. None of them is authenticated yet.
+	// maxWaiting limits how many calls may wait for a fetch, because those calls are not authenticated yet.
 	maxWaiting = 64
 	// maxDocument limits a response of the issuer, in bytes.
 	maxDocument = 1 << 20
@@ -73,6 +73,7 @@ func (s *keySet) find(ctx context.Context, header jose.Header) (jose.JSONWebKey,
 	if known {
 		return key, refusal
 	}
+
 	unreachable := refuse(Unavailable, CauseIssuerUnreachable, "cannot fetch the signing keys of the token's issuer right now; try again")
 	if fetched := s.requestFetch(); fetched != nil {
 		if s.waiting.Add(1) > maxWaiting {
@@ -86,7 +87,8 @@ func (s *keySet) find(ctx context.Context, header jose.Header) (jose.JSONWebKey,
 			return key, unreachable
 		}
 	}
-	// Even if nobody waited: a fetch may have ended since the first lookup.
+
+	// Look again even if this call didn't wait, because a fetch may have ended since the first lookup.
 	if key, known, refusal := s.lookup(header); known {
 		return key, refusal
 	}
@@ -104,8 +106,8 @@ func (s *keySet) lookup(header jose.Header) (key jose.JSONWebKey, known bool, re
 	return keys.choose(header)
 }
 
-// requestFetch returns a channel that is closed when the next fetch ends. It returns nil if
-// there will be none soon.
+// requestFetch asks for a fetch, and returns a channel that is closed when the fetch ends. It returns nil during the
+// cooldown after a fetch, and after run has returned.
 func (s *keySet) requestFetch() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,7 +118,7 @@ func (s *keySet) requestFetch() <-chan struct{} {
 		return nil
 	}
 	s.pending = make(chan struct{})
-	s.wake <- struct{}{} // has room, because no fetch was pending
+	s.wake <- struct{}{} // never blocks: the channel is empty if no fetch was pending
 	return s.pending
 }
 
@@ -131,12 +133,14 @@ func (s *keySet) status() error {
 func (s *keySet) run(ctx context.Context, logger *slog.Logger) {
 	defer s.end()
 	retry := s.times.retry
+
 	for {
 		keys, err := s.fetch(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		s.store(keys, err, logger)
+
 		next := s.times.refresh
 		if err != nil {
 			next = min(retry, s.times.refresh)
@@ -144,6 +148,7 @@ func (s *keySet) run(ctx context.Context, logger *slog.Logger) {
 		} else {
 			retry = s.times.retry
 		}
+
 		timer := time.NewTimer(next)
 		select {
 		case <-timer.C:
@@ -156,7 +161,7 @@ func (s *keySet) run(ctx context.Context, logger *slog.Logger) {
 	}
 }
 
-// store ends a fetch. The new keys are in use before waiting calls continue.
+// store records the result of a fetch. It installs the new keys before it wakes the waiting calls.
 func (s *keySet) store(keys publicKeys, err error, logger *slog.Logger) {
 	if err == nil {
 		s.current.Store(&keys)
@@ -170,17 +175,17 @@ func (s *keySet) store(keys publicKeys, err error, logger *slog.Logger) {
 		logger.Info("fetched the keys of the OIDC issuer", "issuer", s.issuer, "keys", len(keys))
 	}
 	s.err, s.ended = err, time.Now()
-	s.release()
+	s.releaseWaiters()
 }
 
-// release lets the calls continue that wait for a fetch. The caller holds mu.
-func (s *keySet) release() {
+// releaseWaiters wakes the calls that are waiting for a fetch. The caller holds s.mu.
+func (s *keySet) releaseWaiters() {
 	if s.pending != nil {
 		close(s.pending)
 		s.pending = nil
 	}
 	select {
-	case <-s.wake: // this fetch was the requested one
+	case <-s.wake: // drop the request for a fetch, which the fetch that just ended has served
 	default:
 	}
 }
@@ -189,16 +194,17 @@ func (s *keySet) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed = true
-	s.release()
+	s.releaseWaiters()
 }
 
 // fetch finds the URL of the keys (OpenID Connect Discovery 1.0, section 4) and gets them.
 func (s *keySet) fetch(ctx context.Context) (publicKeys, error) {
 	ctx, cancel := dns.WithTimeout(ctx, s.times.timeout)
 	defer cancel()
+
 	transport := &http.Transport{
 		DialContext:       dns.Dialer{Lookup: s.lookupHost, Timeout: s.times.timeout}.DialContext,
-		DisableKeepAlives: true, // two requests every few minutes
+		DisableKeepAlives: true, // we send only two requests every few minutes
 		TLSClientConfig:   &tls.Config{MinVersion: tls.VersionTLS12},
 	}
 	envproxy.Use(transport)
@@ -217,6 +223,7 @@ func (s *keySet) fetch(ctx context.Context) (publicKeys, error) {
 	if discovery.Issuer != s.issuer {
 		return nil, fmt.Errorf("the issuer identifies itself as %s, not %s; set auth.oidc.issuer to exactly the issuer's spelling", clip(discovery.Issuer), clip(s.issuer))
 	}
+
 	u, err := url.Parse(discovery.JWKSURI)
 	if err != nil || u.Host == "" {
 		return nil, fmt.Errorf("the issuer's jwks_uri %s is not a URL", clip(discovery.JWKSURI))
@@ -224,6 +231,7 @@ func (s *keySet) fetch(ctx context.Context) (publicKeys, error) {
 	if err := checkScheme(u); err != nil {
 		return nil, fmt.Errorf("the issuer's jwks_uri: %w", err)
 	}
+
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`
 	}
@@ -238,6 +246,7 @@ func getJSON(ctx context.Context, client *http.Client, url string, into any) err
 	if err != nil {
 		return err
 	}
+
 	response, err := client.Do(request)
 	var unknownCA x509.UnknownAuthorityError
 	switch proxy := envproxy.Fault(err); {
@@ -246,12 +255,13 @@ func getJSON(ctx context.Context, client *http.Client, url string, into any) err
 	case errors.As(err, &unknownCA):
 		return fmt.Errorf("the issuer's certificate is from a CA that is not trusted here; add the CA to auth.oidc.ca-file: %w%s", err, envproxy.Route(url))
 	case err != nil:
-		return fmt.Errorf("%w%s", err, envproxy.Route(url)) // err names method, URL and cause
+		return fmt.Errorf("%w%s", err, envproxy.Route(url)) // err already names the method, the URL and the cause
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("GET %s returned %s instead of 200; coordsvc does not follow redirects", url, response.Status)
 	}
+
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxDocument+1))
 	switch {
 	case err != nil:

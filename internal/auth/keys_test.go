@@ -14,7 +14,7 @@ func TestFirstFetchEndsDuringALookup(t *testing.T) {
 	key := newKey(t, "one", jose.ES256)
 	keys := publicKeys{{Key: key.private.Public(), KeyID: key.id}}
 	for range 3000 {
-		set := newKeySet("https://issuer.example", nil, usualKeyTimes)
+		set := newKeySet("https://issuer.example", nil, defaultKeyTimes)
 		var calls sync.WaitGroup
 		refusals := make(chan *RefusalError, 8)
 		for range cap(refusals) {

@@ -18,27 +18,25 @@ import (
 
 // OIDC configures the issuer whose JWTs are accepted. The zero OIDC accepts none.
 type OIDC struct {
-	// Issuer is the claim iss of its tokens, and the URL of its
-	// /.well-known/openid-configuration.
+	// Issuer is the issuer's URL. It must equal the iss claim of the tokens, and serve /.well-known/openid-configuration.
 	Issuer string
-	// Audiences has the accepted values of the claim aud. A token needs one of them.
+	// Audiences lists the accepted values of the aud claim. A token must have at least one of them.
 	Audiences []string
-	// CAFile has the CAs for the issuer's own certificate. If it is empty, the CAs of the
-	// system are used.
+	// CAFile is a file of CAs that verify the issuer's TLS certificate. If it is empty, the system's CAs are used.
 	CAFile string
 	// ClockSkew is the accepted difference between the clocks of the issuer and this service.
 	ClockSkew time.Duration
 }
 
-// algorithms has only algorithms with a public key. With HS256, an attacker could use the
-// issuer's public key as the shared secret, and "none" is not a signature.
+// algorithms lists the accepted signature algorithms, which all use public keys. HS256 is left out because an attacker
+// could use the issuer's public key as the shared secret, and "none" because it is not a signature.
 var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512,
 	jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// isAccessToken reports whether the header typ is that of a token for services. An issuer
-// signs others with the same keys, such as logout+jwt (RFC 8725, section 3.11). The prefix
+// isAccessToken reports whether a JWT's typ header is missing or fits an access token. The check is needed because an
+// issuer signs other types of tokens, such as logout+jwt, with the same keys (RFC 8725, section 3.11). The prefix
 // application/ is optional (RFC 7515, section 4.1.9).
 func isAccessToken(header jose.Header) bool {
 	value, given := header.ExtraHeaders[jose.HeaderType]
@@ -64,15 +62,16 @@ type verifier struct {
 // looksLikeJWT reports whether the token has three parts.
 func looksLikeJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
-// subject returns the claim sub of a valid token.
+// subject verifies a token, and returns its sub claim.
 //
-// It checks the claims before the signature, because an expired token should cost neither a
-// signature check nor a fetch of keys. For a token that it has accepted before, it checks only
-// the times.
+// It checks the claims before the signature, because an expired token should cost neither a signature check nor a fetch
+// of keys. If it has accepted the token before, it checks only the claims again, because the token may have expired
+// since.
 func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalError) {
 	if claims, ok := v.verified.get(token, v.keys.current.Load()); ok {
 		return claims.Subject, v.check(claims)
 	}
+
 	parsed, err := jwt.ParseSigned(token, algorithms)
 	if err != nil || len(parsed.Headers) != 1 {
 		return "", refuse(Unauthenticated, CauseMalformed,
@@ -82,6 +81,7 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 	if !isAccessToken(header) {
 		return "", refuse(Unauthenticated, CauseWrongToken, "the token's type (typ) is %s; send an access token", clip(fmt.Sprint(header.ExtraHeaders[jose.HeaderType])))
 	}
+
 	var claims jwt.Claims
 	if err := parsed.UnsafeClaimsWithoutVerification(&claims); err != nil {
 		return "", refuse(Unauthenticated, CauseMalformed, "the token's claims cannot be read")
@@ -89,7 +89,8 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 	if refusal := v.check(claims); refusal != nil {
 		return "", refusal
 	}
-	keys := v.keys.current.Load() // before find: a later fetch may remove the key that verifies the token
+
+	keys := v.keys.current.Load() // read before find, so that the token isn't cached under newer keys that lack its key
 	key, refusal := v.keys.find(ctx, header)
 	if refusal != nil {
 		return "", refusal
@@ -98,9 +99,10 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 	if err := parsed.Claims(key.Key, &claims); err != nil {
 		return "", refuse(Unauthenticated, CauseUnknownToken, "the token's signature does not match the issuer's key")
 	}
-	if refusal := v.check(claims); refusal != nil { // now with verified claims
+	if refusal := v.check(claims); refusal != nil { // again, now that the claims are verified
 		return "", refusal
 	}
+
 	v.verified.add(token, claims, keys)
 	return claims.Subject, nil
 }
@@ -127,7 +129,7 @@ func (v *verifier) check(claims jwt.Claims) *RefusalError {
 	return nil
 }
 
-// checkIssuer requires https, because a server that can pose as the issuer can sign tokens.
+// checkIssuer validates the issuer's URL. It requires HTTPS, because anyone who can pose as the issuer can sign tokens.
 func checkIssuer(issuer string) error {
 	u, err := url.Parse(issuer)
 	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
@@ -136,7 +138,7 @@ func checkIssuer(issuer string) error {
 	return checkScheme(u)
 }
 
-// checkScheme allows http only for this machine, for tests.
+// checkScheme requires HTTPS, except that it allows plain HTTP to a loopback address, for tests.
 func checkScheme(u *url.URL) error {
 	if u.Scheme == "https" || u.Scheme == "http" && isLoopback(u.Hostname()) {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// policy says which caller may look up which keys, and see which names of topics. It denies everything
-// that no rule allows.
+// policy says which keys each caller may look up, and which topic names it may see. It denies everything that no rule
+// allows.
 //
 //	hide-other-clusters: true          # left out: every caller sees every cluster
 //	rules:
@@ -25,7 +25,7 @@ import (
 //	    topic-prefixes: ["payments-"]    # left out: no topic
 type policy struct {
 	rules []rule
-	// hideOtherClusters lets a caller see only the clusters of its rules.
+	// hideOtherClusters lets a caller see only the clusters that its rules apply to.
 	hideOtherClusters bool
 }
 
@@ -34,11 +34,11 @@ type rule struct {
 	clusters []string             // nil: every cluster
 	keyTypes []coordsvcv1.KeyType // nil: every type
 	prefixes []string
-	topics   []string // prefixes
+	topics   []string // the prefixes of the topic names that the callers may see
 }
 
-// allowed returns the prefixes of the keys of this type in the cluster that the caller may look up.
-func (p *policy) allowed(caller Caller, cluster string, keyType coordsvcv1.KeyType) []string {
+// keyPrefixes returns the prefixes of the keys that the caller may look up, for one cluster and one key type.
+func (p *policy) keyPrefixes(caller Caller, cluster string, keyType coordsvcv1.KeyType) []string {
 	if keyType == coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED {
 		keyType = coordsvcv1.KeyType_GROUP
 	}
@@ -51,8 +51,8 @@ func (p *policy) allowed(caller Caller, cluster string, keyType coordsvcv1.KeyTy
 	return prefixes
 }
 
-// topics returns the prefixes of the topics in the cluster whose names the caller may see.
-func (p *policy) topics(caller Caller, cluster string) (prefixes []string) {
+// topicPrefixes returns the prefixes of the topic names that the caller may see in a cluster.
+func (p *policy) topicPrefixes(caller Caller, cluster string) (prefixes []string) {
 	for _, r := range p.rules {
 		if r.isFor(caller, cluster) {
 			prefixes = append(prefixes, r.topics...)
@@ -62,16 +62,16 @@ func (p *policy) topics(caller Caller, cluster string) (prefixes []string) {
 }
 
 func (r rule) isFor(caller Caller, cluster string) bool {
-	return (r.clusters == nil || slices.Contains(r.clusters, cluster)) && r.names(caller)
+	return (r.clusters == nil || slices.Contains(r.clusters, cluster)) && r.matchesCaller(caller)
 }
 
-func (r rule) names(caller Caller) bool {
+func (r rule) matchesCaller(caller Caller) bool {
 	return slices.ContainsFunc(r.callers, func(p pattern) bool { return slices.ContainsFunc(caller.Names, p.matches) })
 }
 
 // authorize returns the indexes of the keys that the caller may not look up.
 func (p *policy) authorize(caller Caller, cluster string, keyType coordsvcv1.KeyType, keys []string) (denied []int) {
-	prefixes := p.allowed(caller, cluster, keyType)
+	prefixes := p.keyPrefixes(caller, cluster, keyType)
 	if slices.Contains(prefixes, "") {
 		return nil
 	}
@@ -83,7 +83,7 @@ func (p *policy) authorize(caller Caller, cluster string, keyType coordsvcv1.Key
 	return denied
 }
 
-// parsePolicy reads a policy file. Its rules may name these clusters. Its errors name the line.
+// parsePolicy parses a policy file, whose rules may refer only to the given clusters. Its errors include the line number.
 func parsePolicy(content []byte, clusters []string) (*policy, error) {
 	tree, mistake := plainyaml.Parse(content)
 	if mistake != nil {
@@ -104,7 +104,7 @@ func parsePolicy(content []byte, clusters []string) (*policy, error) {
 	return reader.policy, nil
 }
 
-// policyReader walks the tree of a policy file.
+// policyReader builds a policy from the YAML syntax tree of a policy file.
 type policyReader struct {
 	policy   *policy
 	clusters []string
@@ -114,8 +114,9 @@ func mistakeAt(node ast.Node, format string, args ...any) error {
 	return fmt.Errorf("line %d: %s", plainyaml.Line(node), fmt.Sprintf(format, args...))
 }
 
-// withoutSecret quotes a wrong text if it has the form of a name. People write a caller's token in
-// the place of its name, and confuse this file with the token file.
+// withoutSecret returns invalid text for an error message: quoted if it looks like a name, and redacted otherwise. The
+// text may be a secret, because people write a caller's token instead of its name, or confuse the policy with the token
+// file.
 func withoutSecret(text string) string {
 	if redact.IsName(strings.NewReplacer(":", "-", "/", "-", "@", "-").Replace(strings.TrimRight(text, "*-:/"))) {
 		return clip(text)
@@ -123,7 +124,7 @@ func withoutSecret(text string) string {
 	return redact.Mark
 }
 
-// mapping calls the function of each key with its value.
+// mapping reads a YAML mapping, and passes the value of each key to that key's function in fields.
 func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) error) error {
 	node = plainyaml.WithoutComment(node)
 	if node == nil {
@@ -131,15 +132,16 @@ func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) e
 	}
 	pairs, ok := plainyaml.Pairs(node)
 	if !ok {
-		return mistakeAt(node, "%s is expected here, followed by a colon", oneOf(fields))
+		return mistakeAt(node, "%s is expected here, followed by a colon", fieldNames(fields))
 	}
+
 	seen := map[string]bool{}
 	for _, pair := range pairs {
 		name, _ := plainyaml.KeyText(pair.Key)
 		read, known := fields[name]
 		switch {
 		case !known:
-			return mistakeAt(pair.Key, "%s is not a known field; the fields are %s", withoutSecret(name), oneOf(fields))
+			return mistakeAt(pair.Key, "%s is not a known field; the fields are %s", withoutSecret(name), fieldNames(fields))
 		case seen[name]:
 			return mistakeAt(pair.Key, "%s is given twice", name)
 		}
@@ -151,7 +153,7 @@ func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) e
 	return nil
 }
 
-func oneOf(fields map[string]func(ast.Node) error) string {
+func fieldNames(fields map[string]func(ast.Node) error) string {
 	names := make([]string, 0, len(fields))
 	for name := range fields {
 		names = append(names, name)
@@ -187,12 +189,12 @@ func (r *policyReader) rule(node ast.Node) error {
 	var made rule
 	var typeNames []string
 	err := r.mapping(node, map[string]func(ast.Node) error{
-		"callers": texts("callers", func(text string) error {
+		"callers": stringList("callers", func(text string) error {
 			caller, err := parseCaller(text)
 			made.callers = append(made.callers, caller)
 			return err
 		}),
-		"clusters": texts("clusters", func(text string) error {
+		"clusters": stringList("clusters", func(text string) error {
 			i := slices.IndexFunc(r.clusters, func(name string) bool { return strings.EqualFold(name, text) })
 			if i < 0 {
 				return fmt.Errorf("there is no cluster %s in the settings (clusters)", withoutSecret(text))
@@ -200,7 +202,7 @@ func (r *policyReader) rule(node ast.Node) error {
 			made.clusters = append(made.clusters, r.clusters[i])
 			return nil
 		}),
-		"key-types": texts("key-types", func(text string) error {
+		"key-types": stringList("key-types", func(text string) error {
 			typeNames = append(typeNames, text)
 			value, ok := coordsvcv1.KeyType_value[strings.ToUpper(text)]
 			if !ok || value == 0 {
@@ -209,11 +211,11 @@ func (r *policyReader) rule(node ast.Node) error {
 			made.keyTypes = append(made.keyTypes, coordsvcv1.KeyType(value))
 			return nil
 		}),
-		"prefixes": texts("prefixes", func(text string) error {
+		"prefixes": stringList("prefixes", func(text string) error {
 			made.prefixes = append(made.prefixes, text)
 			return nil
 		}),
-		"topic-prefixes": texts("topic-prefixes", func(text string) error {
+		"topic-prefixes": stringList("topic-prefixes", func(text string) error {
 			if strings.Contains(text, "*") {
 				return fmt.Errorf(`a topic prefix cannot contain *; write %q, or "" for every topic`, strings.ReplaceAll(text, "*", ""))
 			}
@@ -221,6 +223,7 @@ func (r *policyReader) rule(node ast.Node) error {
 			return nil
 		}),
 	})
+
 	switch {
 	case err != nil:
 		return err
@@ -229,12 +232,13 @@ func (r *policyReader) rule(node ast.Node) error {
 	case len(made.prefixes) == 0 && len(made.topics) == 0:
 		return mistakeAt(node, `a rule needs prefixes, for example ["payments-"], or [""] for every key`)
 	}
+
 	r.policy.rules = append(r.policy.rules, made)
 	return nil
 }
 
-// texts reads a list of plain values that must not be empty.
-func texts(name string, take func(string) error) func(ast.Node) error {
+// stringList returns a function that reads a non-empty YAML list of plain strings, and passes each string to take.
+func stringList(name string, take func(string) error) func(ast.Node) error {
 	return func(node ast.Node) error {
 		list, ok := node.(*ast.SequenceNode)
 		if !ok || len(list.Values) == 0 {
@@ -253,11 +257,10 @@ func texts(name string, take func(string) error) func(ast.Node) error {
 	}
 }
 
-// callerKinds has the beginnings of callers' names.
+// callerKinds lists the prefixes that a caller's name can begin with.
 var callerKinds = []string{"token:", "jwt:", "cert:"}
 
-// parseCaller reads the name of a caller. Names of certificates follow the rules of
-// auth.allowed-subjects.
+// parseCaller parses an entry in a rule's list of callers. A name after cert: has the syntax of auth.allowed-subjects.
 func parseCaller(text string) (pattern, error) {
 	if text == "*" { // every caller
 		return pattern(text), nil

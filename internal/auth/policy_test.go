@@ -178,7 +178,7 @@ func FuzzPolicy(f *testing.F) {
 		}
 		require.Equal(t, []int{0}, p.authorize(Caller{}, "", group, []string{key}), "nobody has no rule")
 		if len(p.authorize(Caller{[]string{name}}, "", group, []string{key})) == 0 {
-			require.NotEmpty(t, p.allowed(Caller{[]string{name}}, "", group))
+			require.NotEmpty(t, p.keyPrefixes(Caller{[]string{name}}, "", group))
 		}
 	})
 }
@@ -223,9 +223,9 @@ func TestRulesGrantNamesOfTopics(t *testing.T) {
   - {callers: ["token:ops"], clusters: [eu], topic-prefixes: [orders, pay]}`), []string{"eu", "us"})
 	require.NoError(t, err)
 	ops := Caller{Names: []string{"token:ops"}}
-	require.Equal(t, []string{"orders", "pay"}, p.topics(ops, "eu"))
-	require.Empty(t, p.topics(ops, "us"))
-	require.Empty(t, p.topics(Caller{Names: []string{"token:app"}}, "eu"), "a rule for keys grants no topic")
+	require.Equal(t, []string{"orders", "pay"}, p.topicPrefixes(ops, "eu"))
+	require.Empty(t, p.topicPrefixes(ops, "us"))
+	require.Empty(t, p.topicPrefixes(Caller{Names: []string{"token:app"}}, "eu"), "a rule for keys grants no topic")
 
 	_, err = parsePolicy([]byte(`rules: [{callers: ["*"], topic-prefixes: ["pay*"]}]`), nil)
 	require.ErrorContains(t, err, `a topic prefix cannot contain *; write "pay"`)

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// warnings names the stars that are ordinary characters. They stay so, because a rule must never
-// grant more than it did.
+// warnings returns a warning for each prefix or caller with a star that looks like a wildcard but is matched literally.
+// Such stars must not become wildcards, because an existing rule would then grant more than before.
 func (p *policy) warnings() []string {
 	var found []string
 	for i, r := range p.rules {

@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// subjects has the names of certificates that may call. A SPIFFE id is compared with the URIs
-// of the certificate, another name with its DNS names and its common name.
+// subjects lists the allowed names of client certificates. A SPIFFE id is compared with the certificate's URIs, and any
+// other name with its DNS names and its common name.
 type subjects []pattern
 
 func parseSubjects(entries []string) (subjects, error) {
@@ -38,8 +38,8 @@ func parseSubjects(entries []string) (subjects, error) {
 	return list, nil
 }
 
-// checkSPIFFE requires a complete trust domain, because spiffe://prod* would match other trust
-// domains too.
+// checkSPIFFE validates a SPIFFE id. It requires a complete trust domain, because spiffe://prod* would match other
+// trust domains too.
 func checkSPIFFE(id string) error {
 	u, err := url.Parse(id)
 	switch {
@@ -53,8 +53,8 @@ func checkSPIFFE(id string) error {
 	return nil
 }
 
-// normalName returns DNS names in lower case. The path of a SPIFFE id is case-sensitive, and
-// its trust domain is always in lower case.
+// normalName converts a name to lower case, unless it is a SPIFFE id. The path of a SPIFFE id is case-sensitive, and
+// its trust domain is already in lower case.
 func normalName(name string) string {
 	if strings.HasPrefix(name, "spiffe://") {
 		return name
@@ -87,20 +87,21 @@ func spiffeIDs(leaf *x509.Certificate) []string {
 	return ids
 }
 
-// names returns the names of a certificate that the handshake has verified, if it may call.
+// names returns the names in a connection's verified client certificate, each with the prefix cert:. It refuses the
+// call if s is not empty and allows none of the names.
 func (s subjects) names(state *tls.ConnectionState) ([]string, *RefusalError) {
 	if state == nil || len(state.VerifiedChains) == 0 || len(state.PeerCertificates) == 0 {
-		// The handshake has refused such connections already. This is a second check.
+		// The TLS handshake already refuses a connection without a certificate, so this is only a safeguard.
 		return nil, refuse(Unauthenticated, CauseNoCredentials, "the call has no client certificate")
 	}
 	leaf := state.PeerCertificates[0]
 	if ids := spiffeIDs(leaf); len(ids) > 1 {
-		return nil, refuse(Unauthenticated, CauseMalformed, "the client certificate has %d SPIFFE ids (%s); the SPIFFE standard allows one", len(ids), shown(ids))
+		return nil, refuse(Unauthenticated, CauseMalformed, "the client certificate has %d SPIFFE ids (%s); the SPIFFE standard allows one", len(ids), listNames(ids))
 	}
 	names := namesOf(leaf)
 	if len(s) > 0 && !slices.ContainsFunc(s, func(p pattern) bool { return slices.ContainsFunc(names, p.matches) }) {
 		return nil, refuse(Denied, CauseSubjectNotAllowed,
-			"none of the names in the client certificate (%s) is allowed; see the setting auth.allowed-subjects", shown(names))
+			"none of the names in the client certificate (%s) is allowed; see the setting auth.allowed-subjects", listNames(names))
 	}
 	for i, name := range names {
 		names[i] = "cert:" + name
@@ -108,8 +109,8 @@ func (s subjects) names(state *tls.ConnectionState) ([]string, *RefusalError) {
 	return names, nil
 }
 
-// shown lists the first names. A certificate can have thousands.
-func shown(names []string) string {
+// listNames formats the first few names for a message, because a certificate can have thousands of names.
+func listNames(names []string) string {
 	const maxNames = 5
 	list := make([]string, 0, maxNames+1)
 	for _, name := range names[:min(len(names), maxNames)] {

@@ -10,19 +10,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/textfile"
 )
 
-// tokens are the bearer tokens of the token file. The file is read as lines:
+// tokens holds the bearer tokens from the token file, which has one token per line:
 //
 //	# who: token
 //	ci:mF_9.B5f-4.1JqM8yT3kVw
 //	dashboard:2YotnFZFEjr1zCsicMWpAA==
 //
-// Two lines may have the same name, so that the old and the new token work while clients
-// change. Empty lines and lines that begin with # are ignored.
+// Two lines may have the same name, so that both the old and the new token work while a token is being rotated. Empty
+// lines and lines that begin with # are ignored.
 //
 // Only digests are kept, so that a memory dump does not contain tokens.
 type tokens struct {
 	digests [][sha256.Size]byte
-	names   []string // token:ci, by the index of the digest
+	names   []string // names[i] is the caller with the token digests[i], such as token:ci
 }
 
 const (
@@ -40,6 +40,7 @@ func parseTokens(content []byte) (*tokens, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	set := &tokens{}
 	lineOf := map[[sha256.Size]byte]int{}
 	number := 0
@@ -49,11 +50,13 @@ func parseTokens(content []byte) (*tokens, error) {
 		if line == "" || line[0] == '#' {
 			continue
 		}
+
 		name, token, found := strings.Cut(line, ":")
 		name, token = strings.TrimSpace(name), strings.TrimSpace(token) // people write name: token, as in YAML
 		if err := checkTokenLine(name, token, found); err != nil {
 			return nil, fmt.Errorf("line %d: %w", number, err)
 		}
+
 		digest := sha256.Sum256([]byte(token))
 		if first, again := lineOf[digest]; again {
 			return nil, fmt.Errorf("line %d: the same token is already on line %d", number, first)
@@ -62,6 +65,7 @@ func parseTokens(content []byte) (*tokens, error) {
 		set.digests = append(set.digests, digest)
 		set.names = append(set.names, "token:"+name)
 	}
+
 	if len(set.digests) == 0 {
 		return nil, errors.New("it has no token; write one name:token per line")
 	}
@@ -72,7 +76,7 @@ func checkTokenLine(name, token string, found bool) error {
 	switch {
 	case !found:
 		return errors.New("it has no colon; write name:token")
-	case name == "" || len(name) > maxNameLength || strings.ContainsFunc(name, notOfName):
+	case name == "" || len(name) > maxNameLength || strings.ContainsFunc(name, isInvalidInName):
 		return fmt.Errorf("the name before the colon must be 1 to %d letters, digits, dots, dashes or underscores", maxNameLength)
 	case len(token) < minTokenLength:
 		return fmt.Errorf("the token has fewer than %d characters, so it can be guessed; make one with `openssl rand -hex 32`", minTokenLength)
@@ -84,7 +88,7 @@ func checkTokenLine(name, token string, found bool) error {
 	return nil
 }
 
-func notOfName(r rune) bool {
+func isInvalidInName(r rune) bool {
 	isLetter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
 	isDigit := r >= '0' && r <= '9'
 	return !isLetter && !isDigit && r != '.' && r != '-' && r != '_'
@@ -94,12 +98,12 @@ func notOfName(r rune) bool {
 func isBearerToken(text string) bool {
 	text = strings.TrimRight(text, "=")
 	return text != "" && !strings.ContainsFunc(text, func(r rune) bool {
-		return notOfName(r) && r != '~' && r != '+' && r != '/'
+		return isInvalidInName(r) && r != '~' && r != '+' && r != '/'
 	})
 }
 
-// find returns the name of the token's owner. It compares all digests in constant time, so
-// that its duration says nothing about a guessed token.
+// find returns the name of the token's owner. It compares all digests in constant time, so that an attacker learns
+// nothing from the response time.
 func (t *tokens) find(token string) (name string, ok bool) {
 	given := sha256.Sum256([]byte(token))
 	found := -1

@@ -7,16 +7,16 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// verifiedTokens remembers JWTs with a valid signature. Clients send the same token for
-// minutes, and verifying it costs more than the lookup. Only tokens of the issuer are
-// added, so other clients cannot fill the memory. Each fetch of the issuer's keys clears it.
+// verifiedTokens caches the JWTs whose signatures were valid, because clients send the same token for minutes, and
+// verifying it costs more than the lookup itself. Only tokens that the issuer has signed are added, so strangers cannot
+// fill the cache. Each successful fetch of the issuer's keys invalidates the cache.
 type verifiedTokens struct {
 	mu     sync.Mutex
 	keys   *publicKeys
 	claims map[[sha256.Size]byte]jwt.Claims
 }
 
-// maxVerified limits the memory to a few hundred KiB.
+// maxVerified limits the number of cached tokens, which keeps the cache to a few hundred KiB.
 const maxVerified = 1024
 
 func (v *verifiedTokens) get(token string, keys *publicKeys) (jwt.Claims, bool) {
