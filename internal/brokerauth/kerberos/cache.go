@@ -22,10 +22,11 @@ const cacheSetting = "kafka.sasl.kerberos.ticket-cache-file"
 
 var cacheType = regexp.MustCompile(`^([A-Z]+):(.*)$`)
 
-// cachePath returns the file of a ticket cache. name is the setting, which may be empty.
+// cachePath returns the path of the ticket cache. name is the value of the ticket-cache-file setting. If it is empty,
+// the path comes from KRB5CCNAME, from krb5.conf, or from Kerberos's default, in that order.
 func cachePath(name string, c *conf) (string, error) {
 	usual := "/tmp/krb5cc_" + strconv.Itoa(os.Getuid())
-	configured := expand(word(c.first("libdefaults", "default_ccache_name")))
+	configured := expand(firstWord(c.first("libdefaults", "default_ccache_name")))
 	given := cmp.Or(name, os.Getenv("KRB5CCNAME"))
 	name = cmp.Or(given, configured, usual)
 	found := cacheType.FindStringSubmatch(name)
@@ -37,20 +38,22 @@ func cachePath(name string, c *conf) (string, error) {
 	case found[1] == "DIR" && strings.HasPrefix(found[2], ":"):
 		return found[2][1:], nil
 	case found[1] == "DIR":
-		primary, _ := reload.Read(filepath.Join(found[2], "primary")) // without it, the cache has its first name
-		return filepath.Join(found[2], cmp.Or(word(string(primary)), "tkt")), nil
-	case given == "" && existing(usual) != nil: // Java ignores default_ccache_name
+		primary, _ := reload.Read(filepath.Join(found[2], "primary")) // names the current cache; the default is tkt
+		return filepath.Join(found[2], cmp.Or(firstWord(string(primary)), "tkt")), nil
+	case given == "" && existing(usual) != nil: // fall back on the file that Java uses, which ignores default_ccache_name
 		return usual, nil
 	default:
 		return "", fmt.Errorf("the ticket cache has the type %s, and coordsvc reads only files; run kinit -c FILE, and put that path into KRB5CCNAME or %s", found[1], cacheSetting)
 	}
 }
 
-// readCache returns the ticket-granting ticket in a file.
+// readCache returns the ticket-granting ticket in a ticket cache. It fails if the ticket has expired, or if it belongs
+// to a principal other than wanted.
 func readCache(path string, wanted principal) (*ticket, error) {
 	fail := func(problem string) error {
 		return fmt.Errorf("the ticket cache %s %s; run kinit -c with this path, or set %s", redact.Path(path), problem, keytabSetting)
 	}
+
 	if existing(path) == nil {
 		return nil, fail("does not exist")
 	}
@@ -61,6 +64,7 @@ func readCache(path string, wanted principal) (*ticket, error) {
 	if err != nil {
 		return nil, fail("cannot be read (" + err.Error() + ")")
 	}
+
 	owner, tgt, err := parseCache(content)
 	switch {
 	case err != nil:
@@ -69,14 +73,14 @@ func readCache(path string, wanted principal) (*ticket, error) {
 		return nil, fail(fmt.Sprintf("belongs to %s, and not to the principal in %s", owner, principalSetting))
 	case tgt == nil:
 		return nil, fail("has no ticket-granting ticket for " + owner.String())
-	case time.Now().After(tgt.ends):
-		return nil, fail(fmt.Sprintf("has a ticket for %s that expired at %s UTC", owner, tgt.ends.UTC().Format(time.DateTime)))
+	case time.Now().After(tgt.expires):
+		return nil, fail(fmt.Sprintf("has a ticket for %s that expired at %s UTC", owner, tgt.expires.UTC().Format(time.DateTime)))
 	}
 	return tgt, nil
 }
 
-// parseCache reads the format of MIT Kerberos in its versions 3 and 4. The library allocates as much as a damaged file
-// announces, and a process does not survive that.
+// parseCache parses a ticket cache in version 3 or 4 of MIT Kerberos's format. We don't use gokrb5's parser, because it
+// allocates as much memory as a length in a damaged file says, which can kill the process.
 func parseCache(content []byte) (owner principal, tgt *ticket, err error) {
 	r := &cacheReader{rest: content}
 	version := r.uint16()
@@ -86,22 +90,24 @@ func parseCache(content []byte) (owner principal, tgt *ticket, err error) {
 	if version == 0x0504 {
 		r.bytes(int(r.uint16()))
 	}
+
 	owner = r.principal()
 	for !r.rest.Empty() && !r.failed {
 		t, server, encoded := r.credential(version)
 		isTGT := t.owner == owner && server == principal{"krbtgt/" + owner.realm, owner.realm}
-		if isTGT && (tgt == nil || t.ends.After(tgt.ends)) {
-			r.failed = r.failed || withoutPanic(func() error { return t.sealed.Unmarshal(encoded) }) != nil
+		if isTGT && (tgt == nil || t.expires.After(tgt.expires)) {
+			r.failed = r.failed || withoutPanic(func() error { return t.encrypted.Unmarshal(encoded) }) != nil
 			tgt = t
 		}
 	}
+
 	if r.failed || !owner.isValid() {
 		return principal{}, nil, errors.New("is truncated or corrupt")
 	}
 	return owner, tgt, nil
 }
 
-// A cacheReader returns zero values after the end of the file.
+// A cacheReader reads the fields of a ticket cache. If the data ends early, it sets failed and returns zero values.
 type cacheReader struct {
 	rest   cryptobyte.String
 	failed bool
@@ -125,7 +131,7 @@ func (r *cacheReader) bytes(n int) (b []byte) {
 func (r *cacheReader) data() []byte { return r.bytes(int(r.uint32())) }
 
 func (r *cacheReader) principal() principal {
-	r.uint32() // the type of the name
+	r.uint32() // skip the name type
 	count := r.uint32()
 	realm := string(r.data())
 	var parts []string
@@ -138,21 +144,21 @@ func (r *cacheReader) principal() principal {
 func (r *cacheReader) credential(version uint16) (t *ticket, server principal, encoded []byte) {
 	t = &ticket{owner: r.principal()}
 	server = r.principal()
-	if version == 0x0503 { // it has the type of the key twice
+	if version == 0x0503 { // version 3 stores the key type twice
 		r.uint16()
 	}
 	t.key.KeyType = int32(r.uint16())
 	t.key.KeyValue = r.data()
-	r.bytes(4 + 4) // the times of the login and of the start
-	t.ends = time.Unix(int64(r.uint32()), 0)
-	r.bytes(4 + 1 + 4) // the end of renewals, and flags
-	for range 2 {      // addresses, and authorization data
+	r.bytes(4 + 4) // skip the login time and the start time
+	t.expires = time.Unix(int64(r.uint32()), 0)
+	r.bytes(4 + 1 + 4) // skip the renewal deadline and the flags
+	for range 2 {      // skip the addresses and the authorization data
 		for count := r.uint32(); count > 0 && !r.failed; count-- {
 			r.uint16()
 			r.data()
 		}
 	}
 	encoded = r.data()
-	r.data() // a second ticket
+	r.data() // skip the second ticket
 	return t, server, encoded
 }

@@ -21,15 +21,16 @@ import (
 type Client struct {
 	settings  config.KafkaKerberos
 	logger    *slog.Logger
-	keytab    *reload.Value[keys]  // nil without one
-	conf      atomic.Pointer[conf] // the last one that could be read
+	keytab    *reload.Value[keys]  // nil if no keytab is configured
+	conf      atomic.Pointer[conf] // the last krb5.conf that could be read
 	tickets   tickets
 	backoff   outage.Backoff
 	dns       resolver
-	resolving dns.Watch // of all fetches, because they wait for the same login
+	resolving dns.Watch // records the DNS waits of all fetches together, because they share one login
 }
 
-// New reads krb5.conf and the keytab. It needs no ticket cache yet, because kinit may run later. It asks no KDC.
+// New returns a Client, after reading krb5.conf and the keytab. It doesn't contact a KDC, and the ticket cache need not
+// exist yet, because kinit may run later.
 func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
 	c := &Client{settings: settings, logger: logger, dns: systemResolver{net.DefaultResolver}, tickets: tickets{logger: logger, slots: map[slotID]*slot{}}}
 	conf, err := readConf(settings.ConfigFile)
@@ -37,6 +38,7 @@ func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
 		return nil, err
 	}
 	c.conf.Store(conf)
+
 	file := reload.File{Setting: keytabSetting, Path: settings.KeytabFile}
 	if file.Path == "" && settings.UseDefaultKeytab {
 		file = reload.File{Setting: "kafka.sasl.kerberos.use-default-keytab", Path: conf.defaultKeytab()}
@@ -47,8 +49,9 @@ func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
 		}
 		return c, nil
 	}
+
 	c.keytab, err = reload.Load([]reload.File{file}, func(contents [][]byte) (*keys, error) {
-		k, err := readKeytab(contents[0], c.wanted())
+		k, err := readKeytab(contents[0], c.configuredPrincipal())
 		if err != nil {
 			return nil, &reload.Error{File: file, Err: err}
 		}
@@ -57,18 +60,19 @@ func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
 	return c, err
 }
 
-func (c *Client) wanted() principal {
+func (c *Client) configuredPrincipal() principal {
 	return parsePrincipal(c.settings.Principal, c.conf.Load().defaultRealm())
 }
 
-// credentials have a ticket from the cache, or else keys.
+// credentials holds either a ticket-granting ticket from the ticket cache, or the keys from the keytab.
 type credentials struct {
 	owner principal
 	tgt   *ticket
 	keys  *keys
 }
 
-// credentials reads the files again. It prefers the cache to the keytab, as Java does.
+// credentials returns the current credentials from the files. If both a ticket cache and a keytab are configured, it
+// prefers the cache, as Java does.
 func (c *Client) credentials() (credentials, error) {
 	if c.keytab == nil || c.settings.UseTicketCache || c.settings.TicketCacheFile != "" {
 		tgt, err := c.cachedTicket()
@@ -89,10 +93,11 @@ func (c *Client) cachedTicket() (*ticket, error) {
 	if err != nil {
 		return nil, err
 	}
-	return readCache(path, c.wanted())
+	return readCache(path, c.configuredPrincipal())
 }
 
-// Begin implements the field Kerberos of [pool.SASL].
+// Begin gets a ticket for the broker at host, and starts a GSSAPI authentication with it. It is meant for the Kerberos
+// field of [pool.SASL].
 func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, error) {
 	current, err := c.credentials()
 	if err != nil {
@@ -106,7 +111,7 @@ func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, e
 	id := slotID{current.owner, host}
 	t, err := c.tickets.get(ctx, id, func() (*ticket, error) { return c.fetchUnlessPaused(current, host) })
 	if err != nil && ctx.Err() != nil {
-		err = c.silence(current.owner, host)
+		err = c.noResponseError(current.owner, host)
 	}
 	if isOutage(err) {
 		return nil, &pool.LoginOutageError{Service: "the KDC", Err: err}
@@ -114,12 +119,14 @@ func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, e
 	if err != nil {
 		return nil, err
 	}
+
 	token, err := t.firstToken()
 	return &pool.KerberosLogin{Principal: t.owner.String(), Token: token, Answer: t.lastToken, Refused: func() { c.tickets.forget(id, t) }}, err
 }
 
-// silence returns the error for a fetch that is still in progress.
-func (c *Client) silence(owner principal, host string) error {
+// noResponseError returns the error for a caller that stopped waiting for a fetch. It names the KDCs that the fetch may
+// be waiting for.
+func (c *Client) noResponseError(owner principal, host string) error {
 	conf := c.conf.Load()
 	realms := slices.Compact([]string{owner.realm, conf.realmsOf(host, owner.realm)[0]})
 	var addrs []string
@@ -129,7 +136,7 @@ func (c *Client) silence(owner principal, host string) error {
 	return &kdcError{code: noResponse, realm: strings.Join(realms, " or "), addrs: slices.Compact(addrs)}
 }
 
-// fetchUnlessPaused is like fetch, but spares the KDCs during an outage.
+// fetchUnlessPaused is like fetch, but during the backoff after an outage, it returns the last error without asking a KDC.
 func (c *Client) fetchUnlessPaused(current credentials, host string) (*ticket, error) {
 	if err := c.backoff.Err(); err != nil {
 		return nil, err
@@ -142,10 +149,12 @@ func (c *Client) fetchUnlessPaused(current credentials, host string) (*ticket, e
 	return t, err
 }
 
-// fetch gets a ticket for a broker.
+// fetch gets a ticket for a broker, after logging in if necessary. It tries each host name and realm that the broker's
+// principal may have, until a KDC knows the principal.
 func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 	conf := c.currentConf()
 	q := &queries{resolver: c.dns, watch: &c.resolving}
+
 	tgt := current.tgt
 	if tgt == nil {
 		var err error
@@ -154,7 +163,8 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 			return nil, err
 		}
 	}
-	var unknown error // for the first name
+
+	var unknown error // the error for the first principal that was tried
 	for name := range conf.namesOf(host, q) {
 		for _, realm := range conf.realmsOf(name, tgt.owner.realm) {
 			server := principal{c.settings.ServiceName + "/" + name, realm}
@@ -163,7 +173,7 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 			case errors.Is(err, errUnknownServer), errors.Is(err, errNoTrust), hasCode(err, noKDC):
 				unknown = cmp.Or(unknown, err)
 				continue
-			case err != nil && !isOutage(err): // the KDC may have a new key
+			case err != nil && !isOutage(err): // log in again next time, as the KDC may have changed the key of tgt
 				c.tickets.forget(slotID{owner: current.owner}, tgt)
 			}
 			return t, err

@@ -36,7 +36,7 @@ func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
 				if down.Load() {
 					return nil, errors.New("down")
 				}
-				return &ticket{due: time.Now().Add(time.Minute), ends: time.Now().Add(2 * time.Minute)}, nil
+				return &ticket{refreshAt: time.Now().Add(time.Minute), expires: time.Now().Add(2 * time.Minute)}, nil
 			})
 		}
 		var callers sync.WaitGroup

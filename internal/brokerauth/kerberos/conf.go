@@ -18,13 +18,14 @@ import (
 const (
 	confSetting = "kafka.sasl.kerberos.config-file"
 	defaultConf = "/etc/krb5.conf"
-	maxKDCs     = 32 // of one realm
+	maxKDCs     = 32 // per realm
 )
 
 // A conf is a krb5.conf with the files that it includes.
 type conf struct{ profile }
 
-// readConf reads the file of the setting, those of KRB5_CONFIG, or the default one. Without the last, DNS must name the KDCs.
+// readConf reads the krb5.conf at path. If path is empty, it reads the files in KRB5_CONFIG, or else /etc/krb5.conf. It
+// is not an error if /etc/krb5.conf is missing, because the KDCs can also be found in DNS.
 func readConf(path string) (*conf, error) {
 	source, paths := "", []string{path}
 	if path == "" {
@@ -33,7 +34,7 @@ func readConf(path string) (*conf, error) {
 	if list := filepath.SplitList(os.Getenv("KRB5_CONFIG")); path == "" && len(list) > 0 {
 		source, paths = "KRB5_CONFIG: ", existing(list...)
 		if paths == nil {
-			paths = list[:1] // for its error
+			paths = list[:1] // none of the files exists, so let reading the first one report that
 		}
 	}
 	c := &conf{profile{values: map[string][]string{}}}
@@ -54,8 +55,8 @@ func existing(paths ...string) (found []string) {
 	return found
 }
 
-// word drops a comment after a value.
-func word(value string) string {
+// firstWord returns the first word of a value, which drops any comment that follows it.
+func firstWord(value string) string {
 	if fields := strings.Fields(value); len(fields) > 0 {
 		return fields[0]
 	}
@@ -68,8 +69,9 @@ func expand(path string) string {
 	return strings.NewReplacer("%{uid}", uid, "%{euid}", uid, "%{USERID}", uid, "%{TEMP}", os.TempDir(), "%{username}", os.Getenv("USER")).Replace(path)
 }
 
-// defaultKeytab returns the first default keytab that exists, or else the last one. Java allows several names, and
-// without any it looks in the home directory.
+// defaultKeytab returns the path of the default keytab. Like Java, it allows several paths in default_keytab_name, and
+// tries the home directory and /etc if that setting is missing. It returns the first path that exists, or else the last
+// path.
 func (c *conf) defaultKeytab() string {
 	var paths []string
 	for name := range strings.FieldsSeq(withoutComment(c.first("libdefaults", "default_keytab_name"))) {
@@ -93,22 +95,23 @@ func withoutComment(value string) string {
 	return value
 }
 
-func (c *conf) defaultRealm() string { return word(c.first("libdefaults", "default_realm")) }
+func (c *conf) defaultRealm() string { return firstWord(c.first("libdefaults", "default_realm")) }
 
-// asksDNS reports whether SRV records may name the KDCs. That is the default of MIT Kerberos.
+// asksDNS reports whether krb5.conf allows finding the KDCs through SRV records. As in MIT Kerberos, the default is true.
 func (c *conf) asksDNS() bool {
 	return !isOff(cmp.Or(c.first("libdefaults", "dns_lookup_kdc"), c.first("libdefaults", "dns_fallback")))
 }
 
-// isOff reports whether a value is one of the words for false.
+// isOff reports whether a value in krb5.conf means false.
 func isOff(value string) bool {
-	return slices.Contains([]string{"false", "no", "n", "off", "nil", "0"}, strings.ToLower(word(value)))
+	return slices.Contains([]string{"false", "no", "n", "off", "nil", "0"}, strings.ToLower(firstWord(value)))
 }
 
 // kdcs returns host:port of each KDC of a realm.
 func (c *conf) kdcs(realm string) []string { return c.servers(realm, "kdc") }
 
-// primaryKDCs returns the KDCs that get a new key first. master_kdc is the older name of primary_kdc.
+// primaryKDCs returns the realm's primary KDCs, which learn of a new key before the replicas do. master_kdc is the
+// older name of primary_kdc.
 func (c *conf) primaryKDCs(realm string) []string {
 	if addrs := c.servers(realm, "primary_kdc"); addrs != nil {
 		return addrs
@@ -116,7 +119,8 @@ func (c *conf) primaryKDCs(realm string) []string {
 	return c.servers(realm, "master_kdc")
 }
 
-// servers returns host:port of each server that a realm lists under a name. It leaves out KDC proxies, which need HTTPS.
+// servers returns host:port of each server that a realm's block in krb5.conf lists under name, such as "kdc". It leaves
+// out KDC proxies, because they need HTTPS.
 func (c *conf) servers(realm, name string) (addrs []string) {
 	for _, value := range c.values[pathOf("realms", realm, name)] {
 		for addr := range strings.FieldsFuncSeq(withoutComment(value), func(r rune) bool { return r == ' ' || r == '\t' || r == ',' }) {
@@ -132,11 +136,11 @@ func (c *conf) servers(realm, name string) (addrs []string) {
 	return addrs
 }
 
-// realmsOf returns the realms that may have the principal of a host. Without a mapping, MIT Kerberos takes that of the
-// client, and Java the default one.
+// realmsOf returns the realms in which to look for a host's principal. If [domain_realm] doesn't map the host to a
+// realm, it returns both the client's realm, which MIT Kerberos would use, and the default realm, which Java would use.
 func (c *conf) realmsOf(host, ofClient string) []string {
 	for domain := strings.ToLower(host); domain != ""; {
-		if realm := word(c.first("domain_realm", domain)); realm != "" {
+		if realm := firstWord(c.first("domain_realm", domain)); realm != "" {
 			return []string{realm}
 		}
 		if parent, dotted := strings.CutPrefix(domain, "."); dotted {

@@ -1,18 +1,25 @@
 // Package kerberos logs in to brokers with GSSAPI, from a keytab or a ticket cache. It is the only package that
 // imports gokrb5 (docs/adr/0015-kerberos.md).
 //
-//	client.go   the way from the files to a token for one broker
-//	conf.go     what coordsvc needs of krb5.conf; profile.go reads its syntax
-//	hosts.go    the names that the principal of a broker may have
-//	keytab.go   the keys of one principal
-//	cache.go    the ticket that kinit has saved
-//	tickets.go  keeps tickets, and fetches each one once for all connections
+//	client.go   runs the steps from reading the files to creating a token for one broker
+//	conf.go     finds the settings that coordsvc needs in krb5.conf, which profile.go parses
+//	hosts.go    lists the host names that a broker's principal may have
+//	keytab.go   reads the keys of one principal from a keytab
+//	cache.go    reads the ticket that kinit has saved
+//	tickets.go  caches tickets, and fetches each ticket once for all connections
 //	login.go    gets the ticket-granting ticket with a key
 //	lockout.go  pauses after the KDC has refused a key
 //	service.go  gets the ticket for a broker, also from another realm
 //	kdc.go      sends a request to the KDCs of a realm
-//	gssapi.go   the tokens for the broker
-//	errors.go   the words for what a KDC refuses
+//	gssapi.go   creates the GSSAPI tokens for the broker
+//	errors.go   turns a KDC's error codes into messages
 //
-// No error of the library leaves this package, because some of them contain keys.
+// The comments use these terms:
+//
+//   - The KDC (key distribution center) is the Kerberos server of a realm. A realm may have a primary KDC and replicas.
+//   - A login uses a key from the keytab to get a ticket-granting ticket (tgt in the code), with which coordsvc then
+//     asks for the tickets for the brokers.
+//   - A fetch is all the work of getting one ticket, which may take several requests to KDCs.
+//
+// No error from gokrb5 leaves this package, because some of those errors contain keys.
 package kerberos

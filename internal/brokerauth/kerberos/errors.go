@@ -11,7 +11,7 @@ import (
 
 var errPanic = errors.New("coordsvc cannot read a ticket or the KDC's response; get a new keytab or ticket")
 
-// withoutPanic calls the library, which panics on some damaged input.
+// withoutPanic runs call, and turns a panic into errPanic, because gokrb5 panics on some damaged input.
 func withoutPanic(call func() error) (err error) {
 	defer func() {
 		if recover() != nil {
@@ -21,10 +21,10 @@ func withoutPanic(call func() error) (err error) {
 	return call()
 }
 
-// These codes are ours. The others are those of a KDC (RFC 4120, section 7.5.9).
+// These negative values of kdcError.code are our own. All other codes come from a KDC (RFC 4120, section 7.5.9).
 const (
 	noResponse int32 = -1 - iota
-	noKDC            // neither krb5.conf nor DNS names one
+	noKDC            // neither krb5.conf nor DNS names a KDC
 	notKDC           // the server speaks another protocol
 	wrongKey
 	unreadable
@@ -32,21 +32,22 @@ const (
 
 // A kdcError says why the KDCs of a realm gave no ticket.
 type kdcError struct {
-	code   int32
-	realm  string
-	addrs  []string
-	data   []byte // what the KDC has added to its code
-	unsent error  // set if DNS has failed for a KDC, or if coordsvc could not open a socket
+	code    int32
+	realm   string
+	addrs   []string
+	data    []byte // the e-data field of the KDC's error, such as hints for pre-authentication
+	sendErr error  // set if DNS has failed for a KDC, or if coordsvc could not open a socket
 }
 
-func (e *kdcError) Unwrap() error { return e.unsent }
+func (e *kdcError) Unwrap() error { return e.sendErr }
 
 func hasCode(err error, code int32) bool {
 	e, ok := errors.AsType[*kdcError](err)
 	return ok && e.code == code
 }
 
-// Error has the causes that do not depend on the request.
+// Error explains the codes that mean the same for every request. explainLogin and unknownServer explain the codes that
+// are specific to a login or to a broker's principal.
 func (e *kdcError) Error() string {
 	kdc := "the KDC of " + e.realm
 	switch e.code {
@@ -59,8 +60,8 @@ func (e *kdcError) Error() string {
 		if e.addrs == nil {
 			return fmt.Sprintf("DNS or %s does not respond, and the [realms] section of krb5.conf lists no KDC for this realm", kdc)
 		}
-		if e.unsent != nil {
-			return fmt.Sprintf("coordsvc cannot reach %s: %s", kdc, e.unsent)
+		if e.sendErr != nil {
+			return fmt.Sprintf("coordsvc cannot reach %s: %s", kdc, e.sendErr)
 		}
 		const maxNamed = 3
 		return fmt.Sprintf("%s does not respond at %s", kdc, english.Some(e.addrs, maxNamed, len(e.addrs)))
@@ -83,7 +84,7 @@ func (e *kdcError) Error() string {
 	}
 }
 
-// isOutage reports whether the same request may get a ticket later.
+// isOutage reports whether the KDCs are unreachable or unavailable, so that the same request may succeed later.
 func isOutage(err error) bool {
 	return hasCode(err, noResponse) || hasCode(err, errorcode.KDC_ERR_SVC_UNAVAILABLE)
 }
@@ -92,7 +93,7 @@ func refusesKey(err error) bool {
 	return hasCode(err, errorcode.KDC_ERR_PREAUTH_FAILED) || hasCode(err, errorcode.KRB_AP_ERR_BAD_INTEGRITY) || hasCode(err, wrongKey)
 }
 
-// explainLogin adds the causes that concern the keytab.
+// explainLogin replaces the error of a login with advice if the keytab's principal or key is at fault.
 func explainLogin(err error, k *keys) error {
 	switch {
 	case hasCode(err, errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN):

@@ -151,7 +151,7 @@ func TestCache(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "alice@A.TEST", tgt.owner.String())
 	require.Equal(t, someKey, string(tgt.key.KeyValue))
-	require.Equal(t, ends, tgt.ends)
+	require.Equal(t, ends, tgt.expires)
 
 	for content, want := range map[string]string{
 		"":                                 "is empty or is not a ticket cache; run kinit",

@@ -11,22 +11,24 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-// This file has the two tokens of the client in RFC 4752. Each names its section of RFC 4121.
+// This file creates the two tokens that the client sends in SASL GSSAPI (RFC 4752). The section numbers in its comments
+// refer to RFC 4121.
 
-// beforeRequest is the OID of Kerberos 5, and the id of a token with an AP-REQ (4.1).
-var beforeRequest = []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02, 0x01, 0x00}
+// apRequestPrefix precedes the AP-REQ in the first token. It is the OID of Kerberos 5 and the token id (section 4.1).
+var apRequestPrefix = []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02, 0x01, 0x00}
 
 var errUnusableTicket = errors.New("coordsvc cannot use its ticket's session key; get a new ticket with an AES key")
 
-// firstToken returns a new token each time, because a broker refuses one that it has seen.
+// firstToken returns the token that presents the ticket to a broker. It creates a new token each time, because a broker
+// refuses a token that it has seen before.
 func (t *ticket) firstToken() (token []byte, err error) {
 	err = withoutPanic(func() error {
-		const sizeOfBindings = 16 // which stay zero (4.1.1)
+		const sizeOfBindings = 16 // the channel bindings, which we leave zero (section 4.1.1)
 		flags := make([]byte, 4+sizeOfBindings+4)
 		flags[0] = sizeOfBindings
 		flags[4+sizeOfBindings] = gssapi.ContextFlagInteg
-		encoded, err := t.present(types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: flags})
-		token = asn1tools.AddASNAppTag(slices.Concat(beforeRequest, encoded), 0)
+		encoded, err := t.apRequest(types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: flags})
+		token = asn1tools.AddASNAppTag(slices.Concat(apRequestPrefix, encoded), 0)
 		return err
 	})
 	if err != nil {
@@ -35,10 +37,12 @@ func (t *ticket) firstToken() (token []byte, err error) {
 	return token, nil
 }
 
-// noSecurityLayer is the only choice that Kafka implements. TLS protects the connection.
+// noSecurityLayer means that GSSAPI neither signs nor encrypts the messages after the login. It is the only security
+// layer that Kafka implements, because Kafka relies on TLS to protect the connection.
 const noSecurityLayer = 1
 
-// lastToken checks that the broker knows the key of the ticket, and accepts its offer (4.2.6.2).
+// lastToken answers the broker's offer of security layers by choosing noSecurityLayer (section 4.2.6.2). It first
+// verifies the offer, which proves that the broker knows the ticket's session key.
 func (t *ticket) lastToken(offer []byte) (token []byte, err error) {
 	var wrapped gssapi.WrapToken
 	verified := false
@@ -52,9 +56,11 @@ func (t *ticket) lastToken(offer []byte) (token []byte, err error) {
 	if err != nil || !verified {
 		return nil, errors.New("the broker has not proved that it knows the key of its principal; check that the address leads to the right broker")
 	}
+
 	if len(wrapped.Payload) != 4 || wrapped.Payload[0]&noSecurityLayer == 0 {
 		return nil, errors.New("the broker requires GSSAPI to protect each message, which Kafka's clients do not support; use a listener with SASL_SSL")
 	}
+
 	choice, err := gssapi.NewInitiatorWrapToken([]byte{noSecurityLayer, 0, 0, 0}, t.key)
 	if err == nil {
 		token, err = choice.Marshal()

@@ -13,21 +13,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
-// givenNameAfter is how long DNS may take to complete a short name before coordsvc tries that name as it is.
+// givenNameAfter is how long DNS may take to expand a short host name before coordsvc tries the short name itself.
 const givenNameAfter = 2 * time.Second
 
-// namesOf returns the names that the principal of a broker may have, the most likely one first. It asks DNS only if
-// the caller gets that far.
+// namesOf returns the host names that a broker's principal may have, the most likely name first. The sequence is lazy,
+// so it asks DNS only when the caller reaches a name that needs DNS.
 func (c *conf) namesOf(host string, q *queries) iter.Seq[string] {
-	given := func() []string { return slices.Compact([]string{inKerberos(host), host}) }
+	given := func() []string { return slices.Compact([]string{normalizeHost(host), host}) }
 	reverse := func() []string { return reverseNames(host, q) }
+
 	isCompleted := false
 	complete := func(ctx context.Context) []string {
 		if isCompleted {
 			return nil
 		}
 
-		names, err := completedNames(ctx, inKerberos(host), q.resolver)
+		names, err := completedNames(ctx, normalizeHost(host), q.resolver)
 		isCompleted = !dns.Failed(err)
 		return names
 	}
@@ -41,15 +42,16 @@ func (c *conf) namesOf(host string, q *queries) iter.Seq[string] {
 
 	var sources []func() []string
 	switch mode := c.first("libdefaults", "dns_canonicalize_hostname"); {
-	case net.ParseIP(host) != nil: // Kafka's Java client looks up the name in every mode
+	case net.ParseIP(host) != nil: // Kafka's Java client does a reverse lookup regardless of this setting
 		sources = append(sources, given, reverse)
 	case isOff(mode):
 		sources = append(sources, given)
-	case strings.Contains(host, "."), strings.EqualFold(word(mode), "fallback"):
+	case strings.Contains(host, "."), strings.EqualFold(firstWord(mode), "fallback"):
 		sources = append(sources, given, completed)
 	default:
 		sources = append(sources, completedQuickly, given, completed)
 	}
+
 	return func(yield func(string) bool) {
 		for _, source := range sources {
 			for _, name := range source() {
@@ -61,21 +63,21 @@ func (c *conf) namesOf(host string, q *queries) iter.Seq[string] {
 	}
 }
 
-// inKerberos returns a host name as principals have it.
-func inKerberos(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
+// normalizeHost returns a host name as it appears in principals: in lower case, and without a trailing dot.
+func normalizeHost(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
 
-// reverseNames returns the first name of an IP address, or nil.
+// reverseNames returns the first name that a reverse lookup finds for an IP address, or nil.
 func reverseNames(addr string, q *queries) []string {
 	if found, _ := dns.Query(q.context(), addr, q.resolver.LookupAddr); len(found) > 0 {
-		return []string{inKerberos(found[0])}
+		return []string{normalizeHost(found[0])}
 	}
 	return nil
 }
 
-// completedNames returns the names in DNS that add a domain to host. Like Java, it accepts no other name, because a
-// forged DNS response could then choose any principal. Java takes the name from a reverse lookup, and MIT Kerberos
-// also from the forward lookup.
-// After an error, the names may be incomplete.
+// completedNames returns the fully qualified names that DNS has for host. It tries both a reverse lookup, as Java does,
+// and a forward lookup, as MIT Kerberos does. Like Java, it accepts only names that consist of host and a domain,
+// because a forged DNS response could otherwise choose any principal. If it returns an error, some names may be
+// missing.
 func completedNames(ctx context.Context, host string, r resolver) (completed []string, err error) {
 	var canonical string
 	var forwardErr error
@@ -90,7 +92,7 @@ func completedNames(ctx context.Context, host string, r resolver) (completed []s
 	forward.Wait()
 
 	for _, name := range append(found, canonical) {
-		name = inKerberos(name)
+		name = normalizeHost(name)
 		if strings.HasPrefix(name, host+".") && !slices.Contains(completed, name) {
 			completed = append(completed, name)
 		}

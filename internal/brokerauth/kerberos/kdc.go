@@ -22,11 +22,12 @@ import (
 const (
 	// kdcTimeout limits one request to one KDC. It begins after the name of the KDC is resolved.
 	kdcTimeout = 5 * time.Second
-	// oneAtATime replaces nextKDCAfter if the next KDC may get a request only after the previous one has failed.
+	// oneAtATime is a value for ask's nextAfter, which means that the next KDC is asked only after the previous one has
+	// failed.
 	oneAtATime time.Duration = 0
 	// nextKDCAfter is how long one KDC may be silent before the next one gets the request too.
 	nextKDCAfter = 500 * time.Millisecond
-	// replicaAfter replaces nextKDCAfter for a primary KDC, which may be in a distant data center.
+	// replicaAfter replaces nextKDCAfter while we wait for a primary KDC, which may be in a distant data center.
 	replicaAfter = time.Second
 	// maxReply is the size of the largest reply in bytes. Even a ticket with many groups is far smaller.
 	maxReply = 1 << 20
@@ -34,17 +35,17 @@ const (
 	maxDatagram = 1 << 16
 )
 
-// A kdcList has the KDCs of a realm, for one login or one ticket.
+// A kdcList holds the KDCs of a realm, and what we have learned about them during one login or one request for a ticket.
 type kdcList struct {
 	realm     string
 	queries   *queries
-	addrs     []string // the KDC that responded last is first
-	primaries []string // those of addrs that get a head start
-	dnsFailed bool     // DNS has not responded, so it may know KDCs
+	addrs     []string // a KDC that refuses a request or demands pre-authentication moves to the front
+	primaries []string // the primary KDCs among addrs, which get more time before the next KDC is asked
+	dnsFailed bool     // the SRV lookup failed, so an empty addrs doesn't mean that the realm has no KDC
 	useUDP    bool     // no KDC has responded over TCP
 }
 
-// kdcsOf returns the KDCs in krb5.conf, or else those in DNS.
+// kdcsOf returns the KDCs that krb5.conf lists for a realm, or else the KDCs in the realm's SRV records.
 func (c *conf) kdcsOf(realm string, q *queries) *kdcList {
 	list := &kdcList{realm: realm, queries: q, addrs: c.kdcs(realm)}
 	if list.addrs == nil && c.asksDNS() {
@@ -57,8 +58,8 @@ func (c *conf) kdcsOf(realm string, q *queries) *kdcList {
 	return list
 }
 
-// kdcsForLogin puts the primary KDCs first, because a replica may not have a new key yet. kinit asks the primary after
-// a replica has refused the key, but then a wrong key counts as two failed logins.
+// kdcsForLogin is like kdcsOf, but puts the primary KDCs first, because a replica may not have a new key yet. kinit
+// instead asks the primary after a replica has refused the key, but that makes a wrong key count as two failed logins.
 func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list := c.kdcsOf(realm, q)
 	list.primaries = c.primaryKDCs(realm)
@@ -73,25 +74,26 @@ func (l *kdcList) failure(code int32) *kdcError {
 	return &kdcError{code: code, realm: l.realm, addrs: slices.Sorted(slices.Values(l.addrs))}
 }
 
-// ask returns the first reply of a KDC. If a KDC is silent for the time of patience, the next one gets the request
-// too. It tries TCP first, because many firewalls drop UDP silently. Its error is a *kdcError.
-func (l *kdcList) ask(request []byte, patience time.Duration) ([]byte, error) {
+// ask sends a request to the KDCs, and returns the first reply. If a KDC is silent for nextAfter, the next KDC gets the
+// request too. ask tries TCP before UDP, because many firewalls drop UDP silently. Its error is a *kdcError.
+func (l *kdcList) ask(request []byte, nextAfter time.Duration) ([]byte, error) {
 	if l.dnsFailed {
 		return nil, l.failure(noResponse)
 	}
 	if len(l.addrs) == 0 {
 		return nil, l.failure(noKDC)
 	}
-	reply, err := l.askInTurn(request, patience)
+	reply, err := l.askInTurn(request, nextAfter)
 	if hasCode(err, noResponse) && !l.useUDP {
 		l.useUDP = true
-		return l.askInTurn(request, patience)
+		return l.askInTurn(request, nextAfter)
 	}
 	return reply, err
 }
 
-// askInTurn goes on after a KDC that is sick.
-func (l *kdcList) askInTurn(request []byte, patience time.Duration) ([]byte, error) {
+// askInTurn sends the request to one KDC after another, over either TCP or UDP. It moves on if a KDC is slow,
+// unreachable or unavailable, and stops as soon as a KDC grants or refuses the request.
+func (l *kdcList) askInTurn(request []byte, nextAfter time.Duration) ([]byte, error) {
 	type result struct {
 		index int
 		reply []byte
@@ -110,7 +112,7 @@ func (l *kdcList) askInTurn(request []byte, patience time.Duration) ([]byte, err
 				reply, err := l.roundTrip(ctx, addr, useUDP, request)
 				results <- result{index, reply, err}
 			}(started, l.addrs[started], l.useUDP)
-			next = l.nextTurn(l.addrs[started], patience)
+			next = l.nextTurn(l.addrs[started], nextAfter)
 			started++
 		}
 		select {
@@ -125,8 +127,8 @@ func (l *kdcList) askInTurn(request []byte, patience time.Duration) ([]byte, err
 			case errors.Is(r.err, errNotKerberos):
 				failure = &kdcError{code: notKDC, realm: l.realm, addrs: []string{l.addrs[r.index]}}
 			case isUnsent && failure.code == noResponse:
-				failure.unsent = r.err
-			case !isRefusal, refused.ErrorCode == errorcode.KRB_ERR_RESPONSE_TOO_BIG: // for UDP, and TCP has failed
+				failure.sendErr = r.err
+			case !isRefusal, refused.ErrorCode == errorcode.KRB_ERR_RESPONSE_TOO_BIG: // no usable reply, so try the next KDC
 			case refused.ErrorCode == errorcode.KDC_ERR_SVC_UNAVAILABLE:
 				failure = l.failure(refused.ErrorCode)
 			default:
@@ -141,14 +143,14 @@ func (l *kdcList) askInTurn(request []byte, patience time.Duration) ([]byte, err
 }
 
 // nextTurn returns a channel that fires when the KDC after addr should get the request too, or nil for never.
-func (l *kdcList) nextTurn(addr string, patience time.Duration) <-chan time.Time {
+func (l *kdcList) nextTurn(addr string, nextAfter time.Duration) <-chan time.Time {
 	switch {
-	case patience == oneAtATime:
+	case nextAfter == oneAtATime:
 		return nil
 	case l.isPrimary(addr):
-		return time.After(max(patience, replicaAfter))
+		return time.After(max(nextAfter, replicaAfter))
 	default:
-		return time.After(patience)
+		return time.After(nextAfter)
 	}
 }
 
@@ -175,10 +177,12 @@ func (l *kdcList) roundTrip(ctx context.Context, addr string, useUDP bool, reque
 	if err := conn.SetDeadline(deadline); err != nil {
 		return nil, err
 	}
+
 	reply, err := exchange(conn, request)
 	if err != nil {
 		return nil, err
 	}
+
 	if hasTag(reply, asnAppTag.ASREP) || hasTag(reply, asnAppTag.TGSREP) {
 		return reply, nil
 	}
@@ -189,7 +193,7 @@ func (l *kdcList) roundTrip(ctx context.Context, addr string, useUDP bool, reque
 	return nil, refused
 }
 
-// hasTag reports whether a message begins with the ASN.1 tag of a type.
+// hasTag reports whether a Kerberos message begins with the given ASN.1 application tag, which identifies its type.
 func hasTag(message []byte, tag byte) bool {
 	const constructedApplication = 0x60
 	return len(message) > 0 && message[0] == constructedApplication|tag
@@ -204,7 +208,7 @@ func exchangeOverTCP(conn net.Conn, request []byte) ([]byte, error) {
 	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
 		return nil, err
 	}
-	if size > maxReply { // for example the letters HTTP
+	if size > maxReply { // another protocol, such as "HTTP" read as a length
 		return nil, errNotKerberos
 	}
 	reply := make([]byte, size)

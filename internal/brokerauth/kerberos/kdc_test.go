@@ -26,7 +26,7 @@ func serveTCP(t *testing.T, respond func(request []byte) []byte) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
-	t.Cleanup(offers.Clear) // another test may get the same port
+	t.Cleanup(loginHistories.Clear) // another test may get the same port
 	serve := func(conn net.Conn) {
 		defer conn.Close()
 		var size uint32

@@ -26,7 +26,7 @@ type principal struct{ name, realm string }
 
 func (p principal) String() string { return p.name + "@" + p.realm }
 
-// isPrintable reports whether a message may show a name. In a damaged file, a name can run on into a key.
+// isPrintable reports whether a name is safe to show in a message. In a damaged file, a name can include bytes of a key.
 func isPrintable(name string) bool {
 	const longest = 255 // characters
 	isHidden := func(r rune) bool { return r == utf8.RuneError || !unicode.IsGraphic(r) }
@@ -37,7 +37,8 @@ func (p principal) isValid() bool {
 	return isPrintable(p.name) && isPrintable(p.realm)
 }
 
-// parsePrincipal returns the zero principal for "". The realm may be empty.
+// parsePrincipal parses name@REALM, and uses defaultRealm, which may be empty, if text has no realm. It returns the
+// zero principal for "".
 func parsePrincipal(text, defaultRealm string) principal {
 	if at := strings.LastIndex(text, "@"); at >= 0 {
 		return principal{text[:at], text[at+1:]}
@@ -48,17 +49,19 @@ func parsePrincipal(text, defaultRealm string) principal {
 	return principal{text, defaultRealm}
 }
 
-// accepts reports whether the principal of a file is the one of the settings, which may leave out name or realm.
+// accepts reports whether other, a principal from a keytab or a ticket cache, matches the configured principal p. If p
+// has no name, it accepts every principal, and if p has no realm, it accepts every realm.
 func (p principal) accepts(other principal) bool {
 	return p.name == "" || p.name == other.name && slices.Contains([]string{"", other.realm}, p.realm)
 }
 
-// aesTypes are the types of session keys that work with brokers, best first. RC4 has other tokens (RFC 4757).
+// aesTypes lists the encryption types of session keys that we can use with brokers, best first. RC4 is left out because
+// it needs a different format of GSSAPI tokens (RFC 4757).
 var aesTypes = []int32{
 	etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_SHA1_96, etypeID.AES256_CTS_HMAC_SHA384_192, etypeID.AES128_CTS_HMAC_SHA256_128,
 }
 
-// keys are the newest keys of one principal.
+// keys holds the keytab's entries for one principal, but only those with the highest key version.
 type keys struct {
 	owner   principal
 	version uint32
@@ -75,6 +78,7 @@ func readKeytab(content []byte, wanted principal) (*keys, error) {
 	if err := withoutPanic(func() error { return table.Unmarshal(content) }); err != nil || len(table.Entries) == 0 {
 		return nil, errDamagedKeytab
 	}
+
 	owners := make([]principal, len(table.Entries))
 	for n, e := range table.Entries {
 		owners[n] = principal{strings.Join(e.Principal.Components, "/"), e.Principal.Realm}
@@ -86,8 +90,9 @@ func readKeytab(content []byte, wanted principal) (*keys, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	k := &keys{owner: owner, table: keytab.New()}
-	for n, e := range table.Entries { // the library would choose by the time of an entry
+	for n, e := range table.Entries { // keep the highest key version; gokrb5 would choose by timestamp
 		if owners[n] == owner && e.KVNO > k.version {
 			k.version = e.KVNO
 			k.table.Entries = nil
@@ -110,6 +115,7 @@ func chooseOwner(owners []principal, wanted principal) (principal, error) {
 			last = owner
 		}
 	}
+
 	slices.Sort(all)
 	all = slices.Compact(all)
 	const maxNamed = 5
@@ -123,7 +129,7 @@ func chooseOwner(owners []principal, wanted principal) (principal, error) {
 	}
 }
 
-// withVersion returns the same keys with another version.
+// withVersion returns a copy of the keys that is labeled with another key version.
 func (k *keys) withVersion(version uint32) *keys {
 	other := &keys{owner: k.owner, version: version, table: keytab.New()}
 	for _, e := range k.table.Entries {
@@ -133,7 +139,7 @@ func (k *keys) withVersion(version uint32) *keys {
 	return other
 }
 
-// firstOf returns the key of the first of the types that the keytab has.
+// firstOf returns the key for the first encryption type in keyTypes that the keytab has a key for.
 func (k *keys) firstOf(keyTypes []int32) (key types.EncryptionKey, found bool) {
 	for _, keyType := range keyTypes {
 		for _, e := range k.table.Entries {
@@ -145,7 +151,7 @@ func (k *keys) firstOf(keyTypes []int32) (key types.EncryptionKey, found bool) {
 	return key, false
 }
 
-// typeNames has the names that kadmin and klist use for aesTypes.
+// typeNames maps aesTypes to the names that kadmin and klist use.
 var typeNames = map[int32]string{
 	etypeID.AES256_CTS_HMAC_SHA1_96:    "aes256-cts-hmac-sha1-96",
 	etypeID.AES128_CTS_HMAC_SHA1_96:    "aes128-cts-hmac-sha1-96",
@@ -153,8 +159,8 @@ var typeNames = map[int32]string{
 	etypeID.AES128_CTS_HMAC_SHA256_128: "aes128-cts-hmac-sha256-128",
 }
 
-// keyForKDC is like firstOf, for the types that the KDC uses. There must be at least one. Its error starts no pause,
-// because the KDC has not counted a failed login.
+// keyForKDC is like firstOf, but returns an error if the keytab has none of the encryption types that the KDC uses.
+// keyTypes must not be empty. The error doesn't start a refusalPause, because the KDC has not counted a failed login.
 func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 	key, found := k.firstOf(keyTypes)
 	if found {
@@ -165,8 +171,8 @@ func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 		k.owner, name, keytabSetting)
 }
 
-// types returns the types to offer the KDC. It takes the first one that the principal has, so those of the keytab lead.
-// The others remain for the session key.
+// types returns the encryption types to offer the KDC. The keytab's types come first, because the KDC picks the first
+// type that the principal has a key for. The other AES types follow, because the KDC may use them for the session key.
 func (k *keys) types() []int32 {
 	var own, others []int32
 	for _, t := range append(slices.Clone(aesTypes), etypeID.RC4_HMAC) {

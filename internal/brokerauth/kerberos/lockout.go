@@ -10,45 +10,47 @@ import (
 
 // This file keeps an old keytab from locking the account, which would also lock out its other users.
 
-// refusalPause is how long coordsvc waits before it offers a refused key again. A usual policy locks the account after
-// five failures, and resets the count only after 30 minutes without one. Three instances leave such a gap only if
-// each waits for more than 90 minutes.
+// refusalPause is how long coordsvc waits before it tries a refused key again. A typical policy locks the account after
+// five failed logins, and resets the count only after 30 minutes without a failure. If three instances of coordsvc
+// share the account, they are sure to leave 30 quiet minutes only if each instance waits for more than 90 minutes.
 const refusalPause = 2 * time.Hour
 
-// An offer is the history of one key at the KDCs of its realm.
-type offer struct {
-	mu        sync.Mutex // held during a login, so that the next one knows its result
+// A loginHistory records whether the KDCs have refused a key, and when.
+type loginHistory struct {
+	mu        sync.Mutex // held during a login, so that the next login sees whether the key was refused
 	refusal   error      // nil unless the KDC has refused the key
 	refusedAt time.Time
 }
 
-// offers maps a digest to an *offer. It belongs to the process, because several clusters may use the same key.
-var offers sync.Map
+// loginHistories maps the digest of a key to its *loginHistory. It is global, because several clusters may use the same
+// key.
+var loginHistories sync.Map
 
-// offerOf returns the same offer for equal keys, even if the rest of their keytabs differs.
-func offerOf(k *keys, kdcs []string) *offer {
+// loginHistoryOf returns the history of the keys at the given KDCs. Equal keys share one history, even if they come
+// from different keytabs.
+func loginHistoryOf(k *keys, kdcs []string) *loginHistory {
 	digest := sha256.New()
 	fmt.Fprintln(digest, k.owner, k.version, slices.Sorted(slices.Values(kdcs)))
 	for _, e := range k.table.Entries {
 		digest.Write(e.Key.KeyValue)
 	}
-	found, _ := offers.LoadOrStore(string(digest.Sum(nil)), new(offer))
-	return found.(*offer)
+	found, _ := loginHistories.LoadOrStore(string(digest.Sum(nil)), new(loginHistory))
+	return found.(*loginHistory)
 }
 
 // logIn gets a ticket-granting ticket, unless the KDC has recently refused the keys.
 func (c *conf) logIn(k *keys, q *queries) (*ticket, error) {
-	o := offerOf(k, c.kdcs(k.owner.realm))
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.refusal != nil && time.Since(o.refusedAt) < refusalPause {
-		return nil, o.refusal
+	history := loginHistoryOf(k, c.kdcs(k.owner.realm))
+	history.mu.Lock()
+	defer history.mu.Unlock()
+	if history.refusal != nil && time.Since(history.refusedAt) < refusalPause {
+		return nil, history.refusal
 	}
 	tgt, err := c.kdcsForLogin(k.owner.realm, q).logIn(k)
 	explained := explainLogin(err, k)
 	if refusesKey(err) {
-		o.refusal = explained
-		o.refusedAt = time.Now()
+		history.refusal = explained
+		history.refusedAt = time.Now()
 	}
 	return tgt, explained
 }

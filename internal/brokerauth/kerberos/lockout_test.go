@@ -29,7 +29,7 @@ func TestRefusedKeyDoesNotLockTheAccount(t *testing.T) {
 	clusters.Wait()
 	require.EqualValues(t, 1, failures.Load(), "clusters with the same key share the refusal")
 
-	history := offerOf(client.keytab.Get(), []string{kdc})
+	history := loginHistoryOf(client.keytab.Get(), []string{kdc})
 	history.refusedAt = time.Now().Add(-3 * 30 * time.Minute)
 	logIn(client)
 	require.EqualValues(t, 1, failures.Load(), "three instances must leave 30 minutes without a failure")

@@ -25,7 +25,8 @@ func (l *kdcList) logIn(k *keys) (*ticket, error) {
 	if err != nil {
 		return nil, l.failure(unreadable)
 	}
-	encoded, err := l.askWithProof(&request, k)
+
+	encoded, err := l.askWithPreauth(&request, k)
 	if err != nil {
 		return nil, err
 	}
@@ -33,35 +34,39 @@ func (l *kdcList) logIn(k *keys) (*ticket, error) {
 	if reply.Unmarshal(encoded) != nil {
 		return nil, l.failure(unreadable)
 	}
+
 	if _, err := k.keyForKDC([]int32{reply.EncPart.EType}); err != nil {
 		return nil, err
 	}
-	// Keytabs from ktutil often have the right key, but another version.
+	// Use the key version that the KDC names, because keytabs from ktutil often have the right key under a wrong version.
 	table := k.withVersion(uint32(reply.EncPart.KVNO)).table
 	owner := krbcredentials.New(k.owner.name, k.owner.realm).WithKeytab(table)
 	if _, err := reply.DecryptEncPart(owner); err != nil {
 		return nil, l.failure(wrongKey)
 	}
+
 	if valid, _ := reply.Verify(settings, owner, request); !valid {
 		return nil, l.invalidReply(&reply.KDCRepFields, settings)
 	}
 	return newTicket(k.owner, &reply.KDCRepFields, asked), nil
 }
 
-// askWithProof sends a request, and repeats it with pre-authentication if the KDC demands that.
-func (l *kdcList) askWithProof(request *messages.ASReq, k *keys) ([]byte, error) {
-	send := func(patience time.Duration) ([]byte, error) {
+// askWithPreauth sends a request, and repeats it with pre-authentication if the KDC demands that.
+func (l *kdcList) askWithPreauth(request *messages.ASReq, k *keys) ([]byte, error) {
+	send := func(nextAfter time.Duration) ([]byte, error) {
 		encoded, err := request.Marshal()
 		if err != nil {
 			return nil, l.failure(unreadable)
 		}
-		return l.ask(encoded, patience)
+		return l.ask(encoded, nextAfter)
 	}
+
 	reply, err := send(nextKDCAfter)
 	demand, ok := errors.AsType[*kdcError](err)
 	if !ok || demand.code != errorcode.KDC_ERR_PREAUTH_REQUIRED {
 		return reply, err
 	}
+
 	key, err := k.keyForKDC(acceptedTypes(demand.data, k.types()))
 	if err != nil {
 		return nil, err
@@ -87,10 +92,10 @@ func (k *keys) encryptedTimestamp(key types.EncryptionKey) ([]byte, error) {
 	return encrypted.Marshal()
 }
 
-// acceptedTypes returns the key types that a KDC names in its hints. If it names none, all offered types remain.
+// acceptedTypes returns the encryption types that a KDC lists in its pre-authentication hints, or offered if it lists none.
 func acceptedTypes(hints []byte, offered []int32) (accepted []int32) {
 	var all types.PADataSequence
-	_ = all.Unmarshal(hints) // they are optional
+	_ = all.Unmarshal(hints) // the hints are optional
 	index := slices.IndexFunc(all, func(hint types.PAData) bool { return hint.PADataType == patype.PA_ETYPE_INFO2 })
 	if index < 0 {
 		return offered
@@ -105,7 +110,7 @@ func acceptedTypes(hints []byte, offered []int32) (accepted []int32) {
 	return accepted
 }
 
-// invalidReply returns the error for a reply that we could decrypt, but that the library does not accept.
+// invalidReply returns the error for a reply that we could decrypt, but that gokrb5 does not accept.
 func (l *kdcList) invalidReply(reply *messages.KDCRepFields, settings *krbconfig.Config) error {
 	if time.Since(startOf(reply)).Abs() > settings.LibDefaults.Clockskew {
 		return l.failure(errorcode.KRB_AP_ERR_SKEW)

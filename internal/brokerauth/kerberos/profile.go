@@ -17,25 +17,25 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// A profile has the values of files in the syntax of krb5.conf. The library's own reader refuses or misreads the files
-// of Red Hat and Debian.
+// A profile holds the values from one or more files in the syntax of krb5.conf. We don't use gokrb5's parser, because
+// it rejects or misreads the files that Red Hat and Debian ship.
 type profile struct {
-	values map[string][]string // by pathOf, in the order of the files
+	values map[string][]string // keyed by pathOf(section, blocks..., name), in the order of reading
 
-	reading      []fs.FileInfo // the current file, and those that include it
+	reading      []fs.FileInfo // the file being read and the files that include it, to detect a cycle
 	files, bytes int
 }
 
-// These limits also end includes that multiply.
+// These limits bound the work for a broken or hostile file. maxFiles also stops includes that multiply at each level.
 const (
 	maxFiles = 200
-	maxDepth = 8   // of braces
-	maxName  = 255 // bytes of a section or a block
+	maxDepth = 8   // levels of nested braces
+	maxName  = 255 // bytes in the name of a section or a block
 )
 
 func pathOf(names ...string) string { return strings.Join(names, "\n") }
 
-// first returns the value that counts, or "".
+// first returns the first value of a setting, which is the value that Kerberos uses, or "" if there is none.
 func (p *profile) first(names ...string) string {
 	if values := p.values[pathOf(names...)]; values != nil {
 		return values[0]
@@ -49,6 +49,7 @@ func (p *profile) read(path string) error {
 	if err != nil {
 		return fail(err)
 	}
+
 	info, err := os.Stat(path)
 	p.files++
 	p.bytes += len(content)
@@ -62,14 +63,16 @@ func (p *profile) read(path string) error {
 	case p.bytes > reload.MaxTotalSize:
 		return fail(reload.ErrTooMuch)
 	}
-	// Kerberos takes the bytes as they are, so a comment may have any encoding.
+
+	// Don't require valid UTF-8. Kerberos doesn't either, so a comment in the file may have any encoding.
 	text, err := io.ReadAll(textfile.NewReader(bytes.NewReader(content)))
 	if err != nil || bytes.ContainsRune(text, 0) {
 		return fail(errors.New("is not a text file; give the path of a krb5.conf"))
 	}
+
 	p.reading = append(p.reading, info)
 	defer func() { p.reading = p.reading[:len(p.reading)-1] }()
-	var at place
+	var at position
 	for n, line := range strings.Split(string(text), "\n") {
 		if err := p.readLine(&at, strings.TrimSpace(line), filepath.Dir(path)); err != nil {
 			return fail(fmt.Errorf("line %d: %w", n+1, err))
@@ -78,19 +81,20 @@ func (p *profile) read(path string) error {
 	return nil
 }
 
-// A place is a position in one file.
-type place struct {
-	open []string // the section, and the names before the open braces
-	last string   // a name without a value, whose brace may follow in the next line
+// A position says where the parser is within the sections and blocks of one file.
+type position struct {
+	open []string // the current section, followed by the names of the open blocks
+	last string   // the last name without a value, whose opening brace may be on the next line
 }
 
 var directive = regexp.MustCompile(`^(include|includedir|module)\s+([^=\s].*)$`)
 
-// readLine never quotes the line, because the file may be one with secrets.
-func (p *profile) readLine(at *place, line, dir string) error {
+// readLine parses one line. Its errors never quote the line, because the path may lead to a file with secrets by mistake.
+func (p *profile) readLine(at *position, line, dir string) error {
 	if found := directive.FindStringSubmatch(line); found != nil {
 		return p.include(found[1], found[2], dir)
 	}
+
 	name, value, isRelation := strings.Cut(line, "=")
 	name = strings.TrimRight(name, " \t*")
 	value = strings.TrimSpace(value)
@@ -121,8 +125,8 @@ func (p *profile) readLine(at *place, line, dir string) error {
 	return nil
 }
 
-// readBraces also takes a block in one line, as Java does.
-func (p *profile) readBraces(at *place, name, rest, dir string) error {
+// readBraces opens a block, and parses the rest of the line. Like Java, it accepts a block that closes on the same line.
+func (p *profile) readBraces(at *position, name, rest, dir string) error {
 	at.open = append(at.open, name)
 	inner, closed := strings.CutSuffix(rest, "}")
 	if err := p.readLine(at, strings.TrimSpace(inner), dir); err != nil || !closed {
@@ -131,10 +135,11 @@ func (p *profile) readBraces(at *place, name, rest, dir string) error {
 	return p.readLine(at, "}", dir)
 }
 
-// includedName matches the files of a directory that MIT Kerberos reads.
+// includedName matches the names of the files that MIT Kerberos reads from an includedir.
 var includedName = regexp.MustCompile(`^([A-Za-z0-9_-]+|[^.].*\.conf)$`)
 
-// include skips a missing directory, because people copy Red Hat's file into containers that lack it.
+// include handles an include, includedir or module directive. It ignores a missing includedir, because people copy Red
+// Hat's krb5.conf into containers that don't have the directory.
 func (p *profile) include(kind, path, dir string) error {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(dir, path)
@@ -145,10 +150,12 @@ func (p *profile) include(kind, path, dir string) error {
 	case "module":
 		return errors.New("coordsvc cannot load a module; give a krb5.conf that has the settings themselves")
 	}
+
 	entries, err := os.ReadDir(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("cannot read the directory %s; check that it is one, and its permissions", redact.Path(path))
 	}
+
 	for _, entry := range entries {
 		file := filepath.Join(path, entry.Name())
 		if info, err := os.Stat(file); err != nil || info.IsDir() || !includedName.MatchString(entry.Name()) {

@@ -23,8 +23,8 @@ func (systemResolver) LookupHost(ctx context.Context, host string) ([]string, er
 	return dns.LookupHost(ctx, host)
 }
 
-// queries asks DNS for one fetch of a ticket. A fetch sends several requests to the same KDC, so queries remembers the
-// answers, and a slow name server delays the fetch only once for each name.
+// queries makes the DNS queries for one fetch of a ticket, and caches their results. A fetch sends several requests to
+// the same KDC, so without the cache, a slow name server would delay every one of them.
 type queries struct {
 	resolver resolver
 	watch    *dns.Watch
@@ -33,7 +33,7 @@ type queries struct {
 	records   answers[[]*net.SRV] // by realm
 }
 
-// context returns the context for queries. It never ends, because a fetch outlives the caller that began it.
+// context returns the context for DNS queries. It is never canceled, because a fetch can outlive the caller that began it.
 func (q *queries) context() context.Context { return q.watch.Attach(context.Background()) }
 
 func (q *queries) addressesOf(ctx context.Context, kdc string) ([]string, error) {
@@ -50,7 +50,7 @@ func (q *queries) recordsOf(realm string) ([]*net.SRV, error) {
 	return q.records.get(ctx, realm, func() ([]*net.SRV, error) { return dns.Query(ctx, realm, lookup) })
 }
 
-// answers remembers the results of the queries that were not canceled.
+// answers caches the results of DNS queries by name, including errors. It doesn't keep the result of a canceled query.
 type answers[T any] struct{ byName sync.Map }
 
 type answer[T any] struct {

@@ -17,13 +17,15 @@ import (
 )
 
 const (
-	// trustPrefix begins the name of the principal whose tickets lead into a realm.
+	// trustPrefix begins the name of a realm's ticket-granting service. A ticket for krbtgt/REALM is valid at the KDCs
+	// of REALM.
 	trustPrefix = "krbtgt/"
 	// maxRealms limits the referrals for one ticket, because KDCs may refer to each other.
 	maxRealms = 10
 )
 
-// ticketInRealm first crosses to the realm of the server, if that is another one.
+// ticketInRealm gets a ticket for a server. If the server is in another realm than the client, it first gets a
+// cross-realm ticket-granting ticket for the server's realm.
 func (c *conf) ticketInRealm(server principal, tgt *ticket, q *queries) (*ticket, error) {
 	if own := tgt.owner.realm; server.realm != own {
 		var err error
@@ -38,8 +40,9 @@ func (c *conf) ticketInRealm(server principal, tgt *ticket, q *queries) (*ticket
 	return c.followReferrals(server, tgt, q)
 }
 
-// followReferrals gets a ticket for a server. A KDC that does not have the server may return a ticket for the next
-// realm instead (RFC 6806, section 8). tgt must be valid in server.realm.
+// followReferrals gets a ticket for a server. A KDC that doesn't know the server may refer us to another realm by
+// returning a ticket-granting ticket for that realm (RFC 6806, section 8), and then we ask there. tgt must be valid in
+// server.realm.
 func (c *conf) followReferrals(server principal, tgt *ticket, q *queries) (*ticket, error) {
 	for range maxRealms {
 		t, err := c.kdcsOf(server.realm, q).ticketFor(server.name, tgt)
@@ -64,13 +67,14 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 	settings := krbconfig.New()
 	settings.LibDefaults.DefaultTGSEnctypeIDs = aesTypes
 	name := types.NewPrincipalName(nametype.KRB_NT_SRV_INST, server)
-	if !strings.HasPrefix(server, trustPrefix) { // a KDC refers only if the request allows it, and names a host
+	if !strings.HasPrefix(server, trustPrefix) { // a KDC sends a referral only if the request sets both of these
 		settings.LibDefaults.Canonicalize = true
 		name.NameType = nametype.KRB_NT_SRV_HST
 	}
+
 	asked := time.Now()
 	owner := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, tgt.owner.name)
-	request, err := messages.NewTGSReq(owner, l.realm, settings, tgt.sealed, tgt.key, name, false)
+	request, err := messages.NewTGSReq(owner, l.realm, settings, tgt.encrypted, tgt.key, name, false)
 	if err != nil {
 		return nil, errUnusableTicket
 	}
@@ -78,10 +82,12 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 	if err != nil {
 		return nil, errUnusableTicket
 	}
+
 	encoded, err = l.ask(encoded, nextKDCAfter)
 	if err != nil {
 		return nil, err
 	}
+
 	var reply messages.TGSRep
 	if reply.Unmarshal(encoded) != nil || reply.DecryptEncPart(tgt.key) != nil {
 		return nil, l.failure(unreadable)
@@ -92,8 +98,9 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 	return newTicket(tgt.owner, &reply.KDCRepFields, asked), nil
 }
 
-// sign encodes a request with our own authenticator. The library's one has the realm that issued the ticket instead
-// of the client's realm, which fails in a third realm.
+// sign adds an authenticator to a ticket request, and encodes the request. We build the authenticator ourselves,
+// because gokrb5 puts the realm that issued the ticket in it instead of the client's realm. That fails once referrals
+// reach a third realm.
 func (t *ticket) sign(request messages.TGSReq) ([]byte, error) {
 	body, err := request.ReqBody.Marshal()
 	if err != nil {
@@ -107,7 +114,7 @@ func (t *ticket) sign(request messages.TGSReq) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	proof, err := t.present(types.Checksum{CksumType: cipher.GetHashID(), Checksum: checksum})
+	proof, err := t.apRequest(types.Checksum{CksumType: cipher.GetHashID(), Checksum: checksum})
 	if err != nil {
 		return nil, err
 	}

@@ -13,33 +13,34 @@ import (
 	"github.com/coordsvc/coordsvc/internal/brokerauth/expiry"
 )
 
-// A ticket never changes.
+// A ticket is a Kerberos ticket with its session key. It is immutable, so goroutines can share it.
 type ticket struct {
-	owner  principal
-	server string          // its name without the realm; empty for a ticket from a cache
-	sealed messages.Ticket // only its server can read it
-	key    types.EncryptionKey
-	// These times are on our clock. From due on, the next use fetches a new ticket.
-	due, ends time.Time
+	owner     principal
+	server    string          // the server's principal without the realm; empty for a ticket from a ticket cache
+	encrypted messages.Ticket // only the server can decrypt it
+	key       types.EncryptionKey
+	// Both times are on our clock, not the KDC's. The first use after refreshAt starts the fetch of a new ticket.
+	refreshAt, expires time.Time
 }
 
 func newTicket(owner principal, reply *messages.KDCRepFields, asked time.Time) *ticket {
 	part := &reply.DecryptedEncPart
 	lifetime := part.EndTime.Sub(startOf(reply)) - time.Second // the KDC counts whole seconds
 	return &ticket{
-		owner: owner, server: part.SName.PrincipalNameString(), sealed: reply.Ticket, key: part.Key,
-		due: asked.Add(lifetime * 4 / 5), ends: asked.Add(lifetime * 19 / 20),
+		owner: owner, server: part.SName.PrincipalNameString(), encrypted: reply.Ticket, key: part.Key,
+		refreshAt: asked.Add(lifetime * 4 / 5), expires: asked.Add(lifetime * 19 / 20),
 	}
 }
 
-// present returns an AP-REQ, which has the ticket and proves that we know its key (RFC 4120, section 3.2).
-func (t *ticket) present(checksum types.Checksum) ([]byte, error) {
+// apRequest returns an AP-REQ message, which contains the ticket and proves that we know its session key (RFC 4120,
+// section 3.2).
+func (t *ticket) apRequest(checksum types.Checksum) ([]byte, error) {
 	authenticator, err := types.NewAuthenticator(t.owner.realm, types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, t.owner.name))
 	if err != nil {
 		return nil, err
 	}
 	authenticator.Cksum = checksum
-	request, err := messages.NewAPReq(t.sealed, t.key, authenticator)
+	request, err := messages.NewAPReq(t.encrypted, t.key, authenticator)
 	if err != nil {
 		return nil, err
 	}
@@ -54,8 +55,8 @@ func startOf(reply *messages.KDCRepFields) time.Time {
 	return reply.DecryptedEncPart.AuthTime
 }
 
-// tickets keeps tickets until they end. It never renews one, because the library cannot recover from a renewal that
-// comes too late.
+// tickets caches tickets until they expire. It fetches a new ticket instead of renewing the old one, because gokrb5
+// cannot recover from a renewal that comes too late.
 type tickets struct {
 	logger *slog.Logger
 
@@ -79,8 +80,8 @@ type fetch struct {
 	err    error
 }
 
-// get returns a ticket that has not ended. Concurrent callers share one call of request, which goes on after ctx has
-// ended. While the old ticket lasts, nobody waits for the KDC.
+// get returns a ticket that has not expired, and calls request if it needs a new ticket. Concurrent callers share one
+// call of request, which continues after ctx has ended. While the old ticket is valid, get returns it without waiting.
 func (t *tickets) get(ctx context.Context, id slotID, request func() (*ticket, error)) (*ticket, error) {
 	old, f := t.begin(id, request)
 	if old != nil {
@@ -94,7 +95,8 @@ func (t *tickets) get(ctx context.Context, id slotID, request func() (*ticket, e
 	}
 }
 
-// begin returns a ticket that lasts, or else the fetch to wait for.
+// begin returns the cached ticket if it is still valid, and the fetch in progress, if any. It starts a fetch if the
+// ticket is missing or due for a refresh.
 func (t *tickets) begin(id slotID, request func() (*ticket, error)) (*ticket, *fetch) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -103,10 +105,10 @@ func (t *tickets) begin(id slotID, request func() (*ticket, error)) (*ticket, *f
 		s = new(slot)
 		t.slots[id] = s
 	}
-	if s.ticket != nil && expiry.HasPassed(s.ticket.ends) {
+	if s.ticket != nil && expiry.HasPassed(s.ticket.expires) {
 		s.ticket = nil
 	}
-	isDue := s.ticket == nil || expiry.HasPassed(s.ticket.due)
+	isDue := s.ticket == nil || expiry.HasPassed(s.ticket.refreshAt)
 	if isDue && s.fetch == nil {
 		s.fetch = &fetch{done: make(chan struct{})}
 		go t.run(id, s, s.fetch, request)
@@ -126,7 +128,7 @@ func (t *tickets) run(id slotID, s *slot, f *fetch, request func() (*ticket, err
 	if f.err == nil {
 		s.ticket = f.ticket
 	}
-	if f.err != nil && s.ticket != nil { // no caller sees the error
+	if f.err != nil && s.ticket != nil { // log the error, because callers get the old ticket and never see it
 		t.logger.Warn("cannot get a new Kerberos ticket, so the old one stays in use until it expires", "error", f.err)
 	}
 	if s.ticket == nil {

@@ -28,8 +28,8 @@ func TestTicketExpiresByEitherClock(t *testing.T) {
 			require.NoError(t, err)
 
 			ticketAfter := func(d time.Duration) *ticket {
-				first.due = after(t, first.due, d)
-				first.ends = after(t, first.ends, d)
+				first.refreshAt = after(t, first.refreshAt, d)
+				first.expires = after(t, first.expires, d)
 
 				got, err := cache.get(t.Context(), slotID{}, issue)
 				require.NoError(t, err)
