@@ -29,13 +29,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
-// source finds credentials where AWS's own tools do: in the environment, in the settings files of the AWS CLI, and from
-// the services that give containers and machines a role.
+// source finds credentials where AWS's own tools do: in the environment, in the AWS CLI's config files, and at the
+// services that give containers and machines an IAM role.
 type source struct {
 	settings config.KafkaAWS
 	secrets  RoleSecrets
 	logger   *slog.Logger
-	lastURL  atomic.Pointer[url.URL] // of the last request to AWS
+	lastURL  atomic.Pointer[url.URL] // the URL of the last request to AWS, for error messages
 	backoff  outage.Backoff
 
 	mu     sync.Mutex // held only to read files, never during a request
@@ -43,15 +43,15 @@ type source struct {
 	cfg    *aws.Config // nil before the first load
 }
 
-// inputs are what a configuration depends on and what can change.
+// inputs holds the things that can change the SDK's configuration at run time. If they change, config loads it again.
 type inputs struct {
 	region string
 	files  [2]fileVersion
 }
 
-// config returns the configuration of the SDK. Its credentials are cached for all connections, and renewed before they
-// expire. But keys in a file have no expiry, so config reads the files again if they have changed. The first region that
-// is not empty becomes the default region.
+// config returns the SDK's configuration. The SDK caches the credentials in it for all connections, and renews them
+// before they expire. Access keys from a file never expire, so config loads the configuration again if the files have
+// changed. The first non-empty region that config is called with becomes the default region.
 func (s *source) config(ctx context.Context, region string) (*aws.Config, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,15 +73,17 @@ func (s *source) config(ctx context.Context, region string) (*aws.Config, error)
 	return s.cfg, nil
 }
 
-// requestTimeout limits each request to AWS. The SDK has no limit, and all connections wait for the same request.
+// requestTimeout limits each request to AWS. The SDK has no timeout of its own, and a request that hangs would block
+// all new connections, because they share it.
 const requestTimeout = 10 * time.Second
 
 func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 	if err := checkSizes(); err != nil {
 		return nil, s.explainLoad(err)
 	}
-	// Without a session name, the SDK chooses another one for each renewal. But brokers do not let a connection change it
-	// when it re-authenticates.
+
+	// Always set a role session name. Otherwise the SDK would pick a new name for each renewal, and brokers don't let a
+	// connection change its session name when it re-authenticates.
 	name := func(given string) string { return cmp.Or(given, s.settings.RoleSessionName, "coordsvc") }
 	cfg, err := awsconfig.LoadDefaultConfig(ctx,
 		awsconfig.WithDefaultRegion(region),
@@ -100,6 +102,7 @@ func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 	if err != nil {
 		return nil, s.explainLoad(err)
 	}
+
 	if s.settings.RoleARN != "" {
 		role := stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg, s.forRole), s.settings.RoleARN, func(o *stscreds.AssumeRoleOptions) {
 			o.RoleSessionName = name("")
@@ -112,7 +115,8 @@ func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 	return &cfg, nil
 }
 
-// useProxy also notes the URL of each request, because the SDK's error for a timeout has none.
+// useProxy makes the transport use the proxy from the environment. It also records the URL of each request, because the
+// SDK's error for a timeout doesn't include the URL.
 func (s *source) useProxy(transport *http.Transport) {
 	envproxy.Use(transport)
 	transport.Proxy = func(request *http.Request) (*url.URL, error) {
@@ -121,7 +125,7 @@ func (s *source) useProxy(transport *http.Transport) {
 	}
 }
 
-// route names the proxy of the last request, or returns "".
+// route returns words for an error message that name the proxy of the last request, or "" if no proxy was used.
 func (s *source) route() string {
 	if last := s.lastURL.Load(); last != nil {
 		return envproxy.Route(last.String())
@@ -129,7 +133,7 @@ func (s *source) route() string {
 	return ""
 }
 
-// forRole applies the settings for the request that assumes the role.
+// forRole sets the region and the access key for the STS request that assumes the role, if the settings specify them.
 func (s *source) forRole(o *sts.Options) {
 	o.Region = cmp.Or(s.settings.STSRegion, o.Region)
 	if s.settings.RoleAccessKeyID != "" {
@@ -140,7 +144,7 @@ func (s *source) forRole(o *sts.Options) {
 	}
 }
 
-// explainLoad returns an error that names the setting to correct.
+// explainLoad turns a failure to load the SDK's configuration into an error that names the setting to correct.
 func (s *source) explainLoad(err error) error {
 	setting := "kafka.sasl.mechanism"
 	if s.settings.Profile != "" {
@@ -177,10 +181,10 @@ func (s *source) retrieve(ctx context.Context, provider aws.CredentialsProvider)
 	return credentials, nil
 }
 
-// ErrOutage is in the errors that say that AWS is unreachable or overloaded.
+// ErrOutage is wrapped by the errors which mean that AWS is unreachable or overloaded.
 var ErrOutage = errors.New("cannot issue credentials right now")
 
-// isOutage reports whether AWS may issue the credentials later.
+// isOutage reports whether err is a temporary failure, so that AWS may issue the credentials later.
 func isOutage(err error) bool {
 	var response interface{ HTTPStatusCode() int }
 	var refused smithy.APIError
@@ -190,17 +194,17 @@ func isOutage(err error) bool {
 		return false
 	case errors.As(err, &response) && outage.InStatus(response.HTTPStatusCode()):
 		return true
-	case errors.As(err, &refused): // STS sends these with the status 400
+	case errors.As(err, &refused): // STS reports these temporary errors with status 400
 		_, throttled := retry.DefaultThrottleErrorCodes[refused.ErrorCode()]
 		return throttled || refused.ErrorCode() == "IDPCommunicationError"
-	case errors.As(err, &request) && request.Service() == imds.ServiceID: // most machines have no such service
+	case errors.As(err, &request) && request.Service() == imds.ServiceID: // most machines have no EC2 metadata service
 		return false
 	default:
 		return outage.InNetwork(err)
 	}
 }
 
-// explainOutage names the endpoint.
+// explainOutage returns an error that wraps ErrOutage, and names the AWS endpoint that has failed.
 func (s *source) explainOutage(err error) error {
 	endpoint := "AWS"
 	if last := s.lastURL.Load(); last != nil {
@@ -215,7 +219,7 @@ func (s *source) explainOutage(err error) error {
 	return fmt.Errorf("%s %w: %w", endpoint, ErrOutage, err)
 }
 
-// explain puts the cause and the fix before the text of the SDK.
+// explain prefixes an error from the SDK with its likely cause and the fix.
 func explain(err error, route string) error {
 	var process *processcreds.ProviderError
 	var refused smithy.APIError
@@ -234,7 +238,8 @@ func explain(err error, route string) error {
 	}
 }
 
-// innermost returns the first cause. The errors around it may contain the output of the process, and so the secret.
+// innermost returns the root cause of err. The errors that wrap it may quote the output of credential_process, which
+// contains the secret key.
 func innermost(err error) error {
 	for next := errors.Unwrap(err); next != nil; next = errors.Unwrap(err) {
 		err = next

@@ -9,7 +9,7 @@ import (
 	awsconfig "github.com/aws/aws-sdk-go-v2/config"
 )
 
-// settingsFiles returns the paths of the settings files that the SDK reads.
+// settingsFiles returns the paths of the AWS config file and the AWS credentials file, which the SDK reads.
 func settingsFiles() [2]string {
 	return [2]string{
 		cmp.Or(os.Getenv("AWS_CONFIG_FILE"), awsconfig.DefaultSharedConfigFilename()),
@@ -32,7 +32,7 @@ func versions() [2]fileVersion {
 	return all
 }
 
-// maxFileSize has room for more than 10,000 profiles.
+// maxFileSize limits each file that the SDK reads, in bytes. It is enough for more than 10,000 profiles.
 const maxFileSize = 4 << 20
 
 // checkSizes refuses huge files, because the SDK reads each file into memory without a limit.
@@ -48,7 +48,9 @@ func checkSizes() error {
 	return nil
 }
 
-// tooLarge counts the bytes, because a device has no size. It leaves pipes and all errors to the SDK.
+// tooLarge reports whether a file exceeds maxFileSize. It reads the file to find out, because a device such as
+// /dev/zero reports no size. It returns false for a pipe and for a file that it can't read, and leaves those to the
+// SDK.
 func tooLarge(path string) bool {
 	if info, err := os.Stat(path); err != nil || info.Mode()&os.ModeNamedPipe != 0 {
 		return false

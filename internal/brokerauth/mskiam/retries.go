@@ -19,11 +19,11 @@ type finalError struct {
 
 func (e *finalError) Unwrap() error { return e.error }
 
-// RetryableError is how the SDK asks whether it may repeat the request.
+// RetryableError tells the SDK not to retry the request.
 func (*finalError) RetryableError() bool { return false }
 
-// limitRetries lets the SDK repeat a request only at the start of an outage, and only if the response has no
-// Retry-After header, which the SDK ignores. After that, the backoff decides when to try again.
+// limitRetries adds middleware that stops the SDK's own retries in two cases: if an outage is already known, and if the
+// response has a Retry-After header, which the SDK would ignore. In both cases, s.backoff decides when to try again.
 func (s *source) limitRetries(stack *middleware.Stack) error {
 	limit := func(ctx context.Context, in middleware.DeserializeInput, next middleware.DeserializeHandler) (middleware.DeserializeOutput, middleware.Metadata, error) {
 		out, metadata, err := next.HandleDeserialize(ctx, in)

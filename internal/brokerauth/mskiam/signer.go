@@ -19,21 +19,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// Signer signs messages for brokers. It is safe for concurrent use.
+// A Signer creates the signed messages that authenticate connections to MSK brokers. It is safe for concurrent use.
 type Signer struct {
-	region      string // empty: that of the broker, or of the environment
+	region      string // if empty, the region comes from the broker's host name, or else from the AWS configuration
 	credentials *source
 }
 
-// RoleSecrets returns the secrets of kafka.sasl.aws.role-access-key-id. The session token may be empty.
+// RoleSecrets returns the secret key and the session token that go with kafka.sasl.aws.role-access-key-id. The session
+// token may be empty.
 type RoleSecrets func() (secretKey, sessionToken string)
 
-// New returns a Signer. It reads AWS's settings files, but requests no credentials yet.
+// New returns a Signer. It reads the AWS config files, but doesn't request credentials yet.
 func New(settings config.KafkaAWS, logger *slog.Logger) (*Signer, error) {
 	return NewWithSecrets(settings, nil, logger)
 }
 
-// NewWithSecrets is like New, for settings that may have a RoleAccessKeyID.
+// NewWithSecrets is like New, but also takes the secrets that are needed if settings.RoleAccessKeyID is set.
 func NewWithSecrets(settings config.KafkaAWS, secrets RoleSecrets, logger *slog.Logger) (*Signer, error) {
 	s := &Signer{region: settings.Region, credentials: &source{settings: settings, secrets: secrets, logger: logger}}
 	if _, err := s.credentials.config(context.Background(), settings.Region); err != nil {
@@ -81,7 +82,8 @@ const (
 	emptyPayload = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 )
 
-// sign returns the query of a presigned URL as JSON, with names in lower case.
+// sign builds the AWS_MSK_IAM message, which is a JSON object with the query parameters of a presigned URL. The
+// parameter names are in lower case.
 func sign(ctx context.Context, credentials aws.Credentials, host, region string) (string, error) {
 	query := url.Values{"Action": {service + ":Connect"}, "X-Amz-Expires": {validSeconds}}
 	request := &http.Request{

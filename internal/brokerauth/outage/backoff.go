@@ -13,7 +13,7 @@ const (
 	// The pause after a failure doubles from minPause to maxPause.
 	minPause = time.Second
 	maxPause = 10 * time.Second
-	// maxRetryAfter limits the pause that a service can ask for, because coordsvc can't notice a recovery during it.
+	// maxRetryAfter limits the pause that a service can ask for, because coordsvc can't notice a recovery while it pauses.
 	maxRetryAfter = 2 * time.Minute
 )
 
@@ -21,12 +21,12 @@ const (
 // value is ready, and it is safe for concurrent use.
 type Backoff struct {
 	mu    sync.Mutex
-	err   error         // of the last attempt; nil outside an outage
-	pause time.Duration // without regard to Retry-After
+	err   error         // why the last attempt failed; nil outside an outage
+	pause time.Duration // the length of the last pause, not counting any extension by Retry-After
 	until time.Time
 }
 
-// Err returns the last error during a pause, and nil if the service may get a request.
+// Err returns the last error while a pause lasts, and nil if the caller may send a request to the service.
 func (b *Backoff) Err() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -43,12 +43,13 @@ func (b *Backoff) InOutage() bool {
 	return b.err != nil
 }
 
-// Fail starts a pause of at least retryAfter, which comes from [RetryAfter]. It returns the error to report.
+// Fail records a failed attempt, and starts a pause that lasts at least retryAfter (see [RetryAfter]). It returns err,
+// with a note if retryAfter has made the pause longer.
 func (b *Backoff) Fail(err error, retryAfter time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := time.Now()
-	if !now.Before(b.until) { // concurrent attempts count as one
+	if !now.Before(b.until) { // attempts that fail during a pause don't double it again
 		b.pause = min(max(2*b.pause, minPause), maxPause)
 		b.until = now.Add(b.pause)
 	}
@@ -71,7 +72,8 @@ func (b *Backoff) Reset() {
 	b.until = time.Time{}
 }
 
-// RetryAfter returns the pause that a response asks for, up to a limit, or 0 (RFC 9110, section 10.2.3).
+// RetryAfter returns the pause that a response's Retry-After header asks for (RFC 9110, section 10.2.3), up to
+// maxRetryAfter. It returns 0 if the header is missing or invalid.
 func RetryAfter(header http.Header) time.Duration {
 	value := header.Get("Retry-After")
 	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {

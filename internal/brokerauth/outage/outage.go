@@ -1,5 +1,6 @@
-// Package outage tells the outage of a service that issues credentials from a refusal or a wrong setting, and spaces
-// out the requests while the outage lasts.
+// Package outage handles outages of the services that issue credentials: a token endpoint, AWS or a KDC. An outage is a
+// temporary failure, as opposed to a refusal or a wrong setting. The package recognizes outages, and spaces out the
+// requests while an outage lasts.
 package outage
 
 import (
@@ -12,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
-// InStatus reports whether an HTTP status says that the same request may succeed later.
+// InStatus reports whether an HTTP status indicates an outage, which means that the same request may succeed later.
 func InStatus(status int) bool {
 	if status == http.StatusNotImplemented {
 		return false
@@ -20,13 +21,14 @@ func InStatus(status int) bool {
 	return status >= http.StatusInternalServerError || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
 }
 
-// InNetwork reports whether a request got no response for a cause that may pass. Failures of TLS last.
+// InNetwork reports whether err is a network failure that may be temporary, such as a timeout or a refused connection.
+// TLS failures don't count, because they don't go away by themselves.
 func InNetwork(err error) bool {
 	if proxy := envproxy.Fault(err); proxy != nil {
 		return !proxy.Lasting
 	}
 	if failed, ok := errors.AsType[*net.OpError](err); ok {
-		return failed.Op == "dial" || failed.Op == "read" || failed.Op == "write" // TLS alerts have other names
+		return failed.Op == "dial" || failed.Op == "read" || failed.Op == "write" // a TLS alert has a different Op
 	}
 	var slow net.Error
 	timedOut := errors.Is(err, context.DeadlineExceeded) || errors.As(err, &slow) && slow.Timeout()
