@@ -1,8 +1,16 @@
 // Package brokerauth provides TLS and SASL for connections to brokers, as the settings
 // kafka.tls.* and kafka.sasl.* describe them.
 //
-// It reads all files at the start, so that a mistake names the setting and the file. Each new
-// connection reads them again: to replace a certificate, a password or a token, replace the
-// file. If a changed file cannot be used, the last good version stays in use, and the error is
-// logged once.
+// The package reads all files at startup, so that a mistake is reported at once, with the setting and the file. Each
+// new connection reads the files again, so you replace a certificate, a password or a token by replacing its file. If a
+// changed file cannot be used, the last good version stays in use, and the error is logged once.
+//
+// The package uses these terms:
+//
+//   - The properties file is the config file of a Kafka client that kafka.properties-file names. It can contain secrets
+//     and certificates, and the passwords of keystores.
+//   - A grant is the way of logging in at an OAuth token endpoint: with a refresh token, as a user, or as the client
+//     itself.
+//   - The authentication style says where a request to the token endpoint carries the client's id and secret: in the
+//     Authorization header or in the body.
 package brokerauth

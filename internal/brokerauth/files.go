@@ -16,19 +16,18 @@ import (
 
 const propertiesSetting = "kafka.properties-file"
 
-// contents has the contents of files by their settings.
+// contents holds what loadReloadable has read: the content of each file, keyed by the setting that names the file.
 type contents struct {
 	bySetting map[string][]byte
-	// client is the settings file of a Kafka client, which has passwords for the other files. It
-	// is nil if there is none.
+	// client is the parsed properties file, which holds the passwords for the other files. It is nil if there is none.
 	client *clientfile.File
 }
 
-// follow makes a value from files, and returns a function that reads them again and returns the
-// current value. If they cannot be used then, the function returns the last good value.
+// loadReloadable reads the files, and builds a value from them with parse. It returns a function that reads the files
+// again and returns the current value, or the last good value if the files have become unusable.
 //
-// A secret or a certificate in the settings file of a Kafka client has the path of that file.
-func follow[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
+// If an entry of files has the path of the properties file, it stands for a secret or a certificate inside that file.
+func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
 	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
 	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })
 	onDisk := slices.DeleteFunc(slices.Clone(files), inClient)
@@ -36,6 +35,7 @@ func follow[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger
 	if len(files) > 0 && kafka.PropertiesFile != "" && kafka.Properties == nil {
 		watched = append(slices.Clip(onDisk), reload.File{Setting: propertiesSetting, Path: kafka.PropertiesFile})
 	}
+
 	value, err := reload.Load(watched, func(read [][]byte) (*T, error) {
 		found := contents{bySetting: make(map[string][]byte, len(files)), client: kafka.Properties}
 		for i, file := range watched {
@@ -48,6 +48,7 @@ func follow[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger
 				return nil, &reload.Error{File: file, Err: mistakes[0]}
 			}
 		}
+
 		for _, file := range files {
 			if inClient(file) {
 				found.bySetting[file.Setting] = []byte(found.client.Text(file.Setting))
@@ -58,18 +59,19 @@ func follow[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger
 	if err != nil {
 		return nil, err
 	}
+
 	return func() *T {
 		reload.Refresh(value, logger)
 		return value.Get()
 	}, nil
 }
 
-// secretFile is a file with a secret.
+// secretFile describes a file that contains a password or a token.
 type secretFile struct {
 	reload.File
 
 	read func(content []byte) (string, error)
-	// The secret belongs to owner, the value of ownerSetting, such as a user name.
+	// owner is who the secret belongs to, such as a user name, and ownerSetting is the setting that names the owner.
 	ownerSetting, owner string
 }
 
@@ -81,17 +83,17 @@ func tokenIn(setting, path string) secretFile {
 	return secretFile{File: reload.File{Setting: setting, Path: path}, read: textfile.Token}
 }
 
-// secret returns a function that returns the current secret in the file. Without a path, the
-// function returns fixed.
+// secret returns a function that returns the current secret in the file. If f has no path, the function returns fixed.
 func (f secretFile) secret(kafka *config.Kafka, fixed string, logger *slog.Logger) (func() string, error) {
 	if f.Path == "" {
 		return func() string { return fixed }, nil
 	}
+
 	inClient := f.Path == kafka.PropertiesFile
 	if !inClient {
-		kafka = new(config.Kafka) // a mistake in the client's file does not concern this one
+		kafka = new(config.Kafka) // so that a mistake in the properties file doesn't keep this file from reloading
 	}
-	current, err := follow(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {
+	current, err := loadReloadable(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {
 		if inClient && found.client.Value(f.ownerSetting) != f.owner {
 			return nil, &reload.Error{File: f.File, Err: fmt.Errorf("the file now has a different %s; restart coordsvc to use it", f.ownerSetting)}
 		}
@@ -104,14 +106,15 @@ func (f secretFile) secret(kafka *config.Kafka, fixed string, logger *slog.Logge
 	if err != nil {
 		return nil, err
 	}
+
 	return func() string { return *current() }, nil
 }
 
 // hashedName matches the names that OpenSSL gives to certificates in a directory (openssl rehash).
 var hashedName = regexp.MustCompile(`^[0-9a-f]{8}\.[0-9]+$`)
 
-// caFiles returns the certificates in a directory of OpenSSL, which librdkafka accepts as a CA
-// file. It returns any other file as it is.
+// caFiles expands an OpenSSL certificate directory, which librdkafka accepts in place of a CA file, into the
+// certificate files in it. If file is not such a directory, caFiles returns just file.
 func caFiles(file reload.File) []reload.File {
 	entries, _ := os.ReadDir(file.Path) // package reload reports what is wrong with the path
 	var found []reload.File

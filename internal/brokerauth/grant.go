@@ -7,11 +7,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// grant says who logs in at the token endpoint: the owner of a refresh token (RFC 6749, section 6),
-// a user (section 4.3), or the client itself (section 4.4).
+// A grant holds the credentials for logging in at the token endpoint: as the owner of a refresh token (RFC 6749,
+// section 6), as a user (section 4.3), or as the client itself (section 4.4).
 type grant struct {
 	settings *config.KafkaOAuth
-	// These return the current secrets, or "" if the settings have none.
+	// Each of these functions returns the current secret, or "" if that secret is not configured.
 	clientSecret, assertion, password, refreshToken func() string
 }
 
@@ -33,12 +33,12 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 			return nil, err
 		}
 	}
-	g.sharedRefreshToken() // keeps the token for g if the files of the other grants change
+	g.sharedRefreshToken() // registers g now, so that the shared token survives if other grants' files change
 	return g, nil
 }
 
-// form returns the parameters of the next request, except the id and the secret of the client and
-// the scope. secrets are the values that no error may contain.
+// form returns the parameters of the next token request, apart from the client id, the client secret and the scope. It
+// also returns the secrets among the parameters, which must not appear in any error.
 func (g *grant) form(refreshToken string) (form url.Values, secrets []string) {
 	form = url.Values{}
 	switch {

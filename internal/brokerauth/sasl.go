@@ -12,12 +12,13 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// SASL returns how connections authenticate, or nil if they do not.
+// SASL returns the SASL configuration for connections to the brokers, or nil if no mechanism is set.
 func SASL(kafka config.Kafka, logger *slog.Logger) (*pool.SASL, error) {
 	settings := kafka.SASL
 	if settings.Mechanism == "" {
 		return nil, nil
 	}
+
 	if settings.Mechanism == pool.MechanismAWSMSKIAM {
 		signer, err := newSigner(&kafka, logger)
 		if err != nil {
@@ -32,6 +33,7 @@ func SASL(kafka config.Kafka, logger *slog.Logger) (*pool.SASL, error) {
 		}
 		return &pool.SASL{Mechanism: settings.Mechanism, Kerberos: client.Begin}, nil
 	}
+
 	credential, err := credentialOf(&kafka, logger)
 	if err != nil {
 		return nil, err
@@ -40,6 +42,7 @@ func SASL(kafka config.Kafka, logger *slog.Logger) (*pool.SASL, error) {
 		logger.Warn("the SASL credentials are sent unencrypted; use one of the brokers' TLS listeners, with kafka.tls.enabled or SASL_SSL:// in kafka.brokers",
 			"mechanism", settings.Mechanism)
 	}
+
 	return &pool.SASL{
 		Mechanism: settings.Mechanism, Username: settings.Username,
 		Credential: credential, Extensions: extensions(settings.OAuth.Extensions),
@@ -81,7 +84,7 @@ func credentialOf(kafka *config.Kafka, logger *slog.Logger) (credential, error) 
 	return func(context.Context) (string, error) { return secret(), nil }, nil
 }
 
-// signWith returns the function Sign of [pool.SASL].
+// signWith adapts a signer to the Sign field of [pool.SASL]. It reports an AWS outage as a [pool.LoginOutageError].
 func signWith(signer *mskiam.Signer) func(context.Context, string) (string, error) {
 	return func(ctx context.Context, host string) (string, error) {
 		message, err := signer.Message(ctx, host)

@@ -12,8 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
-// This file opens stores of Java and decrypts keys, with the passwords in the settings file of a
-// Kafka client.
+// This file opens Java keystores and truststores, and decrypts private keys, using the passwords in the properties file.
 
 // roots returns the CAs in a file, for the brokers or for the token endpoint.
 func (c contents) roots(file reload.File, logger *slog.Logger) (*x509.CertPool, error) {
@@ -31,8 +30,8 @@ func (c contents) roots(file reload.File, logger *slog.Logger) (*x509.CertPool, 
 	return pemfile.Pool(file, content, logger)
 }
 
-// certificates returns the client certificates with their keys. A store may have several. The
-// handshake then uses the first one whose CA the broker accepts.
+// certificates returns the client certificates with their private keys. If a keystore holds several certificates, the
+// TLS handshake uses the first one whose CA the broker accepts.
 func (c contents) certificates(cert, key reload.File) ([]tls.Certificate, error) {
 	keys, err := c.keyPairs(key)
 	if err != nil {
@@ -44,6 +43,7 @@ func (c contents) certificates(cert, key reload.File) ([]tls.Certificate, error)
 			return nil, err
 		}
 	}
+
 	var found []tls.Certificate
 	for i := range min(len(keys), len(chains)) {
 		var pair tls.Certificate
@@ -57,8 +57,8 @@ func (c contents) certificates(cert, key reload.File) ([]tls.Certificate, error)
 	return found, nil
 }
 
-// keyPairs returns the content of a file with a certificate or a key in PEM format, and for a
-// store one text for each key.
+// keyPairs returns the content of a certificate file or a key file as PEM, decrypted if necessary. The result has one
+// entry for a PEM file, and one entry per private key for a keystore.
 func (c contents) keyPairs(file reload.File) ([][]byte, error) {
 	content := c.bySetting[file.Setting]
 	found := [][]byte{content}

@@ -26,9 +26,10 @@ func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
 	if !settings.Enabled {
 		return nil, nil
 	}
+
 	ca, crl := reload.File{Setting: caFile, Path: settings.CAFile}, reload.File{Setting: crlFile, Path: settings.CRLFile}
 	cert, key := reload.File{Setting: certFile, Path: settings.CertFile}, reload.File{Setting: keyFile, Path: settings.KeyFile}
-	current, err := follow(&kafka, append(caFiles(ca), cert, key, crl), logger, func(found contents) (cfg *tls.Config, err error) {
+	current, err := loadReloadable(&kafka, append(caFiles(ca), cert, key, crl), logger, func(found contents) (cfg *tls.Config, err error) {
 		version := versions[settings.Version]
 		cfg = &tls.Config{ServerName: settings.ServerName, MinVersion: version, MaxVersion: version} // the default is TLS 1.2
 		if ca.Path != "" {
@@ -41,6 +42,7 @@ func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
 				return nil, err
 			}
 		}
+
 		var revoked pemfile.CRLs
 		if crl.Path != "" {
 			if revoked, err = pemfile.ReadCRLs(found.bySetting[crlFile]); err != nil {
@@ -53,6 +55,7 @@ func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	switch {
 	case settings.InsecureSkipVerify:
 		logger.Warn("the brokers' certificates are not checked (kafka.tls.insecure-skip-verify); an attacker on the network can pose as a broker")
@@ -62,16 +65,18 @@ func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
 	return current, nil
 }
 
-// versions has the values of kafka.tls.version.
+// versions maps the values of kafka.tls.version to the constants of package tls.
 var versions = map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13}
 
-// verifyBrokers sets the checks of the brokers' certificates. Package tls knows no revoked
-// certificates, and can skip the check of the host name only together with that of the chain.
+// verifyBrokers configures how cfg verifies the brokers' certificates. It adds a check of its own where package tls
+// falls short: that package doesn't check revocation lists, and can't skip the host name check without skipping the
+// chain too.
 func verifyBrokers(cfg *tls.Config, settings *config.KafkaTLS, revoked pemfile.CRLs) {
 	cfg.InsecureSkipVerify = settings.InsecureSkipVerify || settings.SkipHostNameCheck // the function TLS logs a warning about this
 	if settings.InsecureSkipVerify || !settings.SkipHostNameCheck && revoked == nil {
 		return
 	}
+
 	roots := cfg.RootCAs
 	cfg.VerifyConnection = func(state tls.ConnectionState) (err error) {
 		chains := state.VerifiedChains
@@ -80,6 +85,7 @@ func verifyBrokers(cfg *tls.Config, settings *config.KafkaTLS, revoked pemfile.C
 				return err
 			}
 		}
+
 		if revoked == nil {
 			return nil
 		}

@@ -27,22 +27,23 @@ import (
 )
 
 const (
-	// fetchTimeout limits a fetch from the token endpoint, without its waits for DNS.
+	// fetchTimeout limits a fetch from the token endpoint, not counting the time that it waits for DNS.
 	fetchTimeout = 10 * time.Second
-	// refreshTimeout replaces fetchTimeout for a refresh token. The response may have the only valid one.
+	// refreshTimeout replaces fetchTimeout if the request uses a refresh token. It is longer because the response may
+	// contain the only refresh token that is still valid, which would be lost if we gave up.
 	refreshTimeout = time.Minute
 )
 
 const oauthCAFile = "kafka.sasl.oauth.ca-file"
 
-// tokenEndpoint requests tokens. One goroutine may use it at a time.
+// tokenEndpoint requests access tokens from an OAuth server. It is not safe for concurrent use.
 type tokenEndpoint struct {
 	settings   *config.KafkaOAuth
 	grant      *grant
 	lookupHost dns.LookupFunc
 	roots      func() *x509.CertPool // nil: the CAs of the system
-	// style says where the endpoint reads id and secret: in the header or in the body. It is
-	// the one that worked last, or AuthStyleAutoDetect.
+	// style says where the endpoint expects the client's id and secret: in the header or in the body. It is the style
+	// that worked last, or AuthStyleAutoDetect if we don't know.
 	style   oauth2.AuthStyle
 	backoff outage.Backoff
 }
@@ -61,16 +62,17 @@ func newTokenEndpoint(kafka *config.Kafka, logger *slog.Logger) (*tokenEndpoint,
 		return e, nil
 	}
 	file := reload.File{Setting: oauthCAFile, Path: settings.CAFile}
-	e.roots, err = follow(kafka, caFiles(file), logger, func(found contents) (*x509.CertPool, error) { return found.roots(file, logger) })
+	e.roots, err = loadReloadable(kafka, caFiles(file), logger, func(found contents) (*x509.CertPool, error) { return found.roots(file, logger) })
 	return e, err
 }
 
-// fetch requests a token. It makes one request if it knows the authentication style, and none
-// during the pause after an outage. Errors do not contain secrets.
+// fetch requests an access token, which takes only one request if the authentication style is known. During the backoff
+// after an outage, it sends nothing and returns the last error. Its errors contain no secrets.
 func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	if err := e.backoff.Err(); err != nil {
 		return nil, err
 	}
+
 	timeout := fetchTimeout
 	refresh := new(refreshToken)
 	if shared := e.grant.sharedRefreshToken(); shared != nil {
@@ -79,10 +81,11 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	}
 	refresh.mu.Lock()
 	defer refresh.mu.Unlock()
+
 	ctx, cancel := dns.WithTimeout(ctx, timeout)
 	defer cancel()
 	form, secrets := e.grant.form(refresh.current)
-	request := clientcredentials.Config{ // form may name another grant
+	request := clientcredentials.Config{ // also serves the other grants, because form can override grant_type
 		ClientID: e.settings.ClientID, ClientSecret: e.grant.clientSecret(), EndpointParams: form,
 		TokenURL: e.settings.TokenEndpointURL, Scopes: strings.Fields(e.settings.Scope),
 	}
@@ -94,8 +97,10 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 		}
 		return nil, failure
 	}
+
 	e.backoff.Reset()
 	refresh.current = cmp.Or(token.RefreshToken, refresh.current)
+
 	if strings.ContainsAny(token.AccessToken, "\x00\x01\r\n") {
 		return nil, e.failed(errors.New("the token contains a control character"))
 	}
@@ -105,7 +110,7 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	return token, nil
 }
 
-// failed names the endpoint in an error. The query of its URL may be a secret.
+// failed adds the endpoint's URL to an error. It redacts the URL, because the query may contain a secret.
 func (e *tokenEndpoint) failed(err error) error {
 	return fmt.Errorf("token endpoint %s%s: %w", redact.Text(e.settings.TokenEndpointURL), envproxy.Route(e.settings.TokenEndpointURL), err)
 }
@@ -125,13 +130,14 @@ func (e *tokenEndpoint) client() *http.Client {
 	}
 }
 
-// authenticate uses the style that worked last. Without one it tries the header, which every
-// endpoint must support, and then the body, which some support instead.
+// authenticate sends the token request in the authentication style that worked last. If no style is known, it tries the
+// header, which the standard requires, and then the body, which some endpoints support instead.
 func (e *tokenEndpoint) authenticate(ctx context.Context, request clientcredentials.Config) (*oauth2.Token, error) {
 	send := func(style oauth2.AuthStyle) (*oauth2.Token, error) {
 		request.AuthStyle = style
 		return request.Token(ctx)
 	}
+
 	if request.ClientSecret == "" { // a client without a secret names itself in the body
 		return send(oauth2.AuthStyleInParams)
 	}
@@ -142,6 +148,7 @@ func (e *tokenEndpoint) authenticate(ctx context.Context, request clientcredenti
 		}
 		return token, err
 	}
+
 	token, err := send(oauth2.AuthStyleInHeader)
 	if err == nil {
 		e.style = oauth2.AuthStyleInHeader
@@ -149,6 +156,7 @@ func (e *tokenEndpoint) authenticate(ctx context.Context, request clientcredenti
 	if !mayDependOnStyle(err) {
 		return token, err
 	}
+
 	token, second := send(oauth2.AuthStyleInParams)
 	switch {
 	case second == nil:
@@ -163,15 +171,15 @@ func (e *tokenEndpoint) authenticate(ctx context.Context, request clientcredenti
 
 const invalidClient = "invalid_client"
 
-// otherErrors are the error codes that an endpoint sends only after it has accepted the
-// client (RFC 6749, section 5.2; RFC 8707).
-var otherErrors = []string{"invalid_grant", "invalid_scope", "invalid_target", "unsupported_grant_type", "server_error", "temporarily_unavailable"}
+// errorsAfterClientAuth lists the error codes that an endpoint sends only after it has authenticated the client (RFC
+// 6749, section 5.2; RFC 8707).
+var errorsAfterClientAuth = []string{"invalid_grant", "invalid_scope", "invalid_target", "unsupported_grant_type", "server_error", "temporarily_unavailable"}
 
-// mayDependOnStyle reports whether the request could succeed in the other style. Many
-// endpoints do not send the right code, so everything counts that has no other cause.
+// mayDependOnStyle reports whether a failed request could succeed in the other authentication style. Many endpoints
+// don't send the right error code, so it reports true for every error response that has no other clear cause.
 func mayDependOnStyle(err error) bool {
 	var refused *oauth2.RetrieveError
-	if !errors.As(err, &refused) || refused.Response == nil || slices.Contains(otherErrors, refused.ErrorCode) {
+	if !errors.As(err, &refused) || refused.Response == nil || slices.Contains(errorsAfterClientAuth, refused.ErrorCode) {
 		return false
 	}
 	if isOutage(err) && retryAfter(err) > 0 {
@@ -193,8 +201,8 @@ func errorCode(err error) string {
 	return ""
 }
 
-// expiryOf returns the expiry time in a JWT. Endpoints may leave out expires_in. For other
-// tokens it returns the zero time.
+// expiryOf returns the expiry time in a JWT, or the zero time if the token is not a JWT with an exp claim. It is needed
+// because an endpoint may leave expires_in out of its response.
 func expiryOf(token string) time.Time {
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {

@@ -17,11 +17,12 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// explain returns the error without the secrets of the request, which the endpoint may have
-// repeated. The library's error contains the whole response.
+// explain turns the error of a token request into an error for users. It removes the request's secrets, because the
+// oauth2 library's error contains the whole response, in which the endpoint may have repeated them.
 func (e *tokenEndpoint) explain(err error, clientSecret string, others ...string) error {
 	const maxText = 300
-	hide := e.hider(clientSecret, others)
+	hide := e.secretReplacer(clientSecret, others)
+
 	var refused *oauth2.RetrieveError
 	var unknownCA x509.UnknownAuthorityError
 	var failed *url.Error
@@ -48,14 +49,16 @@ func (e *tokenEndpoint) explain(err error, clientSecret string, others ...string
 	case errors.As(err, &failed):
 		err = failed.Err // the caller names the URL
 	}
+
 	if text := hide.Replace(err.Error()); text != err.Error() {
 		return errors.New(text)
 	}
 	return err
 }
 
-// isOutage reports whether the same request may get a token later. The error code counts more than the status,
-// because some endpoints send any code with 400 or with 500 (RFC 6749, sections 4.1.2.1 and 5.2).
+// isOutage reports whether a token request failed for a temporary reason, so that it may succeed later. The OAuth error
+// code takes precedence over the HTTP status, because some endpoints use 400, or 500, for every error (RFC 6749,
+// sections 4.1.2.1 and 5.2).
 func isOutage(err error) bool {
 	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok {
@@ -83,12 +86,12 @@ func asOutage(err error) error {
 	return &pool.LoginOutageError{Service: "the token endpoint", Err: err}
 }
 
-// minQuerySecret is the length of the shortest value in a query that counts as a secret. To
-// replace a value such as v=1 would damage the other words of an error.
+// minQuerySecret is how long a value in the query of the endpoint's URL must be to count as a secret. Redacting a short
+// value, such as the 1 in v=1, would garble the rest of an error message.
 const minQuerySecret = 6
 
-// hider replaces the secrets of a request in each form in which the endpoint gets them.
-func (e *tokenEndpoint) hider(clientSecret string, others []string) *strings.Replacer {
+// secretReplacer returns a Replacer that redacts the secrets of a token request, in every encoding that the request uses.
+func (e *tokenEndpoint) secretReplacer(clientSecret string, others []string) *strings.Replacer {
 	basic := url.QueryEscape(e.settings.ClientID) + ":" + url.QueryEscape(clientSecret) // RFC 6749, section 2.3.1
 	secrets := append([]string{clientSecret, base64.StdEncoding.EncodeToString([]byte(basic))}, others...)
 	_, query, _ := strings.Cut(e.settings.TokenEndpointURL, "?")
@@ -98,7 +101,7 @@ func (e *tokenEndpoint) hider(clientSecret string, others []string) *strings.Rep
 			secrets = append(secrets, value, plain)
 		}
 	}
-	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one may begin with another
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one secret may be a prefix of another
 	var pairs []string
 	for _, secret := range secrets {
 		if secret != "" {

@@ -15,20 +15,19 @@ import (
 )
 
 const (
-	// freshPart is the part of a token's lifetime after which we fetch the next one. If that
-	// fails, the old token still works for the rest.
+	// freshPart is the fraction of a token's lifetime after which we fetch the next token. If the fetch fails, the old
+	// token still works for the rest of its lifetime.
 	freshPart = 0.8
-	// minLifetime is the least remaining lifetime of a token that we send to a broker.
+	// minLifetime is how long the old token must still be valid for us to fall back on it after a failed fetch.
 	minLifetime = 5 * time.Second
 )
 
-// tokens keeps the last token. All connections share it, so the endpoint gets one request
-// for each token.
+// tokens caches the latest access token. All connections to a cluster share it, so that they don't each ask the endpoint.
 type tokens struct {
 	endpoint  *tokenEndpoint
 	logger    *slog.Logger
 	fetches   singleflight.Group
-	resolving dns.Watch // of the fetches
+	resolving dns.Watch // records when a fetch is waiting for DNS
 
 	mu      sync.Mutex
 	token   *oauth2.Token
@@ -43,10 +42,10 @@ func newTokens(kafka *config.Kafka, logger *slog.Logger) (*tokens, error) {
 	return &tokens{endpoint: endpoint, logger: logger}, nil
 }
 
-// current returns a token for a broker. Concurrent callers wait for the same fetch. The fetch
-// continues after ctx ends, because the endpoint may have replaced the refresh token already.
+// current returns an access token for a broker, and fetches a new one if necessary. Concurrent callers share one fetch.
+// The fetch continues after ctx ends, because its response may contain a new refresh token that must not be lost.
 func (t *tokens) current(ctx context.Context) (string, error) {
-	if token, _ := t.last(); !isUsable(token) { // a caller that can fall back on the last token need not wait for DNS
+	if token, _ := t.last(); !isUsable(token) { // only a caller without a token to fall back on gets extra time for DNS
 		stop := t.resolving.ShareWith(ctx)
 		defer stop()
 	}
@@ -60,6 +59,7 @@ func (t *tokens) current(ctx context.Context) (string, error) {
 	case <-ctx.Done():
 		err = asOutage(t.endpoint.failed(ctx.Err()))
 	}
+
 	token, fresh := t.last()
 	switch {
 	case err == nil || fresh:
@@ -97,7 +97,7 @@ func (t *tokens) fetchIfStale(ctx context.Context) error {
 		now := time.Now()
 		lifetime := token.Expiry.Sub(now)
 
-		token.Expiry = now.Add(lifetime) // adds the monotonic reading that the expiry in a JWT lacks
+		token.Expiry = now.Add(lifetime) // adds a monotonic clock reading, which a time from a JWT lacks
 		t.freshTo = now.Add(time.Duration(freshPart * float64(lifetime)))
 	}
 	return nil
