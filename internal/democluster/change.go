@@ -9,46 +9,48 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A State has the fields of a Layout that can change while a cluster runs.
+// A State holds the fields of a Layout that Change can set while the cluster is running.
 type State struct {
 	Down, Crashed []int32
 	Lagging       map[int32][]int32
 }
 
-// Report changes what the brokers report, but leaves their ports alone, so that a test can play the network itself.
+// Report edits the layout, which changes what the brokers report. Unlike Change, it doesn't open or close any port, so
+// that a test can simulate network failures itself.
 func (c *Cluster) Report(change func(*Layout)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	change(&c.layout)
-	c.elect()
+	c.applyLayout()
 }
 
-// elect derives the leaders and the list of brokers from the layout. The caller holds c.mu.
-func (c *Cluster) elect() {
+// applyLayout recomputes the partition leaders, the coordinators and the broker list from the layout. The caller holds
+// c.mu.
+func (c *Cluster) applyLayout() {
 	c.topics = c.layout.topics()
 	c.placeKeys()
 
-	c.running = nil
+	c.listed = nil
 	for _, p := range c.ports {
 		if !slices.Contains(c.layout.Down, p.broker.NodeID) {
-			c.running = append(c.running, p.broker)
+			c.listed = append(c.listed, p.broker)
 		}
 	}
 }
 
-// A port is the TCP port of a broker that ran at the start.
+// A port is the TCP port of a broker. Brokers that were down when the cluster started have none.
 type port struct {
 	broker kafkawire.MetadataBroker
 	close  context.CancelFunc // closes the listener and its connections; nil while they are closed
 }
 
-// Change stops and starts brokers, and elects leaders. A broker returns at its old TCP address. Brokers
-// that were down at the start stay down. Do not call Change during Close.
+// Change stops and starts brokers to match state, and elects new leaders. A restarted broker listens at its old
+// address. Brokers that were down when the cluster started cannot be started. Do not call Change during Close.
 func (c *Cluster) Change(state State) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.layout.Down, c.layout.Crashed, c.layout.Lagging = state.Down, state.Crashed, state.Lagging
-	c.elect()
+	c.applyLayout()
 	for _, p := range c.ports {
 		down := slices.Contains(state.Down, p.broker.NodeID)
 		switch stopped := down || slices.Contains(state.Crashed, p.broker.NodeID); {
@@ -71,7 +73,7 @@ func (c *Cluster) open(p *port, listener net.Listener) {
 	closeLater := context.AfterFunc(ctx, func() { listener.Close() })
 	p.close = func() {
 		closeLater()
-		listener.Close() // now, so that the next Change can use the address
+		listener.Close() // close it right away, so that the next Change can reuse the address
 		cancel()
 	}
 	c.work.Go(func() { c.accept(ctx, p.broker.NodeID, listener) })

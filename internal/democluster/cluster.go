@@ -1,6 +1,9 @@
-// Package democluster plays a Kafka cluster in this process, for coordsvc demo and for tests.
-// It has topics, a quorum, groups and transactional ids, but stores no records.
-// It answers only the requests that coordsvc sends.
+// Package democluster simulates a Kafka cluster in this process, for coordsvc demo and for tests. The cluster has
+// topics, a controller quorum, groups and transactional ids, but stores no records. It answers only the requests that
+// coordsvc sends.
+//
+// A [Layout] describes a cluster. A scene is a named Layout that shows a cluster in a particular state, such as
+// "outage", so that tests can ask coordsvc about it (see [Scene]).
 package democluster
 
 import (
@@ -18,16 +21,16 @@ import (
 // ClusterID is the id that the brokers report. ok-to-stop and is-whole recognize the demo by it.
 const ClusterID = "coordsvc-demo"
 
-// A Cluster is a running cluster. Only Change and Report change its Layout.
+// A Cluster is a running simulated cluster. Its Layout changes only through Change and Report.
 type Cluster struct {
-	mu      sync.RWMutex // for Change and Report
-	ports   []*port
-	layout  Layout
-	running []kafkawire.MetadataBroker
-	addrs   []string
-	topics  []kafkawire.MetadataTopic // the internal ones by key type, then the others
-	byName  map[string]Topic          // of users
-	// By coordinator:
+	mu     sync.RWMutex // keeps Change and Report from running while a response is being built
+	ports  []*port
+	layout Layout
+	listed []kafkawire.MetadataBroker
+	addrs  []string
+	topics []kafkawire.MetadataTopic // the internal topics, indexed by key type, and then the user topics
+	byName map[string]Topic          // the user topics
+	// groups and transactions are keyed by the node id of their coordinator.
 	groups       map[int32][]kafkawire.ListedGroup
 	transactions map[int32][]kafkawire.ListedTransaction
 
@@ -52,6 +55,7 @@ func Start(layout Layout) (*Cluster, error) {
 	for _, topic := range layout.Topics {
 		c.byName[topic.Name] = topic
 	}
+
 	listeners := map[int32]net.Listener{}
 	for node := int32(1); node <= layout.Brokers; node++ {
 		if slices.Contains(layout.Down, node) {
@@ -71,9 +75,10 @@ func Start(layout Layout) (*Cluster, error) {
 		host, digits, _ := net.SplitHostPort(listener.Addr().String())
 		port, _ := strconv.Atoi(digits)
 		c.addrs = append(c.addrs, listener.Addr().String())
-		c.running = append(c.running, kafkawire.MetadataBroker{NodeID: node, Host: host, Port: int32(port), Rack: rackOf(node)})
+		c.listed = append(c.listed, kafkawire.MetadataBroker{NodeID: node, Host: host, Port: int32(port), Rack: rackOf(node)})
 	}
-	for _, broker := range c.running {
+
+	for _, broker := range c.listed {
 		p := &port{broker: broker}
 		c.ports = append(c.ports, p)
 		if listeners[broker.NodeID] != nil {
@@ -83,10 +88,10 @@ func Start(layout Layout) (*Cluster, error) {
 	return c, nil
 }
 
-// Addrs returns the addresses of the brokers that are not down.
+// Addrs returns the addresses of the brokers that were not in Layout.Down when the cluster started.
 func (c *Cluster) Addrs() []string { return c.addrs }
 
-// Close closes all listeners and connections, and waits for that.
+// Close closes all listeners and connections, and waits for their goroutines to end.
 func (c *Cluster) Close() {
 	c.stop()
 	c.work.Wait()
@@ -127,6 +132,7 @@ func (c *Cluster) exchange(node int32, conn net.Conn) error {
 	if err != nil {
 		return err
 	}
+
 	c.mu.RLock()
 	resp, err := c.respond(node, key, header.Version, body)
 	c.mu.RUnlock()
@@ -136,6 +142,7 @@ func (c *Cluster) exchange(node int32, conn net.Conn) error {
 	if c.layout.Alter != nil {
 		c.layout.Alter(node, resp)
 	}
+
 	if frame, err = kafkawire.AppendResponse(nil, header.CorrelationID, header.Version, resp); err != nil {
 		return err
 	}

@@ -10,24 +10,27 @@ import (
 
 // This file has the responses about groups and transactional ids.
 
-// placeKeys gives each group and each transactional id to its coordinator. Each list is sorted.
+// placeKeys assigns each group and each transactional id to its coordinator. Each coordinator's lists are sorted by id.
 func (c *Cluster) placeKeys() {
 	c.groups, c.transactions = map[int32][]kafkawire.ListedGroup{}, map[int32][]kafkawire.ListedTransaction{}
+
 	states := []string{"Stable", "Stable", "Stable", "Stable", "Empty"}
 	groups := slices.Clone(c.layout.OddGroups)
 	for i, id := range c.layout.Groups {
 		groups = append(groups, kafkawire.ListedGroup{ID: id, ProtocolType: "consumer", State: states[i%len(states)], Type: "consumer"})
 	}
 	slices.SortFunc(groups, func(a, b kafkawire.ListedGroup) int { return strings.Compare(a.ID, b.ID) })
+
 	for _, group := range groups {
-		if c.isLost(group.ID) {
+		if c.isInDamagedPartition(group.ID) {
 			continue
 		}
 		node := c.leader(kafkawire.KeyTypeGroup, group.ID)
 		c.groups[node] = append(c.groups[node], group)
 	}
+
 	for _, id := range slices.Sorted(slices.Values(c.layout.TransactionalIDs)) {
-		if c.isLost(id) {
+		if c.isInDamagedPartition(id) {
 			continue
 		}
 		node, state := c.leader(kafkawire.KeyTypeTransaction, id), "CompleteCommit"
@@ -38,14 +41,14 @@ func (c *Cluster) placeKeys() {
 	}
 }
 
-// isLost reports whether the leader could not load the partition of a key.
-func (c *Cluster) isLost(key string) bool {
+// isInDamagedPartition reports whether a key belongs to a partition that its leader could not load (see Layout.Damaged).
+func (c *Cluster) isInDamagedPartition(key string) bool {
 	return slices.Contains(c.layout.Damaged, c.layout.partitionOf(key))
 }
 
-// refusal returns the error with which a broker refuses a key that it does not coordinate.
+// refusal returns NOT_COORDINATOR if the broker can't serve the key, and no error if it can.
 func (c *Cluster) refusal(node int32, t kafkawire.KeyType, key string) kafkawire.ErrorCode {
-	if c.layout.Unused || c.leader(t, key) != node || c.isLost(key) {
+	if c.layout.Unused || c.leader(t, key) != node || c.isInDamagedPartition(key) {
 		return kafkawire.ErrNotCoordinator
 	}
 	return kafkawire.ErrNone
@@ -81,13 +84,14 @@ func members(group kafkawire.ListedGroup) (list []kafkawire.GroupMember) {
 	return list
 }
 
-// Each member of a group has partitionsPerMember partitions of the topic demoTopic, which transactions write to.
+// Every group member is assigned partitionsPerMember partitions of demoTopic. Open transactions write to that topic too.
 const (
 	demoTopic           = "orders"
 	partitionsPerMember = 6
 )
 
-// assignment returns nil for a classic group that rebalances, as Kafka does.
+// assignment returns the partitions that a group's members own. Like Kafka, it returns none for a classic group that is
+// not stable.
 func assignment(group kafkawire.ListedGroup, members int) *kafkawire.GroupAssignment {
 	if group.Type == "classic" && group.State != "Stable" {
 		return nil
@@ -96,7 +100,8 @@ func assignment(group kafkawire.ListedGroup, members int) *kafkawire.GroupAssign
 	return &kafkawire.GroupAssignment{Epoch: 1, Members: slices.Repeat([]kafkawire.MemberAssignment{member}, members), Topics: []kafkawire.GroupTopic{{Name: demoTopic}}}
 }
 
-// fetchOffsets responds as if each group had committed only the offset 0 of the first partition of demoTopic.
+// fetchOffsets responds as if each group had committed offset 0 for partition 0 of demoTopic, and nothing for other
+// partitions.
 func (c *Cluster) fetchOffsets(node int32, req *kafkawire.OffsetFetchRequest) kafkawire.Response {
 	resp := &kafkawire.OffsetFetchResponse{GroupID: req.GroupID, ErrorCode: c.refusal(node, kafkawire.KeyTypeGroup, req.GroupID)}
 	if resp.ErrorCode != kafkawire.ErrNone {
@@ -144,7 +149,7 @@ func (c *Cluster) readShareStates(node int32, req *kafkawire.ReadShareGroupState
 	for _, partition := range req.Partitions {
 		key := kafkawire.SharePartition{GroupID: req.GroupID, TopicID: req.TopicID, Partition: partition}
 		code := c.refusal(node, kafkawire.KeyTypeShare, key.String())
-		if topic := c.topics[kafkawire.KeyTypeShare]; code == kafkawire.ErrNone && req.TopicID != topic.TopicID { // the topics of users have no id
+		if topic := c.topics[kafkawire.KeyTypeShare]; code == kafkawire.ErrNone && req.TopicID != topic.TopicID { // user topics have no id here
 			code = kafkawire.ErrUnknownTopicOrPartition
 		}
 		resp.Partitions = append(resp.Partitions, kafkawire.ShareStateSummary{Partition: partition, ErrorCode: code})

@@ -13,54 +13,55 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A Layout describes a cluster. Each internal topic has 50 partitions with up to three replicas,
-// and a commit needs two of them.
+// A Layout describes a cluster. Each internal topic has 50 partitions with up to three replicas, and min.insync.replicas=2.
 type Layout struct {
 	// Brokers is the number of brokers. Their node ids count from 1.
 	Brokers                  int32
 	Groups, TransactionalIDs []string
-	// OddGroups are further groups, with a state and a type of their own.
+	// OddGroups lists additional groups, for tests that need to choose a group's state and type.
 	OddGroups []kafkawire.ListedGroup
-	// OpenSince has the start of each open transaction, by its id in TransactionalIDs.
+	// OpenSince maps ids from TransactionalIDs to the start time of their open transaction.
 	OpenSince map[string]time.Time
-	// Unused means that no client has used a key yet, so the internal topics do not exist.
+	// Unused means that no client has used a group or a transaction yet, so the internal topics do not exist.
 	Unused bool
-	// OldPartitions is the number of partitions that the brokers read at their start. Default: the current 50.
+	// OldPartitions simulates internal topics that were resized while the brokers were running. It is the old partition
+	// count, which the brokers still use to map keys to partitions. Zero means the current count of 50.
 	OldPartitions int32
 	// OneReplica gives each partition of the internal topics one replica.
 	OneReplica bool
-	// Damaged are the partitions of each internal topic whose leaders refuse their keys, and do not list them.
+	// Damaged lists partitions, of every internal topic, that their leaders could not load. The leaders refuse the keys
+	// in these partitions, and leave them out of their lists.
 	Damaged []int32
-	// Down are the brokers and controllers that do not run.
+	// Down lists the brokers and controllers that are stopped.
 	Down []int32
-	// Crashed are the brokers that refuse connections, although the others still list them.
+	// Crashed lists the brokers that refuse connections, although Metadata still lists them.
 	Crashed []int32
-	// Lagging has the replicas that are not in sync, by partition of __consumer_offsets.
+	// Lagging maps partitions of __consumer_offsets to their replicas that are out of sync.
 	Lagging map[int32][]int32
-	// Topics are the topics of users.
+	// Topics lists the user topics, as opposed to Kafka's internal topics.
 	Topics []Topic
-	// Voters are the KRaft controllers. The first one that is not down leads. Default: brokers 1 to 3.
+	// Voters lists the KRaft controllers. The first voter that is not down is the quorum leader. Default: brokers 1 to 3.
 	Voters []int32
-	// Observers are the brokers that keep up with the quorum without a vote.
+	// Observers lists the brokers that the quorum reports as caught-up observers, which replicate its log but don't vote.
 	Observers []int32
 	// Listen opens the port of a broker. Default: a free port of 127.0.0.1.
 	Listen func(node int32) (net.Listener, error)
 	// Reopen opens the old address of a broker that Change starts again. Default: [net.Listen].
 	Reopen func(network, address string) (net.Listener, error)
-	// Alter can change or delay each response. It may be nil.
+	// Alter is called with each response before the broker sends it, and can change or delay the response. It may be nil.
 	Alter func(node int32, resp kafkawire.Response)
 }
 
-// A Topic is a topic of users. All its partitions are alike.
+// A Topic describes a user topic. All its partitions have the same replicas and the same state.
 type Topic struct {
 	Name       string
 	Partitions int32
 	Replicas   []int32
-	// Lagging are the replicas that are not in sync, and Adding those that a reassignment adds.
+	// Lagging lists the replicas that are out of sync, and Adding lists the replicas that a reassignment is adding.
 	Lagging, Adding []int32
 	MinInSync       int32
 	Unclean         bool
-	// Hidden means that an ACL denies coordsvc to describe the topic.
+	// Hidden means that coordsvc lacks the ACL to describe the topic.
 	Hidden bool
 }
 
@@ -72,7 +73,7 @@ const (
 
 func rackOf(node int32) string { return string('a' + (node-1)%replicaCount) }
 
-// topics returns the internal topics by key type, then the topics of users.
+// topics returns the internal topics, indexed by key type, followed by the user topics.
 func (l *Layout) topics() []kafkawire.MetadataTopic {
 	all := []kafkawire.MetadataTopic{
 		l.topic("__consumer_offsets", l.Lagging), l.topic("__transaction_state", nil), l.topic("__share_group_state", nil),
@@ -89,7 +90,7 @@ func (l *Layout) topics() []kafkawire.MetadataTopic {
 
 func (l *Layout) topic(name string, lagging map[int32][]int32) kafkawire.MetadataTopic {
 	topic := kafkawire.MetadataTopic{Name: name, Internal: true}
-	id := sha256.Sum256(fmt.Append(nil, name, l.Topics)) // a common id would show that two clusters are one
+	id := sha256.Sum256(fmt.Append(nil, name, l.Topics)) // with equal ids, two clusters would look like the same cluster
 	copy(topic.TopicID[:], id[:])
 	for index := range int32(partitionCount) {
 		topic.Partitions = append(topic.Partitions, l.partition(index, lagging[index]))
@@ -105,13 +106,13 @@ func (l *Layout) partition(index int32, lagging []int32) kafkawire.MetadataParti
 	if l.OneReplica {
 		replicas = replicas[:1]
 	}
-	if index/l.Brokers%2 == 1 { // so that several brokers take over from one
+	if index/l.Brokers%2 == 1 { // so that a stopped broker's partitions move to several brokers
 		slices.Reverse(replicas[1:])
 	}
 	return l.elect(index, replicas, lagging)
 }
 
-// elect returns a partition whose first in-sync replica leads.
+// elect returns the metadata of a partition, with its first in-sync replica as the leader.
 func (l *Layout) elect(index int32, replicas, lagging []int32) kafkawire.MetadataPartition {
 	p := kafkawire.MetadataPartition{Partition: index, LeaderEpoch: 1, Replicas: replicas}
 	for _, node := range p.Replicas {

@@ -70,7 +70,7 @@ func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version,
 	}
 }
 
-// decoded reads body into req, and returns the response to it.
+// decoded decodes body into req, and returns the result of respond for that request.
 func decoded[Request kafkawire.Request, Response any](body []byte, v kafkawire.Version, req Request, respond func(Request) Response) (resp Response, err error) {
 	if err := req.Decode(body, v); err != nil {
 		return resp, err
@@ -109,7 +109,7 @@ func (c *Cluster) findCoordinator(req *kafkawire.FindCoordinatorRequest) *kafkaw
 	resp := new(kafkawire.FindCoordinatorResponse)
 	for _, key := range req.Keys {
 		row := kafkawire.Coordinator{Key: key, NodeID: c.leader(req.KeyType, key), Port: -1, ErrorCode: kafkawire.ErrCoordinatorNotAvailable}
-		for _, broker := range c.running {
+		for _, broker := range c.listed {
 			if broker.NodeID == row.NodeID {
 				row.Host, row.Port, row.ErrorCode = broker.Host, broker.Port, kafkawire.ErrNone
 			}

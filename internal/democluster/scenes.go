@@ -10,8 +10,8 @@ import (
 // Orders is a healthy topic on brokers 1 to 3.
 var Orders = Topic{Name: "orders", Partitions: 12, Replicas: []int32{2, 3, 1}, MinInSync: 2}
 
-// Scene returns a cluster in a state that tests ask about. It panics for an unknown name.
-// cmd/coordsvc/scenes_test.go has the right answers for the scenes.
+// Scene returns the Layout of the scene with the given name, and panics if there is no such scene.
+// cmd/coordsvc/scenes_test.go lists the answers that coordsvc must give for the scenes.
 func Scene(name string) Layout {
 	groups, ids := Names(2386), Names(540)
 	lagging := map[int32][]int32{43: {1, 3}, 4: {3}, 9: {3}} // billing-daily is in partition 43
@@ -21,6 +21,7 @@ func Scene(name string) Layout {
 		{Name: "moving", Replicas: []int32{1, 2, 3}, Adding: []int32{3}, MinInSync: 1},
 	}
 	retired := []Topic{{Name: "logs", Replicas: []int32{2, 3, 4}, MinInSync: 1}}
+
 	layout, ok := map[string]Layout{
 		"staging":          {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders}},
 		"catching-up":      {Brokers: 3, Groups: Names(20), Topics: catchingUp},
@@ -54,6 +55,7 @@ func Scene(name string) Layout {
 		"no-quorum-api":    {Brokers: 3, Groups: Names(20), Alter: dropQuorumAPI},
 		"poisoned":         {Brokers: 3, Groups: Names(20), Alter: failRequestsWithPoison},
 	}[name]
+
 	if !ok {
 		layout, ok = sickScenes()[name]
 	}
@@ -84,7 +86,7 @@ func denyAudit(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// failRequestsWithPoison fails all keys of a request that has the key "poison".
+// failRequestsWithPoison fails all keys of a FindCoordinator request if one of them is "poison".
 func failRequestsWithPoison(_ int32, resp kafkawire.Response) {
 	rows := coordinators(resp)
 	if slices.ContainsFunc(rows, func(row kafkawire.Coordinator) bool { return row.Key == "poison" }) {
@@ -133,7 +135,7 @@ func denySettings(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// denyQuorum takes all permissions on the cluster away, including the one for share partitions.
+// denyQuorum denies all operations on the cluster resource, so that DescribeQuorum and lookups of share partitions fail.
 func denyQuorum(node int32, resp kafkawire.Response) {
 	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
 		m.ClusterOperations = 0
@@ -149,7 +151,7 @@ func denyQuorum(node int32, resp kafkawire.Response) {
 	refuseQuorum(node, resp)
 }
 
-// refuseQuorum plays a server that refuses the request whatever the permissions are.
+// refuseQuorum fails DescribeQuorum with an authorization error, whatever permissions Metadata reports.
 func refuseQuorum(_ int32, resp kafkawire.Response) {
 	if quorum, ok := resp.(*kafkawire.DescribeQuorumResponse); ok {
 		*quorum = kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrClusterAuthorizationFailed}
@@ -162,7 +164,8 @@ func playRedpanda(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// playKafka27 has no quorum, and requires min.insync.replicas even of a partition with fewer replicas.
+// playKafka27 makes the brokers offer the APIs of Kafka 2.7. That version has no controller quorum, and enforces
+// min.insync.replicas even for a partition that has fewer replicas than that.
 func playKafka27(_ int32, resp kafkawire.Response) {
 	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
 		i := slices.IndexFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyMetadata })
@@ -174,7 +177,7 @@ func playKafka27(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// dropQuorumAPI plays a server that has no ZooKeeper, and does not describe its quorum either.
+// dropQuorumAPI simulates brokers that don't use ZooKeeper, but don't offer DescribeQuorum either.
 func dropQuorumAPI(_ int32, resp kafkawire.Response) {
 	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
 		offered.APIs = slices.DeleteFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyDescribeQuorum })

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// sickScenes has clusters whose Metadata looks better than they are, or is easy to misread.
+// sickScenes returns the scenes in which Metadata is easy to misread, or makes the cluster look healthier than it is.
 func sickScenes() map[string]Layout {
 	groups := Names(20)
 	dedicated := []int32{7, 8, 9}
@@ -20,7 +20,7 @@ func sickScenes() map[string]Layout {
 		"cut-off":            {Brokers: 3, Unused: true, Topics: []Topic{Orders}, Voters: dedicated, Observers: []int32{2, 3}, Alter: cutOffOne},
 		"unheard-topic":      {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: missTopic(scratch.Name)},
 		"frozen":             {Brokers: 3, Groups: groups, Crashed: []int32{1, 3}, Alter: loseQuorum},
-		"behind":             {Brokers: 3, Groups: groups, Voters: dedicated, Observers: []int32{2, 3}, Alter: observe(1, false)},
+		"behind":             {Brokers: 3, Groups: groups, Voters: dedicated, Observers: []int32{2, 3}, Alter: addObserver(1, false)},
 		"migration":          {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrNone)},
 		"zookeeper":          {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrNotController)},
 		"migration-frozen":   {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrRequestTimedOut)},
@@ -28,14 +28,15 @@ func sickScenes() map[string]Layout {
 		"no-listener-hidden": {Brokers: 4, Unused: true, Topics: []Topic{{Name: "ledger", Replicas: []int32{1, 4}, Hidden: true}}, Alter: hideFourAndTopics},
 		"racks":              {Brokers: 3, Groups: groups, Voters: dedicated, Observers: []int32{1, 2, 3}, Down: []int32{9}},
 		"starting":           {Brokers: 2, Groups: groups, Voters: dedicated, Observers: []int32{2}, Down: []int32{1}},
-		"loading-logs":       {Brokers: 3, Groups: groups, Topics: []Topic{Orders, scratch}, Voters: dedicated, Observers: []int32{2, 3}, Down: []int32{1}, Alter: observe(1, true)},
+		"loading-logs":       {Brokers: 3, Groups: groups, Topics: []Topic{Orders, scratch}, Voters: dedicated, Observers: []int32{2, 3}, Down: []int32{1}, Alter: addObserver(1, true)},
 		"no-controllers":     {Brokers: 3, Groups: groups, Topics: []Topic{Orders}, Voters: dedicated, Down: dedicated, Crashed: []int32{3}},
-		"observer":           {Brokers: 3, Groups: groups, Alter: observe(8, true)},
-		"new-disk":           {Brokers: 3, Groups: groups, Voters: dedicated, Observers: []int32{1, 2, 3}, Down: []int32{9}, Alter: observe(9, true)},
+		"observer":           {Brokers: 3, Groups: groups, Alter: addObserver(8, true)},
+		"new-disk":           {Brokers: 3, Groups: groups, Voters: dedicated, Observers: []int32{1, 2, 3}, Down: []int32{9}, Alter: addObserver(9, true)},
 	}
 }
 
-// editPartitions changes copies of the partitions of a Metadata response.
+// editPartitions calls edit for each partition in a Metadata response. It copies the partitions first, because all
+// responses share them.
 func editPartitions(resp kafkawire.Response, edit func(topic string, p *kafkawire.MetadataPartition)) {
 	m, ok := resp.(*kafkawire.MetadataResponse)
 	if !ok {
@@ -50,7 +51,8 @@ func editPartitions(resp kafkawire.Response, edit func(topic string, p *kafkawir
 	}
 }
 
-// failDiskOfOne takes the topic scratch and the partition of billing-daily from broker 1.
+// failDiskOfOne simulates a failed disk on broker 1. Two of its replicas go offline: that of the topic scratch, and
+// that of partition 43 of __consumer_offsets, which stores the group billing-daily.
 func failDiskOfOne(_ int32, resp kafkawire.Response) {
 	editPartitions(resp, func(topic string, p *kafkawire.MetadataPartition) {
 		switch {
@@ -64,7 +66,7 @@ func failDiskOfOne(_ int32, resp kafkawire.Response) {
 	})
 }
 
-// failDiskOfTwo takes partition 43 of each internal topic from broker 2, which had its only replica.
+// failDiskOfTwo simulates a failed disk on broker 2 that held the only replica of partition 43 of each internal topic.
 func failDiskOfTwo(_ int32, resp kafkawire.Response) {
 	editPartitions(resp, func(_ string, p *kafkawire.MetadataPartition) {
 		if two := []int32{2}; p.Partition == 43 {
@@ -81,7 +83,8 @@ func failDiskOfTwo(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// cutOffOne has a broker 1 that Kafka has fenced. It does not know that, and still describes a healthy cluster.
+// cutOffOne simulates that Kafka has fenced broker 1. The other brokers no longer list broker 1, but broker 1 doesn't
+// know that, and still describes a healthy cluster.
 func cutOffOne(node int32, resp kafkawire.Response) {
 	if node == 1 {
 		return
@@ -97,7 +100,7 @@ func cutOffOne(node int32, resp kafkawire.Response) {
 	})
 }
 
-// missTopic has brokers of which the first to get a request for the settings of a topic has not heard of it.
+// missTopic makes every other request for a topic's configs fail as if the topic were unknown, beginning with the first.
 func missTopic(name string) func(int32, kafkawire.Response) {
 	var requests atomic.Int32
 	return func(_ int32, resp kafkawire.Response) {
@@ -120,8 +123,9 @@ func loseQuorum(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// observe adds a node that follows the quorum without a vote.
-func observe(node int32, current bool) func(int32, kafkawire.Response) {
+// addObserver adds a node to the observers in DescribeQuorum responses. If current is false, the node is five seconds
+// behind.
+func addObserver(node int32, current bool) func(int32, kafkawire.Response) {
 	return func(_ int32, resp kafkawire.Response) {
 		quorum, ok := resp.(*kafkawire.DescribeQuorumResponse)
 		if !ok {
@@ -137,7 +141,8 @@ func observe(node int32, current bool) func(int32, kafkawire.Response) {
 	}
 }
 
-// playMigration has brokers with ZooKeeper, which forward requests for the controller to a quorum.
+// playMigration simulates ZooKeeper-mode brokers that forward controller requests to a KRaft quorum, as they do during
+// a migration. ofQuorum is the error code of the forwarded ListPartitionReassignments request.
 func playMigration(ofQuorum kafkawire.ErrorCode) func(int32, kafkawire.Response) {
 	const leaderAndIsr = 4
 	return func(_ int32, resp kafkawire.Response) {
@@ -151,16 +156,16 @@ func playMigration(ofQuorum kafkawire.ErrorCode) func(int32, kafkawire.Response)
 	}
 }
 
-// hideFour takes the listener of coordsvc from broker 4, which works.
+// hideFour simulates a broker 4 that is healthy, but lacks the listener that coordsvc uses, so Metadata leaves it out.
 func hideFour(node int32, resp kafkawire.Response) {
-	observe(4, true)(node, resp)
+	addObserver(4, true)(node, resp)
 	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
 		m.Brokers = m.Brokers[:3]
 	}
 	editPartitions(resp, func(_ string, p *kafkawire.MetadataPartition) { p.OfflineReplicas = []int32{4} })
 }
 
-// hideFourAndTopics is hideFour without a permission for all topics.
+// hideFourAndTopics is like hideFour, but coordsvc also lacks the permission to describe all topics.
 func hideFourAndTopics(node int32, resp kafkawire.Response) {
 	hideFour(node, resp)
 	if m, ok := resp.(*kafkawire.MetadataResponse); ok && len(m.Topics) == 0 {

@@ -11,7 +11,7 @@ import (
 
 func (c *Cluster) metadata(req *kafkawire.MetadataRequest) kafkawire.Response {
 	resp := &kafkawire.MetadataResponse{
-		Brokers: c.running, ClusterID: ClusterID, ControllerID: c.running[0].NodeID,
+		Brokers: c.listed, ClusterID: ClusterID, ControllerID: c.listed[0].NodeID,
 		ClusterOperations: kafkawire.ACLOperationDescribe | kafkawire.ACLOperationClusterAction,
 	}
 	if !req.AllTopics && req.Topics == nil {
@@ -53,7 +53,7 @@ func (c *Cluster) describeConfigs(req *kafkawire.DescribeConfigsRequest) kafkawi
 	return resp
 }
 
-// describeACLs shows an authorizer only if a topic is hidden.
+// describeACLs responds that the cluster has no authorizer, unless the layout has a hidden topic.
 func (c *Cluster) describeACLs() kafkawire.Response {
 	if slices.ContainsFunc(c.layout.Topics, func(t Topic) bool { return t.Hidden }) {
 		return new(kafkawire.DescribeACLsResponse)
@@ -87,19 +87,21 @@ func (c *Cluster) listReassignments() kafkawire.Response {
 
 func (c *Cluster) describeCluster() kafkawire.Response {
 	resp := &kafkawire.DescribeClusterResponse{ClusterID: ClusterID}
-	for _, broker := range c.running {
+	for _, broker := range c.listed {
 		resp.Brokers = append(resp.Brokers, kafkawire.ClusterBroker{MetadataBroker: broker})
 	}
 	return resp
 }
 
-// describeQuorum times out without a majority, as Kafka does after a minute.
+// describeQuorum describes the controller quorum. If no majority of the voters is up, it returns REQUEST_TIMED_OUT at
+// once, which real Kafka does after a minute.
 func (c *Cluster) describeQuorum() kafkawire.Response {
 	const now = 1_000_000 // milliseconds
 	voters := c.layout.Voters
 	if voters == nil {
 		voters = []int32{1, 2, 3}[:min(replicaCount, c.layout.Brokers)]
 	}
+
 	quorum := new(kafkawire.QuorumPartition)
 	var running []int32
 	for _, node := range voters {
@@ -112,6 +114,7 @@ func (c *Cluster) describeQuorum() kafkawire.Response {
 	if 2*len(running) <= len(voters) {
 		return &kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrRequestTimedOut}
 	}
+
 	for _, node := range c.layout.Observers {
 		quorum.Observers = append(quorum.Observers, kafkawire.QuorumReplica{NodeID: node, LastFetchMillis: now, LastCaughtUpMillis: now})
 	}
