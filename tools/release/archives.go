@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 )
 
-// writeArchives writes a tar.gz for each target, with one folder in it.
+// writeArchives writes a tar.gz for each target. All files of an archive are in one top-level directory.
 func writeArchives(dist string, src *checkout, programs []*program) error {
 	for _, p := range programs {
 		folder := fmt.Sprintf("coordsvc-%s-%s-%s", p.plainVersion(), p.os, p.arch)
@@ -21,6 +21,7 @@ func writeArchives(dist string, src *checkout, programs []*program) error {
 		for i := range files {
 			files[i].path = path.Join(folder, files[i].path)
 		}
+
 		data, err := tarballOf(files, src.time)
 		if err != nil {
 			return err
@@ -35,7 +36,7 @@ func writeArchives(dist string, src *checkout, programs []*program) error {
 	return nil
 }
 
-// archived returns the files of an archive.
+// archived returns the files that go into the tar.gz of a program.
 func archived(src *checkout, p *program) ([]file, error) {
 	pages, err := src.pages("")
 	if err != nil {

@@ -21,12 +21,13 @@ func writeChart(dist string, src *checkout, programs []*program) error {
 	if err != nil {
 		return err
 	}
+
 	var files []file
 	for source := range strings.Lines(listed) {
 		source = strings.TrimSpace(source)
 		name := strings.TrimPrefix(source, folder+"/")
 		if strings.HasPrefix(name, "ci/") {
-			continue // .helmignore excludes them
+			continue // .helmignore excludes ci/
 		}
 		f, err := src.fromCheckout(path.Join("coordsvc", name), source)
 		if err != nil {
@@ -40,6 +41,7 @@ func writeChart(dist string, src *checkout, programs []*program) error {
 		}
 		files = append(files, f)
 	}
+
 	data, err := tarballOf(files, src.time)
 	if err != nil {
 		return err

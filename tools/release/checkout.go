@@ -13,21 +13,21 @@ import (
 	"time"
 )
 
-// checkout is the source of the release.
+// checkout is the Git working tree that the release is built from.
 type checkout struct {
 	dir    string
 	commit string
-	time   time.Time // of the commit; every released file has it
+	time   time.Time // the commit time, which is the timestamp of every file in the release
 
 	help helpFiles // set after the build for this machine
 }
 
-// program is the built coordsvc.
+// program is the coordsvc binary for one target.
 type program struct {
 	target
 	data     []byte
 	info     *buildinfo.BuildInfo
-	licenses []byte // of all linked modules
+	licenses []byte // the content of THIRD_PARTY_LICENSES
 }
 
 // version returns the version that `coordsvc version` prints. Go creates it from the tag.
@@ -74,17 +74,18 @@ func (c *checkout) build(t target) (*program, error) {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+
 	path := filepath.Join(dir, "coordsvc")
-	// Symbols for debuggers would add half the size. Profiles and stack traces do not
-	// need them.
+	// Strip the debug symbols, which would make the binary 50% larger. Profiles and stack traces don't need them.
 	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=true", "-ldflags=-s -w", "-o", path, "./cmd/coordsvc")
 	cmd.Dir = c.dir
-	// These variables of the machine would change the program.
+	// Override the environment variables that would make the binary differ between build machines.
 	cmd.Env = append(os.Environ(), "GOOS="+t.os, "GOARCH="+t.arch, "CGO_ENABLED=0", "GOAMD64=v1", "GOARM64=v8.0",
 		"GOFLAGS=-mod=readonly", "GOEXPERIMENT=", "GODEBUG=", "GOWORK=off", "GOFIPS140=off")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("building for %s: %w\n%s", t, err, out)
 	}
+
 	p := &program{target: t}
 	if p.data, err = os.ReadFile(path); err != nil {
 		return nil, err
@@ -95,6 +96,7 @@ func (c *checkout) build(t target) (*program, error) {
 	if !strings.HasPrefix(p.version(), "v") {
 		return nil, fmt.Errorf("the program has the version %q; release from a clone with its own .git directory, because Go finds no version in a linked worktree or a copy", p.version())
 	}
+
 	if t == thisMachine {
 		if err := c.help.read(path); err != nil {
 			return nil, err
@@ -126,7 +128,7 @@ func (h *helpFiles) read(program string) error {
 	return nil
 }
 
-// output runs a command in dir and returns its standard output without blanks at the ends.
+// output runs a command in dir and returns its standard output without leading and trailing white space.
 func output(dir, name string, args ...string) (string, error) {
 	cmd := exec.Command(name, args...)
 	cmd.Dir = dir

@@ -15,12 +15,12 @@ import (
 
 // file is a file in an archive, an image or a package.
 type file struct {
-	path string // with slashes, but not at the start
+	path string // slash-separated, without a leading slash
 	mode fs.FileMode
 	data []byte
 }
 
-// fromCheckout reads a file of the checkout and returns it as path.
+// fromCheckout reads the file name from the checkout, and returns it as a file to be stored at path.
 func (c *checkout) fromCheckout(path, name string) (file, error) {
 	data, err := os.ReadFile(filepath.Join(c.dir, name))
 	return file{path, 0o644, data}, err
@@ -34,8 +34,8 @@ func (f file) write(dir string) error {
 	return os.WriteFile(name, f.data, f.mode)
 }
 
-// tarballOf returns a tar archive of the files and their directories. It is sorted, root owns
-// everything, and every entry has the same time.
+// tarballOf returns a tar archive of the files and their directories. To make the archive reproducible, the entries are
+// sorted, are owned by root, and all have the same timestamp.
 func tarballOf(files []file, when time.Time) ([]byte, error) {
 	var buf bytes.Buffer
 	w := tar.NewWriter(&buf)
@@ -58,8 +58,7 @@ func tarballOf(files []file, when time.Time) ([]byte, error) {
 	return buf.Bytes(), err
 }
 
-// withFolders adds the directories of the files and sorts all. The path of a directory ends with a
-// slash.
+// withFolders returns the files and their parent directories, sorted by path. The path of a directory ends with a slash.
 func withFolders(files []file) []file {
 	all := slices.Clone(files)
 	for _, f := range files {

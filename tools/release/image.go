@@ -40,9 +40,9 @@ func rootfs(src *checkout, program *program) ([]file, error) {
 	}, nil
 }
 
-// authorities returns the CA certificates that Mozilla trusts, from the Go project's copy. The
-// certificates of the build machine would differ between machines. It omits CAs that Mozilla
-// trusts only under conditions, because a PEM file cannot express them.
+// authorities returns the CA certificates that Mozilla trusts, as PEM. It uses the Go project's copy, because the
+// system's certificates differ between build machines. It omits the CAs that Mozilla trusts only with constraints,
+// because a PEM file cannot express constraints.
 func authorities() []byte {
 	var b bytes.Buffer
 	for root := range bundle.Roots() {
@@ -61,6 +61,7 @@ func writeImage(dist string, src *checkout, programs []*program) error {
 	if len(programs) == 0 {
 		return nil
 	}
+
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 	for _, program := range programs {
 		img, err := image(src, program)
@@ -75,6 +76,7 @@ func writeImage(dist string, src *checkout, programs []*program) error {
 			return err
 		}
 	}
+
 	version := programs[0].plainVersion()
 	index = mutate.Annotations(index, labels(src, version)).(v1.ImageIndex)
 	digest, err := index.Digest()
@@ -85,7 +87,7 @@ func writeImage(dist string, src *checkout, programs []*program) error {
 	return writeLayout(filepath.Join(dist, "coordsvc-"+version+"-image.oci.tar"), src, index, tag(version))
 }
 
-// tag returns the version as a tag, which cannot contain a plus sign.
+// tag returns the version as an image tag, which cannot contain a plus sign.
 func tag(version string) string { return strings.ReplaceAll(version, "+", "-") }
 
 func labels(src *checkout, version string) map[string]string {
@@ -112,6 +114,7 @@ func image(src *checkout, program *program) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	img := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
 	img, err = mutate.ConfigFile(img, &v1.ConfigFile{
 		OS: program.os, Architecture: program.arch, Created: v1.Time{Time: src.time},
@@ -137,6 +140,7 @@ func image(src *checkout, program *program) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return mutate.Append(img, mutate.Addendum{
 		Layer:   layer,
 		History: v1.History{Created: v1.Time{Time: src.time}, CreatedBy: "coordsvc, commit " + src.commit},
@@ -170,6 +174,7 @@ func writeLayout(path string, src *checkout, index v1.ImageIndex, tag string) er
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+
 	l, err := layout.Write(dir, empty.Index)
 	if err != nil {
 		return err
@@ -181,6 +186,7 @@ func writeLayout(path string, src *checkout, index v1.ImageIndex, tag string) er
 	if err != nil {
 		return err
 	}
+
 	var files []file
 	err = filepath.WalkDir(dir, func(name string, entry os.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -197,6 +203,7 @@ func writeLayout(path string, src *checkout, index v1.ImageIndex, tag string) er
 	if err != nil {
 		return err
 	}
+
 	data, err := tarballOf(files, src.time)
 	if err != nil {
 		return err

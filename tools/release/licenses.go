@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// licenseFile matches the names of licenses and notices, which must go with the program.
+// licenseFile matches the names of license and notice files, which must be distributed with the program.
 var licenseFile = regexp.MustCompile(`^(?i:licen[cs]e|copying|notice)(\.(txt|md))?$`)
 
 // thirdPartyLicenses returns the licenses of Go, of all linked modules and of Swagger UI.
@@ -24,7 +24,8 @@ func thirdPartyLicenses(src *checkout, p *program) ([]byte, error) {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "coordsvc %s contains the following software. The command \"go mod download MODULE@VERSION\" gets the source of a module.\n", p.plainVersion())
 
-	// The Go of Homebrew and of Debian has no LICENSE in GOROOT, but this module has the same file.
+	// Take Go's license from golang.org/x/sys, which has the same text. Homebrew's and Debian's Go have no LICENSE in
+	// GOROOT.
 	if err := writeLicenses(&b, "Go "+p.info.GoVersion, folders["golang.org/x/sys"]); err != nil {
 		return nil, err
 	}
@@ -71,6 +72,7 @@ func moduleFolders(src *checkout, modules []*debug.Module) (map[string]string, e
 	if err != nil {
 		return nil, err
 	}
+
 	folders := make(map[string]string, len(modules))
 	decoder := json.NewDecoder(strings.NewReader(out))
 	for {

@@ -6,9 +6,9 @@
 //
 // After image or all, platforms such as linux/amd64 limit the files to these platforms.
 //
-// The same commit and Go release create the same bytes on every machine. So the files contain
-// only the time of the commit, and no name of a user, a host or a directory. The command needs
-// no container engine.
+// Releases are reproducible: the same commit and Go version create the same bytes on every machine. That is why the
+// files contain no time other than the commit time, and no name of a user, a host or a directory. The command needs no
+// container engine.
 //
 // It has its own module, so that a build of coordsvc does not need its dependencies.
 package main
@@ -120,8 +120,7 @@ func makeRootfs(src *checkout, dir string) error {
 	return nil
 }
 
-// renewed empties dist, calls fill and lists the new files. Old files would get into the
-// checksums.
+// renewed empties dist, calls fill, and logs the new files. Leftover files would otherwise end up in SHA256SUMS.
 func renewed(dist string, fill func() error) error {
 	if err := os.RemoveAll(dist); err != nil {
 		return err
@@ -129,9 +128,11 @@ func renewed(dist string, fill func() error) error {
 	if err := os.MkdirAll(dist, 0o755); err != nil {
 		return err
 	}
+
 	if err := fill(); err != nil {
 		return err
 	}
+
 	entries, err := os.ReadDir(dist)
 	if err != nil {
 		return err

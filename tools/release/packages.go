@@ -18,10 +18,10 @@ import (
 // docDir is the directory of the documents in a package.
 const docDir = "usr/share/doc/coordsvc"
 
-// compression has the default level of gzip. Without it, nfpm uses level 9, which takes several times as long.
+// compression selects gzip's default level. Otherwise nfpm would use level 9, which takes several times as long.
 const compression = "gzip:-1"
 
-// writePackages writes a deb and an rpm for each Linux target.
+// homepage is the project's URL in the metadata of the packages.
 const homepage = "https://github.com/coordsvc/coordsvc"
 
 // maintainer returns the contact in the packages. The release workflow sets MAINTAINER from a repository variable.
@@ -29,6 +29,7 @@ func maintainer() string {
 	return cmp.Or(strings.TrimSpace(os.Getenv("MAINTAINER")), "coordsvc <"+homepage+">")
 }
 
+// writePackages writes a deb and an rpm for each Linux target.
 func writePackages(dist string, src *checkout, programs []*program) error {
 	for _, p := range programs {
 		if p.os != "linux" {
@@ -49,11 +50,13 @@ func writePackage(dist string, src *checkout, p *program, packager nfpm.Packager
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+
 	isDeb := packager == deb.Default
 	contents, err := packaged(src, p, dir, isDeb)
 	if err != nil {
 		return err
 	}
+
 	scripts := filepath.Join(src.dir, "deploy", "packages")
 	info := nfpm.WithDefaults(&nfpm.Info{
 		Name:        "coordsvc",
@@ -77,13 +80,14 @@ func writePackage(dist string, src *checkout, p *program, packager nfpm.Packager
 			},
 			Deb: nfpm.Deb{Compression: compression},
 			RPM: nfpm.RPM{
-				BuildHost:   "localhost", // the real name would change the bytes
+				BuildHost:   "localhost", // the real host name would make the package differ between machines
 				Compression: compression,
 				Group:       "Applications/Internet",
 				Summary:     "Tells which Kafka broker coordinates a consumer group",
 			},
 		},
 	})
+
 	if err := nfpm.PrepareForPackager(info, packagerName(isDeb)); err != nil {
 		return err
 	}
@@ -91,8 +95,9 @@ func writePackage(dist string, src *checkout, p *program, packager nfpm.Packager
 	if err := packager.Package(info, &b); err != nil {
 		return err
 	}
-	// The version of a prerelease has a tilde. GitHub would rename the file, and SHA256SUMS would
-	// no longer list it.
+
+	// Replace the tilde in the version of a prerelease. Otherwise GitHub would rename the file on upload, and its name
+	// would no longer match SHA256SUMS.
 	name := strings.ReplaceAll(packager.ConventionalFileName(info), "~", ".")
 	return os.WriteFile(filepath.Join(dist, name), b.Bytes(), 0o644)
 }
@@ -104,7 +109,7 @@ func packagerName(isDeb bool) string {
 	return "rpm"
 }
 
-// packaged returns the files of a package. nfpm reads files, so packaged writes them to dir.
+// packaged returns the contents of a deb or an rpm. It also writes the files to dir, because nfpm reads them from disk.
 func packaged(src *checkout, p *program, dir string, isDeb bool) (files.Contents, error) {
 	man, err := gzipped(src.help.man, gzip.BestCompression) // Debian's policy asks for this level
 	if err != nil {
@@ -114,6 +119,7 @@ func packaged(src *checkout, p *program, dir string, isDeb bool) (files.Contents
 	if isDeb {
 		zsh, license = "usr/share/zsh/vendor-completions/_coordsvc", docDir+"/copyright"
 	}
+
 	all := []file{
 		{"usr/bin/coordsvc", 0o755, p.data},
 		{"usr/share/man/man1/coordsvc.1.gz", 0o644, man},
@@ -138,12 +144,14 @@ func packaged(src *checkout, p *program, dir string, isDeb bool) (files.Contents
 		return nil, err
 	}
 	all = append(all, pages...)
+
 	contents := files.Contents{{Destination: "/etc/coordsvc", Type: files.TypeDir, FileInfo: src.fileInfo(0o755)}}
 	for _, f := range withFolders(pages) { // rpm removes only the directories that a package lists
 		if strings.HasPrefix(f.path, docDir) && strings.HasSuffix(f.path, "/") {
 			contents = append(contents, &files.Content{Destination: "/" + f.path, Type: files.TypeDir, FileInfo: src.fileInfo(f.mode)})
 		}
 	}
+
 	for _, f := range all {
 		if err := f.write(dir); err != nil {
 			return nil, err

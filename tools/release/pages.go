@@ -22,7 +22,8 @@ func (c *checkout) pages(dir string) ([]file, error) {
 	names := []string{"README.md", "CHANGELOG.md", "LICENSE"}
 	linkedBy := map[string]string{}
 	var pages []file
-	for i := 0; i < len(names); i++ { // names grows
+
+	for i := 0; i < len(names); i++ { // the loop appends the linked files to names
 		name := names[i]
 		f, err := c.fromCheckout(path.Join(dir, name), name)
 		if page := linkedBy[name]; page != "" && (err != nil || !filepath.IsLocal(name)) {
@@ -31,6 +32,7 @@ func (c *checkout) pages(dir string) ([]file, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		pages = append(pages, f)
 		for _, target := range linkedFiles(name, f.data) {
 			if !slices.Contains(names, target) {

@@ -9,17 +9,20 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
-// The module swgui embeds Swagger UI for /docs, but without its notices, and the linker knows only the module.
+// These constants describe Swagger UI, which the module swgui embeds for /docs. They are maintained by hand, because
+// swgui doesn't include Swagger UI's notices, and the build info lists only swgui itself.
 const (
 	swguiModule = "github.com/swaggest/swgui@v1.8.5"
-	// swaggerUIVersion is the version in the Makefile of swguiModule. The bundle itself reports the version before it.
+	// swaggerUIVersion comes from swgui's Makefile. Don't take it from the JavaScript bundle, which reports the
+	// previous version.
 	swaggerUIVersion   = "5.29.1"
 	swaggerUICopyright = "Copyright 2020-2021 SmartBear Software Inc."
 	swaggerUIBundled   = "The notices of the libraries that Swagger UI bundles are in the file swagger-ui-bundle.js.LICENSE.txt " +
 		"of the npm package swagger-ui-dist@" + swaggerUIVersion + "."
 )
 
-// writeSwaggerUINotice fails if an update of swgui may have changed the version of Swagger UI.
+// writeSwaggerUINotice writes the license notice of Swagger UI. It fails if the program links another version of swgui,
+// because swaggerUIVersion may then be out of date.
 func writeSwaggerUINotice(b *bytes.Buffer, linked []*debug.Module) error {
 	isKnown := func(m *debug.Module) bool { return m.Path+"@"+m.Version == swguiModule }
 	if !slices.ContainsFunc(linked, isKnown) {

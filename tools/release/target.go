@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// target is an operating system and a processor to build for.
+// target is an operating system and a CPU architecture to build for.
 type target struct{ os, arch string }
 
 func (t target) String() string { return t.os + "/" + t.arch }
@@ -18,8 +18,8 @@ var (
 	thisMachine  = target{runtime.GOOS, runtime.GOARCH}
 )
 
-// chooseTargets returns the valid targets that args name, or all of them if args name none. An
-// argument can list several platforms with commas.
+// chooseTargets returns the targets that args name, which must be in valid, or all of valid if args is empty. An
+// argument can list several platforms, separated by commas.
 func chooseTargets(valid []target, args []string) ([]target, error) {
 	wanted := strings.Fields(strings.ReplaceAll(strings.Join(args, " "), ",", " "))
 	var names []string
