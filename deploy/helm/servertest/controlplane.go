@@ -15,18 +15,18 @@ import (
 	"time"
 )
 
-// repository is where the project lies, seen from here.
+// repository is the path from this package to the root of the repository.
 const repository = "../../.."
 
-// controlPlane is a running Kubernetes, without containers.
+// controlPlane is a running Kubernetes control plane, whose programs are plain processes.
 type controlPlane struct {
-	programs  string // folder of kube-apiserver and the rest
-	dir       string // keys, data and logs
+	programs  string // the directory with kube-apiserver and the other binaries
+	dir       string // the directory for keys, data and logs
 	processes []*process
-	ports     []func() // release them
+	ports     []func() // each function releases one reserved port
 }
 
-// build has tools/kubernetes/build make NAME, if it was not made yet, and returns its folder.
+// build runs tools/kubernetes/build, which builds the named tools unless they exist already, and returns their directory.
 func build(ctx context.Context, name string) (folder string, err error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(repository, "tools", "kubernetes", "build"), name)
 	cmd.Stderr = os.Stderr
@@ -37,8 +37,8 @@ func build(ctx context.Context, name string) (folder string, err error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// startControlPlane runs a Kubernetes out of the folder programs, with pretend nodes played by
-// kwok, in dir. The caller stops it, also if it did not start.
+// startControlPlane starts Kubernetes from the binaries in the directory programs, with nodes that kwok simulates. It
+// keeps its files in dir. The caller must stop the control plane, even if startControlPlane returns an error.
 func startControlPlane(ctx context.Context, dir, programs, kwok string, nodes int) (*controlPlane, error) {
 	c := &controlPlane{programs: programs, dir: dir}
 	for _, start := range []func(context.Context) error{
@@ -66,6 +66,7 @@ func (c *controlPlane) startServer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	token, err := writeKeys(c.dir)
 	if err != nil {
 		return fmt.Errorf("keys of the API server: %w", err)
@@ -73,6 +74,7 @@ func (c *controlPlane) startServer(ctx context.Context) error {
 	if err := c.writeKubeconfig(secure, token); err != nil {
 		return err
 	}
+
 	clientURL, peerURL := "http://127.0.0.1:"+client, "http://127.0.0.1:"+peer
 	if err := c.start("etcd", "--name=etcd", "--data-dir="+filepath.Join(c.dir, "etcd"), "--unsafe-no-fsync",
 		"--listen-client-urls="+clientURL, "--advertise-client-urls="+clientURL,
@@ -86,10 +88,11 @@ func (c *controlPlane) startServer(ctx context.Context) error {
 		"--service-account-issuer=https://kubernetes.default.svc",
 		"--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key",
 		"--authorization-mode=Node,RBAC",
-		// On by default; named, so that a change of defaults cannot take it away unseen.
+		// PodSecurity is on by default. We name it so that a change of Kubernetes's defaults can't silently turn it off.
 		"--enable-admission-plugins=PodSecurity"); err != nil {
 		return err
 	}
+
 	return c.eventually(ctx, 2*time.Minute, func() error {
 		_, err := c.kubectl(ctx, "get", "--raw=/readyz")
 		return err
@@ -105,6 +108,7 @@ func (c *controlPlane) startControllers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if err := c.start("kube-controller-manager", "--kubeconfig=kubeconfig", "--bind-address=127.0.0.1", "--secure-port="+controllers,
 		"--leader-elect=false", "--use-service-account-credentials", "--service-account-private-key-file=accounts.key",
 		"--root-ca-file=apiserver.crt", "--horizontal-pod-autoscaler-sync-period=1s",
@@ -116,7 +120,8 @@ func (c *controlPlane) startControllers(ctx context.Context) error {
 		"--leader-elect=false"); err != nil {
 		return err
 	}
-	// Until it exists every Pod is refused.
+
+	// Wait for the default service account, because the API server refuses Pods until it exists.
 	return c.eventually(ctx, time.Minute, func() error {
 		_, err := c.kubectl(ctx, "-n", "default", "get", "serviceaccount", "default")
 		return err
@@ -136,6 +141,7 @@ func (c *controlPlane) startNodes(ctx context.Context, kwok string, nodes int) e
 		"--server-address=127.0.0.1:"+port); err != nil {
 		return err
 	}
+
 	var list strings.Builder
 	for i := range nodes {
 		fmt.Fprintf(&list, "---\napiVersion: v1\nkind: Node\nmetadata: {name: node-%[1]d, labels: {kubernetes.io/hostname: node-%[1]d, "+
@@ -144,11 +150,12 @@ func (c *controlPlane) startNodes(ctx context.Context, kwok string, nodes int) e
 	if _, err := c.kubectlInput(ctx, list.String(), "apply", "-f", "-"); err != nil {
 		return err
 	}
+
 	_, err = c.kubectl(ctx, "wait", "--for=condition=Ready", "node", "--all", "--timeout=60s")
 	return err
 }
 
-// start runs a program: a name in the folder of programs, or a path.
+// start starts a program in the background. program is either an absolute path or a file name in c.programs.
 func (c *controlPlane) start(program string, args ...string) error {
 	if !filepath.IsAbs(program) {
 		program = filepath.Join(c.programs, program)
@@ -161,7 +168,7 @@ func (c *controlPlane) start(program string, args ...string) error {
 	return nil
 }
 
-// stop ends the programs, the last started first.
+// stop stops the programs in the reverse order of their start, and releases their ports.
 func (c *controlPlane) stop() {
 	for i := len(c.processes) - 1; i >= 0; i-- {
 		c.processes[i].stop(10 * time.Second)
@@ -171,7 +178,7 @@ func (c *controlPlane) stop() {
 	}
 }
 
-// broken tells of a program that ended before its time, or is nil.
+// broken returns an error if one of the control plane's programs has exited.
 func (c *controlPlane) broken() error {
 	for _, p := range c.processes {
 		if err := p.ended(); err != nil {
@@ -203,7 +210,8 @@ current-context: test
 
 func (c *controlPlane) kubeconfig() string { return filepath.Join(c.dir, "kubeconfig") }
 
-// eventually tries until it succeeds; its last error is returned when the time is over.
+// eventually calls try until it succeeds. It fails with try's last error after the time within, and fails early if one
+// of the control plane's programs exits.
 func (c *controlPlane) eventually(ctx context.Context, within time.Duration, try func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -226,8 +234,8 @@ func (c *controlPlane) eventually(ctx context.Context, within time.Duration, try
 // output is what a command printed.
 type output struct{ stdout, stderr string }
 
-// run runs a command against the control plane. A home of its own keeps it from what the user
-// has configured.
+// run runs a command against the control plane. The command gets its own HOME, so that the user's configuration doesn't
+// affect it.
 func (c *controlPlane) run(ctx context.Context, input, program string, args ...string) (output, error) {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + filepath.Join(c.dir, "home"), "KUBECONFIG=" + c.kubeconfig(), fewCollections}

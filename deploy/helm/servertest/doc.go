@@ -1,14 +1,13 @@
-// Package servertest installs the Helm chart into real Kubernetes API servers: etcd,
-// kube-apiserver, the controllers and the scheduler, run as plain processes on this machine, with
-// kwok in the place of kubelets. `make chart-test-server` runs it; it needs no container engine,
-// no root and no cluster.
+// Package servertest installs the Helm chart into real Kubernetes control planes. etcd, kube-apiserver, the controller
+// manager and the scheduler run as plain processes on this machine, and kwok simulates the kubelets. `make
+// chart-test-server` runs the tests, which need no container engine, no root and no cluster.
 //
-// What the servers decide is decided as a cluster does it: validation, defaults, Pod Security,
-// quotas, rollouts, disruption budgets, evictions, garbage collection. What a node would do is
-// played: no image is pulled, no container runs, no probe is made, no packet flows. A Pod turns
-// Ready half a second after it was scheduled, and a Pod that is not to be restarted succeeds. So
-// the tests prove order, counts, selectors and acceptance, and nothing of the program.
+// The control plane behaves as in a real cluster: validation, defaults, Pod Security, quotas, rollouts, disruption
+// budgets, evictions and garbage collection all work. The nodes are only simulated, so they pull no images, run no
+// containers or probes, and carry no traffic. A Pod becomes Ready half a second after it is scheduled, and a Pod that
+// is never to be restarted succeeds. So the tests check that Kubernetes accepts the chart's objects, and check
+// selectors, Pod counts and the order of events, but they prove nothing about coordsvc itself.
 //
-// It runs on Linux only: the kernel ends the processes with the test, however that dies, and
-// keeps their ports until they listen.
+// The package runs only on Linux, because it relies on the kernel to kill the processes however the test ends, and to
+// reserve their ports until they listen.
 package servertest

@@ -19,9 +19,9 @@ import (
 	"time"
 )
 
-// writeKeys puts into dir what an API server needs to be trusted: a certificate of its own
-// (apiserver.crt, apiserver.key; it is its own authority), the key that service accounts' tokens
-// are signed with (accounts.key), and the administrator's token (tokens.csv), which it returns.
+// writeKeys writes an API server's credentials to dir: a self-signed certificate (apiserver.crt, apiserver.key), the
+// key that signs service account tokens (accounts.key), and the administrator's token (tokens.csv). It returns that
+// token.
 func writeKeys(dir string) (token string, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -39,10 +39,12 @@ func writeKeys(dir string) (token string, err error) {
 	if err != nil {
 		return "", err
 	}
+
 	accounts, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		return "", err
 	}
+
 	token = rand.Text()
 	return token, errors.Join(
 		os.WriteFile(filepath.Join(dir, "apiserver.crt"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), 0o600),

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// object is what the tests read of Kubernetes objects.
+// object holds the fields of a Kubernetes object that the tests read.
 type object struct {
 	Kind     string
 	Metadata struct {
@@ -33,7 +33,7 @@ type object struct {
 	}
 }
 
-// ready is whether a Pod counts as ready: a Pod that is being deleted does not.
+// ready reports whether a Pod is Ready and is not being deleted.
 func (o *object) ready() bool {
 	return o.Metadata.DeletionTimestamp == "" && slices.ContainsFunc(o.Status.Conditions, func(c struct{ Type, Status string }) bool {
 		return c.Type == "Ready" && c.Status == "True"
@@ -53,7 +53,7 @@ func (c *controlPlane) get(ctx context.Context, namespace, kinds, labels string)
 	return list.Items, nil
 }
 
-// watch follows how many of the Pods with the labels are ready, event by event, until it is stopped.
+// A watch counts the ready Pods that match a label selector after every event, until it is stopped.
 type watch struct {
 	plane  *controlPlane
 	cmd    *exec.Cmd
@@ -61,12 +61,12 @@ type watch struct {
 	done   chan struct{}
 
 	mu     sync.Mutex
-	pods   map[string]bool // name: ready
-	fewest int             // ready at a time, since all were
-	most   int             // Pods at a time, ready or not
+	pods   map[string]bool // whether each Pod is ready, by name
+	fewest int             // the lowest number of ready Pods since all of them were first ready; -1 before that
+	most   int             // the highest number of Pods that existed at once, ready or not
 }
 
-// watchPods returns once it has seen `all` ready Pods.
+// watchPods starts a watch, and returns it once the number of ready Pods has reached all.
 func (c *controlPlane) watchPods(ctx context.Context, namespace, labels string, all int) (*watch, error) {
 	w := &watch{plane: c, pods: map[string]bool{}, done: make(chan struct{}), fewest: -1}
 	w.cmd = exec.CommandContext(ctx, filepath.Join(c.programs, "kubectl"), "--kubeconfig", c.kubeconfig(), "-n", namespace,
@@ -94,15 +94,17 @@ func (w *watch) follow(events io.Reader, all int) {
 			Type   string
 			Object object
 		}
-		if decoder.Decode(&event) != nil { // the watch was stopped, or has ended, which stop tells
+		if decoder.Decode(&event) != nil { // kubectl has exited; stop reports an error if that was unexpected
 			return
 		}
+
 		w.mu.Lock()
 		if event.Type == "DELETED" {
 			delete(w.pods, event.Object.Metadata.Name)
 		} else {
 			w.pods[event.Object.Metadata.Name] = event.Object.ready()
 		}
+
 		ready := 0
 		for _, is := range w.pods {
 			if is {
@@ -117,7 +119,8 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// seen waits until there were as few ready Pods as that, after all were: events take their time.
+// seen waits until the watch has seen all Pods ready, and then no more than few of them. The wait is needed because
+// events arrive with a delay.
 func (w *watch) seen(ctx context.Context, few int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
@@ -129,7 +132,7 @@ func (w *watch) seen(ctx context.Context, few int) error {
 	})
 }
 
-// stop ends the watch and returns the fewest Pods that were ready at a time, and the most that there were.
+// stop ends the watch. It returns the lowest number of ready Pods, and the highest number of Pods, that the watch has seen.
 func (w *watch) stop() (fewest, most int, err error) {
 	select {
 	case <-w.done:
@@ -145,7 +148,7 @@ func (w *watch) stop() (fewest, most int, err error) {
 }
 
 // resources are the kinds of objects that a server can list.
-type resources struct{ namespaced, cluster string } // joined by commas
+type resources struct{ namespaced, cluster string } // comma-separated lists
 
 func (c *controlPlane) resources(ctx context.Context) (resources, error) {
 	var r resources
@@ -158,7 +161,8 @@ func (c *controlPlane) resources(ctx context.Context) (resources, error) {
 			return r, err
 		}
 		names := slices.DeleteFunc(strings.Fields(out.stdout), func(name string) bool {
-			// Events outlive what they tell of. The status of components asks ports that no program here has.
+			// Skip events, which outlive their objects, and componentstatuses, which probes ports that no program here
+			// listens on.
 			return name == "events" || name == "events.events.k8s.io" || name == "componentstatuses"
 		})
 		*kind.list = strings.Join(names, ",")
@@ -166,7 +170,7 @@ func (c *controlPlane) resources(ctx context.Context) (resources, error) {
 	return r, nil
 }
 
-// inventory names all objects of a namespace, and all that belong to none.
+// inventory returns the sorted names of all objects in a namespace, and of all cluster-scoped objects.
 func (c *controlPlane) inventory(ctx context.Context, r resources, namespace string) ([]string, error) {
 	own, err := c.kubectl(ctx, "-n", namespace, "get", r.namespaced, "-o", "name")
 	if err != nil {
@@ -181,7 +185,7 @@ func (c *controlPlane) inventory(ctx context.Context, r resources, namespace str
 	return all, nil
 }
 
-// difference tells what b has and a has not, and the other way round; nil if nothing.
+// difference returns an error that lists the names that are in only one of a and b, or nil if there are none.
 func difference(a, b []string) error {
 	var more, fewer []string
 	for _, name := range b {

@@ -13,13 +13,13 @@ import (
 	"time"
 )
 
-// fewCollections lets a Go program use more memory and less CPU time.
+// fewCollections makes a Go program collect garbage less often, so that it uses less CPU time but more memory.
 const fewCollections = "GOGC=400"
 
 // process is one running program of a control plane.
 type process struct {
 	name   string
-	log    string // file with what it printed
+	log    string // the path of the file with the program's output
 	cmd    *exec.Cmd
 	exited chan struct{}
 }
@@ -32,15 +32,17 @@ func startProcess(dir, program string, args ...string) (*process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
+
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, out, out
 	p.cmd.Env = append(os.Environ(), fewCollections)
-	// A group of its own, out of reach of a terminal's Ctrl-C, since we stop them in order. The
-	// kernel kills it when the thread that started it ends, so no way of dying of the test leaves
-	// it behind.
+	// The child gets its own process group, so that Ctrl-C in a terminal doesn't reach it, and we can stop the programs
+	// in order. Pdeathsig makes the kernel kill the child when the thread that started it ends, so the child never
+	// outlives the test.
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+
 	started := make(chan error)
 	go func() {
-		runtime.LockOSThread() // the thread must stay as long as the child does
+		runtime.LockOSThread() // because of Pdeathsig, this thread must live as long as the child
 		defer runtime.UnlockOSThread()
 		defer out.Close()
 		err := p.cmd.Start()
@@ -56,7 +58,7 @@ func startProcess(dir, program string, args ...string) (*process, error) {
 	return p, nil
 }
 
-// stop asks the program to end, and kills it when it has not after grace.
+// stop sends the program SIGTERM, and kills it if it is still running after grace.
 func (p *process) stop(grace time.Duration) {
 	p.cmd.Process.Signal(syscall.SIGTERM)
 	select {
@@ -67,7 +69,8 @@ func (p *process) stop(grace time.Duration) {
 	}
 }
 
-// ended is nil while the program runs, and tells how it ended when it has.
+// ended returns nil while the program is running. After that, it returns an error with the exit status and the end of
+// the log.
 func (p *process) ended() error {
 	select {
 	case <-p.exited:
@@ -86,8 +89,8 @@ func lastLines(file string, n int) string {
 	return strings.Join(lines[max(0, len(lines)-n):], "\n")
 }
 
-// reservePort takes a free port of 127.0.0.1 from the kernel and keeps it: the socket is bound
-// but never listens. A Go program binds the same port beside it and alone answers there.
+// reservePort reserves a free port of 127.0.0.1, by binding a socket that never listens. Thanks to SO_REUSEADDR, a Go
+// program can still listen on that port, and gets all its connections.
 func reservePort() (port int, release func(), err error) {
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {

@@ -11,36 +11,36 @@ import (
 	"time"
 )
 
-// release is a release of the chart, made with one of the Helms.
+// release is a Helm release of the chart, managed with either Helm 3 or Helm 4.
 type release struct {
 	*controlPlane
-	helm      string // path of the program
+	helm      string // the path of the helm binary
 	helm3     bool
 	chart     string
 	namespace string
 	name      string
-	values    []string // flags
+	values    []string // Helm flags that set the chart's values
 }
 
-// Labels of the Pods that serve.
+// selector returns the label selector for the release's server Pods.
 func (r *release) selector() string {
 	return "app.kubernetes.io/component=server,app.kubernetes.io/instance=" + r.name
 }
 
-// render is what the chart comes to, for what this server can do.
+// render returns the chart's manifests, rendered for the capabilities of this API server.
 func (r *release) render(ctx context.Context) (string, error) {
 	ask := "--dry-run=server"
-	if r.helm3 { // whose --dry-run=server does not ask the server what it can do
+	if r.helm3 { // in Helm 3, --dry-run=server doesn't ask the server for its capabilities
 		ask = "--validate"
 	}
 	out, err := r.run(ctx, "", r.helm, append([]string{"template", r.name, r.chart, "-n", r.namespace, ask}, r.values...)...)
 	return out.stdout, err
 }
 
-// acceptStrictly has the server check the objects without storing them, and returns how many
-// there are. A warning is an error: Pod Security warns of a Deployment whose Pods it would refuse.
+// acceptStrictly validates the objects with a server-side dry run, and returns how many there are. It treats warnings
+// as errors, because Pod Security only warns about a Deployment whose Pods it would refuse.
 func (c *controlPlane) acceptStrictly(ctx context.Context, namespace, objects string) (n int, err error) {
-	// A Pod is only accepted if its service account is there.
+	// Really create the service accounts, because the server accepts a Pod only if its service account exists.
 	if accounts := serviceAccounts(objects); accounts != "" {
 		if _, err := c.kubectlInput(ctx, accounts, "-n", namespace, "apply", "-f", "-"); err != nil {
 			return 0, err
@@ -67,7 +67,7 @@ func serviceAccounts(objects string) string {
 	return strings.Join(accounts, "\n---\n")
 }
 
-// warnings are the ones that the server sent, as Helm or kubectl show them.
+// warnings returns the API server's warnings in the output of Helm or kubectl as an error, or nil if there are none.
 func warnings(out output) error {
 	var told []error
 	for line := range strings.Lines(out.stderr) {
@@ -78,10 +78,10 @@ func warnings(out output) error {
 	return errors.Join(told...)
 }
 
-// "Warning: ..." of kubectl, "W1130 12:00:00 ..." of Helm 3, "level=WARN" of Helm 4.
+// warning matches a warning from kubectl ("Warning: ..."), Helm 3 ("W1130 12:00:00 ...") or Helm 4 ("level=WARN").
 var warning = regexp.MustCompile(`(?i)^warning|^W\d{4} |level=warn|would violate|unknown field`)
 
-// change runs `helm install`, `upgrade` or `rollback` and waits until everything is ready.
+// change runs a Helm command that changes the release, such as install or upgrade, and waits until it has taken effect.
 func (r *release) change(ctx context.Context, args ...string) error {
 	out, err := r.helmCommand(ctx, append(args, "--wait", "--timeout=90s")...)
 	if err != nil {
@@ -121,8 +121,8 @@ func (r *release) test(ctx context.Context) (int, error) {
 
 var succeeded = regexp.MustCompile(`(?m)^Phase: +Succeeded$`)
 
-// wanted is how many Pods the release asks for: the autoscaler's least, which has no measurements
-// here, or the Deployment's number.
+// wanted returns how many Pods the release should have. With an autoscaler, that is its minReplicas, because it gets no
+// metrics here. Otherwise it is the Deployment's replicas.
 func (r *release) wanted(ctx context.Context) (int, error) {
 	objects, err := r.get(ctx, r.namespace, "deployments,horizontalpodautoscalers", "app.kubernetes.io/instance="+r.name)
 	if err != nil {
@@ -143,7 +143,7 @@ func (r *release) wanted(ctx context.Context) (int, error) {
 	return wanted, nil
 }
 
-// pods returns the Pods of the release once there are as many as wanted, all on a node and ready.
+// pods waits until the release has exactly the wanted number of Pods, all scheduled and ready, and returns them.
 func (r *release) pods(ctx context.Context, wanted int, within time.Duration) ([]object, error) {
 	var pods []object
 	err := r.eventually(ctx, within, func() error {
@@ -165,7 +165,7 @@ func (r *release) pods(ctx context.Context, wanted int, within time.Duration) ([
 	return pods, err
 }
 
-// revision is the hash of the Pod template that all the Pods are of.
+// revision returns the pod-template-hash that the Pods share, or an error if their hashes differ.
 func revision(pods []object) (string, error) {
 	const label = "pod-template-hash"
 	for _, p := range pods {
