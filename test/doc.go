@@ -1,5 +1,4 @@
-// Package test asks coordsvc as its users do: the program is built and started, and
-// the same questions go to it over REST, over gRPC and through the command line,
-// on an in-process cluster (go test ./...) and on real Apache Kafka (make
-// test-kafka).
+// Package test tests coordsvc the way its users run it. It builds and starts the program, and makes the same calls over
+// REST, over gRPC and on the command line. The tests run against an in-process cluster (go test ./...) and against real
+// Apache Kafka (make test-kafka).
 package test

@@ -8,7 +8,7 @@ import _ "embed"
 //go:embed generated/coordsvc.swagger.json
 var JSON []byte
 
-// JSON3 is the same document in OpenAPI 3, converted from JSON.
+// JSON3 is the OpenAPI 3 document, converted from the OpenAPI 2 document in [JSON].
 //
 //go:embed openapi3.json
 var JSON3 []byte

@@ -1,6 +1,7 @@
-// Package drill checks that the answers of coordsvc are true in an outage. It draws a state
-// from a seed, builds it on real Kafka, and compares the answers with what a Kafka client,
-// the witness, can do. It has only tests. Run it with "make drill".
+// Package drill checks that coordsvc's answers are true during an outage. From a seed, it picks a random state, which
+// is a cluster configuration with faults, and builds that state on real Kafka. It then compares coordsvc's answers with
+// what an ordinary Kafka client can do. The drill calls this client the witness, which is unrelated to the witnesses of
+// package inspect. The package has only tests. Run it with "make drill".
 //
 // # Running the drill
 //
@@ -23,7 +24,7 @@
 // Out of ten seeds:
 //
 //   - In two, Kafka has up to two faults, such as a dead broker, a failed disk or a lost quorum.
-//   - In two, Kafka has a fault, but can usually spare a broker. The drill also asks with the faulty broker ignored.
+//   - In two, Kafka has a fault, but can usually spare a broker. The drill also tells coordsvc to ignore the faulty broker.
 //   - In one, the only dedicated controller is dead, alone or with a broker.
 //   - In one, a broker's request handlers are stuck. The service must raise the alert within a minute.
 //   - In one, a broker answers OffsetFetch late, often while another is dead.
@@ -31,32 +32,37 @@
 //   - In two, Kafka is healthy, but coordsvc has a slow link, a lost or late response, or connections that are reset or
 //     silently dropped. In some of these states, topics are being created and reassigned instead.
 //
-// Out of sixty seeds, six of the first two groups have a transient fault instead: on each Kafka version, one broker is
-// killed and restarted at once, and one is paused until its session expires. The drill then keeps one of its replicas
-// out of sync. Meanwhile, the drill polls ok-to-stop and is-whole, at the terminal and over REST, through proxies that
-// refuse no dial. Four more calls begin before the fault, and wait for a ListGroups response until the broker is back.
+// In six out of sixty seeds, a transient fault replaces a state from the first two items above. For each Kafka version,
+// one seed kills a broker and restarts it at once, and another seed pauses a broker until its session expires. The
+// drill then keeps one of that broker's replicas out of sync. Meanwhile, it polls ok-to-stop and is-whole, on the
+// command line and over REST, through proxies that accept every connection. Four more calls begin before the fault, and
+// the drill holds back their ListGroups responses until the broker is back.
 //
-// coordsvc must have recovered two minutes after the repair, or after one minute if Kafka was healthy.
+// coordsvc must recover within two minutes after the drill has repaired the faults, or within one minute if Kafka was
+// healthy.
 //
 // # Wrong answers
 //
-// The witness probes the cluster before and after the drill asks coordsvc. If both probes agree, a single wrong answer
-// fails the drill:
+// The witness probes the cluster before and after the drill asks coordsvc. If both probes agree, a single answer that
+// breaks one of these rules fails the drill:
 //
 //   - A coordinator must lead the key's partition, or the lookup must have a warning.
-//   - In a healthy cluster, every broker is running, every replica is in sync, and every write works.
+//   - If coordsvc calls the cluster healthy, every broker must be up, every replica in sync, and every write must work.
 //   - After SAFE, the drill stops the broker. Writes must still work, and no record may be lost.
-//   - If coordsvc says that commits or writes fail, now or after a stop, those of the witness must fail.
-//   - A broker that is called down has ended, or it hangs and Kafka has dropped it. All commands name the same brokers.
-//   - A broker that is called starting is loading its logs.
+//   - If coordsvc says that commits or writes fail, now or after a stop, the witness's commits or writes must fail.
+//   - A broker reported as down must have exited, or be hung and dropped by Kafka. All commands must name the same brokers.
+//   - A broker reported as starting must be loading its logs.
 //   - The first step of the advice must do no harm, and must be able to help. Where it can, the drill carries it out.
-//   - A metric that fires an alert about Kafka needs that fault in Kafka.
+//   - If a metric would fire an alert about Kafka, Kafka must really have that fault.
 //   - UNKNOWN, an error or a refused stop needs a fault in Kafka, or must name the problem that coordsvc really has.
 //     A single cut connection is no such problem, because coordsvc must retry the request.
 //
-// During a transient fault, the witness keeps reading the ISRs from both other brokers. SAFE is wrong if the broker has
-// the only in-sync replica of a partition, and healthy is wrong if that partition is under-replicated. Both brokers
-// must have reported this for longer than the second that coordsvc gets to finish the call. A fault counts only if each
-// question had a good answer before and after it, and a call that began before the ISR shrank and ended late enough to be
-// wrong.
+// During a transient fault, the witness keeps reading the ISRs from the two other brokers. SAFE is wrong if the broker
+// to stop has the only in-sync replica of a partition, and "healthy" is wrong if that partition is under-replicated.
+// coordsvc gets one second to finish a call, so an answer is wrong only if both brokers had reported the shrunken ISR
+// for longer than that.
+//
+// A repetition of the fault counts only if it could have caught a wrong answer. Each polled command must have answered
+// SAFE or "healthy" before the fault and after the repair, and the calls that were held back must have ended so late
+// that such an answer would have been wrong.
 package drill
