@@ -23,12 +23,12 @@ func (c clock) timeOf(at int64) time.Time {
 	return c.start.Add(time.Duration(at - 1))
 }
 
-// activity records when a broker last responded, how fast, and whether a response is due. All connections
-// to the broker update it, without a lock.
+// activity records when a broker last responded, how fast it responds, and whether requests are waiting for it. All
+// connections to the broker update these fields, without a lock.
 type activity struct {
 	clock             clock
 	inFlight          atomic.Int32  // exchanges in progress
-	waitingSince      atomic.Int64  // when the broker got busy or last responded, whichever is later
+	waitingSince      atomic.Int64  // when inFlight last rose from 0, or the last response came if that is later
 	respondedAt       atomic.Int64  // when the last response came
 	servedAt          atomic.Int64  // when the last response came on a ready connection
 	dialedAt          atomic.Int64  // when the first dial after respondedAt began
@@ -45,8 +45,8 @@ type activity struct {
 	dnsBeforeConnecting atomic.Int64 // the value of resolving.Total at connectingAt
 }
 
-// separateActivity returns an activity that belongs to no broker. Visits use it, because they must neither make the pool
-// ready nor make a broker look unresponsive.
+// separateActivity returns an activity that belongs to no broker. Visits, which are short-lived connections that check
+// an address, use it so that they affect neither [Cluster.Ready] nor a broker's health.
 func (c *Cluster) separateActivity() *activity {
 	return &activity{clock: c.clock, clusterServedAt: new(atomic.Int64), requests: &c.count.requests}
 }
@@ -67,8 +67,8 @@ func (a *activity) End() {
 	a.inFlight.Add(-1)
 }
 
-// Responded notes a response. A response on a connection that is not ready yet shows that the broker is running, but not
-// that it will serve us, because it may be about to reject the password.
+// Responded records a response. The argument ready is false while the connection is still being set up. A response at
+// that stage shows that the broker is running, but not that it will serve us, because it may still reject the password.
 func (a *activity) Responded(ready bool) {
 	now := a.clock.now()
 	a.waitingSince.Store(now)
@@ -134,8 +134,8 @@ func (a *activity) silentFor(now int64) time.Duration {
 	return time.Duration(max(0, now-max(a.waitingSince.Load(), a.throttledUntil.Load())))
 }
 
-// silence is like silentFor, but also counts unanswered dials, and waits that ended without a response. The result goes
-// back to zero when the broker responds.
+// silence returns the longest time that the broker has kept a request or a dial waiting since its last response. Unlike
+// silentFor, it includes dials, and requests that have already timed out or failed.
 func (a *activity) silence(now int64) time.Duration {
 	return max(a.silentFor(now), time.Duration(a.longestUnanswered.Load()), a.unansweredFor(now))
 }
@@ -150,8 +150,8 @@ func (a *activity) unansweredFor(now int64) time.Duration {
 	return a.withoutDNS(now-at, a.dnsBeforeDialed.Load())
 }
 
-// connectingFor returns how long the pool has been dialing without getting a ready connection, or a response on one.
-// Waits for DNS don't count.
+// connectingFor returns how long the pool has been trying to connect to the broker, not counting waits for DNS. It goes
+// back to 0 when a dial succeeds, or when the broker responds on an established connection.
 func (a *activity) connectingFor(now int64) time.Duration {
 	at := a.connectingAt.Load()
 	if at <= a.servedAt.Load() {

@@ -14,8 +14,8 @@ import (
 
 // This file checks which cluster and broker each address leads to. address_problems.go turns the results into problems.
 
-// checkTimeout is how long a caller waits for the check of an address that doesn't respond, on top of twice the usual
-// dial time.
+// checkTimeout limits the wait for an address that doesn't respond to a check. [Cluster.forEach] adds twice the
+// duration of the last successful dial, to allow for a slow link.
 const checkTimeout = 500 * time.Millisecond
 
 // A check is a background task that callers can wait for. [Cluster.mu] guards the fields that point to a check.
@@ -35,8 +35,8 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach runs f concurrently for each of the brokers, and returns when all have finished. If that takes too long, it
-// ends k early, so that callers stop waiting for the check while f keeps running.
+// forEach runs f concurrently for each of the brokers, and returns when all have finished. If that takes too long (see
+// checkTimeout), it marks the check k as done, which releases the callers waiting for k. The calls of f keep running.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
 		if c.IDsDenied() { // allow more time: identifyBy may probe a broker twice, settlePause apart
@@ -64,7 +64,7 @@ func (k *check) wait(ctx context.Context) {
 
 // CheckBootstrap waits until the pool has tried every bootstrap address once, or until ctx ends. Afterwards,
 // [Cluster.AddressProblems] shows whether the addresses belong to different clusters. Once a broker has responded,
-// CheckBootstrap waits only about half a second for addresses that don't respond, and later calls don't wait at all.
+// CheckBootstrap waits only about half a second for addresses that don't respond. Later calls don't wait for them again.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBootstrap()
@@ -120,9 +120,11 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 	return slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !keep(b) })
 }
 
-// sawCluster is called with each Metadata response that [identity.verify] checks. It records the sender's broker list,
-// and for a bootstrap address also the cluster id. It ignores an address that moves to another cluster later, because
-// verify rejects those connections, and visits report the move.
+// sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
+// cluster id. [identity.verify] calls it.
+//
+// It ignores a response from another cluster, unless this is the first response of a bootstrap address. If an address
+// moves to another cluster later, verify rejects its connections, and visits.go reports the move.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -156,9 +158,9 @@ func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 	}
 }
 
-// recheckBootstrap makes the pool check the bootstrap addresses again, because the cluster may have been recreated. If
-// the addresses led to different clusters, it keeps their cluster ids so that the problem stays reported, because the
-// pool may now switch to the other cluster. The caller holds c.mu.
+// recheckBootstrap makes the pool check the bootstrap addresses again, because the cluster may have been recreated. It
+// normally forgets their cluster ids. But if those ids differ, it keeps them so that the problem stays reported, since
+// the pool may now pick a different one of these clusters. The caller holds c.mu.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {
@@ -232,8 +234,9 @@ func (c *Cluster) acquireNode(ctx context.Context, want Want) (*Lease, error) {
 	return lease, nil
 }
 
-// requireNode returns an error if the lease leads to the broker with the id found instead of node. It returns nil if
-// found is NoNode, which means that the broker could not be identified.
+// requireNode returns an error if the lease is connected to the wrong broker. The argument node is the id that the
+// caller asked for, and found is the id of the broker that responds. If found is NoNode, the broker could not be
+// identified, and requireNode returns nil.
 func (c *Cluster) requireNode(l *Lease, node, found int32) error {
 	if found == node || found == kafkawire.NoNode {
 		return nil

@@ -15,10 +15,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file detects bootstrap addresses that lead to different clusters, when those clusters have the same cluster id or
-// none. The sign is that their broker lists have no address in common. But that is also true for two listeners of one
-// cluster, so the pool then compares broker configs and topics as well. It can't detect two clusters that advertise a
-// common address, or a cloned cluster whose configs it is not allowed to read.
+// This file detects bootstrap addresses that lead to different clusters, in the case that cluster ids can't show it
+// because they are equal or missing. The first hint is that two addresses return broker lists with no address in
+// common. Two listeners of one cluster do that too, so the pool then compares broker configs and topics. It can't
+// detect two clusters that advertise a common address, or a cloned cluster whose configs it is not allowed to read.
 
 const (
 	// compareAgainAfter is how soon the pool repeats a comparison that failed or found a problem. A comparison that
@@ -29,7 +29,8 @@ const (
 	comparePause = 250 * time.Millisecond
 )
 
-// comparison is the state of the comparison of bootstrap addresses that list different brokers. [Cluster.mu] guards it.
+// A comparison tracks the check of whether bootstrap addresses that list different brokers lead to different clusters.
+// [Cluster.mu] guards it.
 type comparison struct {
 	addresses []*broker // the addresses being compared, one for each suspected cluster
 	first     *check    // the first comparison of these addresses; callers do not wait for repeats
@@ -56,7 +57,8 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists begins a comparison if one is due. The caller holds c.mu.
+// checkBrokerLists starts comparing the clusters behind the bootstrap addresses, if their broker lists suggest several
+// clusters and a comparison is due. It returns the check that callers should wait for, or nil. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -83,8 +85,8 @@ func (c *Cluster) checkBrokerLists() *check {
 	return m.first
 }
 
-// suspectedClusters returns one bootstrap address for each cluster that the addresses seem to lead to. No two of the
-// returned addresses have a broker in common in their broker lists. The caller holds c.mu.
+// suspectedClusters returns one bootstrap address for each apparent cluster. Two addresses appear to lead to the same
+// cluster if their broker lists overlap. The caller holds c.mu.
 func (c *Cluster) suspectedClusters() (suspects []*broker) {
 	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.listed) == 0 })
 	slices.SortFunc(all, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
@@ -131,8 +133,9 @@ func (c *Cluster) compare(suspects []*broker) {
 	c.noteProblems()
 }
 
-// comparePair returns a problem if two addresses lead to different clusters. It concludes this if their listener configs
-// prove it, or if a difference in their topics or brokers is still there after comparePause.
+// comparePair returns a problem if two addresses lead to different clusters. It first compares the brokers' listener
+// configs. If those don't settle the question, it compares topics and broker lists twice, comparePause apart, and
+// counts only a difference that shows up both times.
 func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*AddressProblem, error) {
 	a, b, err := c.readProfiles(ctx, first, second, (*profile).readListeners)
 	switch {
@@ -264,14 +267,14 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether list shows p's broker at an address that is one of that broker's own listeners.
+// advertises reports whether the address that list gives for p.node is one of that broker's own listeners.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether other lists a different broker under p's node id, at an address that is not one of p's
-// listeners. It is false behind a proxy that rewrites addresses, where even p's own broker list does not match p's
-// listeners.
+// contradicts reports whether p's node id belongs to a different broker in the other profile. That is the case if the
+// other broker list gives this id an address that is not one of p's listeners. Behind a proxy that rewrites addresses,
+// even p's own list doesn't match p's listeners, and the result is false.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
@@ -290,9 +293,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// Disjoint broker lists are suspicious if they have no node id in common either, or if Kafka is too old for cluster
-	// ids. Those old versions have only one listener per security protocol, so a second listener cannot explain the
-	// lists.
+	// Two listeners of one cluster also return lists with no address in common. But that is not the explanation if the
+	// lists share no node id either. Nor is it if Kafka is too old for cluster ids, because those versions have only
+	// one listener per security protocol.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -35,8 +35,8 @@ const (
 	AdvertisedUnreachable AddressProblemKind = "ADVERTISED_UNREACHABLE"
 )
 
-// An AddressProblem is an address that does not lead to the broker that it stands for. If [Cluster.AcquireFor]
-// fails because of one, its error has the kind [Unreachable] and wraps a *AddressProblem.
+// An AddressProblem describes an address that leads to the wrong broker, to the wrong cluster or nowhere. If
+// [Cluster.AcquireFor] fails for such a reason, its error has the kind [Unreachable] and wraps a *AddressProblem.
 type AddressProblem struct { //nolint:errname // most callers get it as data
 	Kind AddressProblemKind
 	// Nodes lists the ids of the affected brokers, sorted. Nil means all brokers.
@@ -111,8 +111,8 @@ func (p *AddressProblem) continues(old AddressProblem) bool {
 }
 
 // movedToOtherCluster returns one problem if a bootstrap address now leads to another cluster and none leads to ours,
-// and otherwise nil. The pool doesn't follow the move, because a rolling restart script could then get a SAFE verdict
-// from the new cluster, and stop a broker of the old cluster. The caller holds c.mu.
+// and otherwise nil. The pool keeps using the old cluster. If it switched, a rolling restart script could be told that
+// a broker is safe to stop based on the new cluster, and then stop a broker of the old one. The caller holds c.mu.
 func (c *Cluster) movedToOtherCluster() []AddressProblem {
 	ours := c.id.id.Load()
 	if ours == nil {
@@ -162,8 +162,8 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// Without discovery the pool never rebootstraps, so the cluster id of an address that is down may be out of
-		// date.
+		// With discovery off, skip addresses that have no open connection. Their cluster id may be out of date, because
+		// in that mode the pool doesn't start over and clear the ids when the cluster is down.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}
@@ -293,7 +293,8 @@ func (b *broker) isAlias() bool {
 	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
 }
 
-// aliasOf returns the alias that leads to the broker b, or nil. See [broker.isAlias]. The caller holds c.mu.
+// aliasOf returns the entry of aliases that leads to the broker b, or nil. An alias is a working bootstrap address that
+// no broker advertises. The caller holds c.mu.
 func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
 	for _, e := range aliases {
 		if c.discovered == 1 || c.leadsTo(e) == b.node.Load() {
@@ -303,8 +304,9 @@ func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
 	return nil
 }
 
-// tunnelAdvice returns advice with a value for --kafka-address-map. The value includes the existing entries, because the
-// flag replaces the whole map. The caller holds c.mu.
+// tunnelAdvice returns the advice for brokers whose advertised address is unreachable. It suggests a value for
+// --kafka-address-map, which includes the existing entries, because the flag replaces the whole map. The caller holds
+// c.mu.
 func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	targets := map[string]string{}
 	maps.Copy(targets, c.cfg.AddressMap)
@@ -332,9 +334,9 @@ func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	return advice
 }
 
-// discoveryOffProblem explains why the pool can't use a broker while discovery is off. It returns a problem if Metadata
-// lists node, and the pool is connected through a bootstrap address that no broker advertises. Otherwise, or if
-// discovery is on, it returns nil. The caller holds c.mu.
+// discoveryOffProblem returns a problem that advises turning on broker discovery, if that is why the pool can't reach
+// node. This is the case if discovery is off, Metadata lists node, and the pool is connected through a bootstrap
+// address that no broker advertises. Otherwise it returns nil. The caller holds c.mu.
 func (c *Cluster) discoveryOffProblem(resp *kafkawire.MetadataResponse, node int32) *AddressProblem {
 	m := slices.IndexFunc(resp.Brokers, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node && dialable(&m) })
 	e := slices.IndexFunc(c.brokers, func(b *broker) bool { return b.isAlias() && b.node.Load() == kafkawire.NoNode && b.sharedBy == nil })

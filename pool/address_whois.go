@@ -18,9 +18,11 @@ import (
 //     works from Kafka 0.11 on, and needs DESCRIBE_CONFIGS on the cluster.
 //  2. From Kafka 4.4 on, a broker refuses an ApiVersions request that carries another broker's id (KIP-1242). This needs
 //     no ACL.
-//  3. A broker serves only the keys that it coordinates, see address_whois_keys.go.
+//  3. A broker answers only for the groups that it coordinates, and FindCoordinator gives the id of their coordinator. See
+//     address_whois_keys.go.
 
-// askAgainAfter is how long the pool stops asking for broker ids after a refusal, because Kafka logs each denial.
+// askAgainAfter is how long the pool waits before it repeats a request for a broker's id that Kafka has refused. It is
+// long because Kafka logs each denial.
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool stops asking for broker ids after a failure that may be temporary.
@@ -29,9 +31,9 @@ const checkAgainAfter = 30 * time.Second
 // unexpectedID extracts a broker's own id from the error that Kafka and Redpanda return for another broker's configs.
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
-// identify returns the id of the broker on a lease's connection, or NoNode if it cannot find out. It asks only once per
-// connection. It requests the configs of the expected broker, so that Kafka sees no invalid request if the address is
-// right.
+// identify returns the id of the broker on a lease's connection, or NoNode if it cannot find out. It remembers the
+// result for the connection. The argument expected is the id that the broker should have. Asking for that broker's
+// configs means that Kafka sees no invalid request if the address is right.
 func (c *Cluster) identify(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil
@@ -56,8 +58,8 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expected int32) (int32
 	return c.noteID(l, node), nil
 }
 
-// noteID records which broker responds on the connection of a lease, and returns its id. If node is NoNode, it returns
-// the id that another connection to the same address has found, if any.
+// noteID records that the broker with the id node responds on the lease's connection, and returns node. If node is
+// NoNode, it returns the id found on another open connection to the same address, if there is one.
 func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()
@@ -92,8 +94,8 @@ func (c *Cluster) Identified(node int32) bool {
 func (c *Cluster) IDsDenied() bool { return c.idsDenied.Load() }
 
 // IDsPaused reports whether the pool has briefly stopped asking brokers for their ids, because such a request has
-// failed. Meanwhile, the pool won't notice if the address of a broker that is not [Cluster.Identified] leads to another
-// broker.
+// failed. During the pause, an address that has not been checked yet (see [Cluster.Identified]) could lead to the wrong
+// broker without the pool noticing.
 func (c *Cluster) IDsPaused() bool { return c.clock.now() < c.idsPausedUntil.Load() }
 
 // listedNodes returns the ids of the brokers whose addresses the pool knows.
@@ -112,7 +114,7 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 }
 
 // describeBroker reads the named configs of a broker. It returns nil if the broker does not offer DescribeConfigs, or
-// if a broker has recently refused such a request.
+// if such a request has recently failed or been refused by any broker.
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {
@@ -187,8 +189,8 @@ func (c *Cluster) askByVersions(ctx context.Context, l *Lease, expected int32) (
 
 func (c *Cluster) pauseIDs() { c.idsPausedUntil.Store(c.clock.now() + int64(checkAgainAfter)) }
 
-// leadsTo returns the id of the broker that responds at b's address, or NoNode if no open connection has shown that. The
-// caller holds c.mu.
+// leadsTo returns the id of the broker that actually responds at b's address. It returns NoNode if that broker has not
+// been identified on a connection that is still open. The caller holds c.mu.
 func (c *Cluster) leadsTo(b *broker) int32 {
 	if _, open := c.open[b.identified]; !open {
 		return kafkawire.NoNode

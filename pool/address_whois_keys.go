@@ -8,22 +8,24 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file identifies a broker by the keys that it serves. If a broker serves a key, and also says that broker 2
-// coordinates this key, then it is broker 2. Both responses come from the same connection, so this works even if the
-// broker's metadata is stale.
+// This file identifies a broker by the groups or transactional ids (keys) that it coordinates. If a broker answers a
+// request for a key without an error, it serves that key. If it also says that broker 2 coordinates the key, then it is
+// broker 2. Both responses come from the same connection, so this works even if the broker's metadata is stale.
 
 const (
 	// settlePause is the pause between two probes. After a partition has moved, its old leader may briefly go on serving
 	// it while already naming the new leader, and this pause is longer than that.
 	settlePause = 500 * time.Millisecond
-	// inferredFor is the remaining lifetime of a connection after probes have shown that it leads to the wrong broker.
-	// The connection that replaces it is checked again, so a wrong conclusion does not last.
+	// inferredFor is how much longer a connection may live once probes suggest that it leads to the wrong broker. The pool
+	// checks its replacement again, so if the probes were misleading, the mistake does not last.
 	inferredFor = time.Minute
 )
 
-// madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default. The 25
-// names with each prefix have consecutive hash codes. The hash codes for the two prefixes are 25 × 31 apart, which is 25
-// modulo 50, so together the names cover all partitions.
+// madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default.
+//
+// Kafka picks a group's partition by the name's Java hash code, modulo 50. The 25 names with one prefix have
+// consecutive hash codes, so they cover 25 partitions. The second prefix shifts the hash codes by 25 × 31, which is 25
+// modulo 50, so its names cover the other 25.
 var madeUpGroups = func() (keys []string) {
 	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
@@ -89,8 +91,9 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 }
 
 // probeKeys finds out which keys the broker serves, and which broker it names as their coordinator. It probes 1 key,
-// then 2, then 4 and so on, and stops at a denial, or as soon as the expected broker is named. That way an ACL that
-// denies all keys causes only one line in the broker's log, and the expected broker gets only a few probes.
+// then 2, then 4 and so on. It stops once the expected broker is named, or at any error code except NOT_COORDINATOR.
+// Starting small saves requests if the address is right, and an ACL that denies all keys causes only one line in the
+// broker's log.
 func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32
@@ -132,7 +135,8 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 }
 
 // coordinators looks up the coordinator of each key, with NoNode for a key that has an error. Pass only keys that the
-// broker serves, because otherwise the lookup might create their internal topic.
+// broker is known to serve. For other keys, __consumer_offsets or __transaction_state may not exist yet, and the lookup
+// would create it.
 func (l *Lease) coordinators(ctx context.Context, t kafkawire.KeyType, keys []string) ([]int32, error) {
 	if len(keys) == 0 {
 		return nil, nil

@@ -13,8 +13,8 @@ import (
 // A firewall may silently drop an idle connection, which then looks open but never delivers a response. This file
 // replaces such connections:
 //
-//  1. The pool sends a ping before the first request on a lease, unless that request is as cheap as a ping. Lookups need
-//     no ping, because the Finder asks another broker if the first is slow.
+//  1. The pool tests the connection with a ping before the first request on a lease. A request that is as cheap as a ping
+//     serves as the test itself. Ordinary lookups skip the test, because the Finder asks another broker if one is slow.
 //  2. If the response is late, the pool sends the same request on a new connection. A slow broker responds on the old
 //     connection first, and a hung broker on neither. In both cases the lease keeps the old connection.
 //  3. If only the new connection gets a response, it replaces the old connection, and the pool closes its other
@@ -27,11 +27,11 @@ const oldConnGrace = 50 * time.Millisecond
 
 var errReplaced = errors.New("a new connection has replaced this one")
 
-// needsPing reports whether to ping the broker before a request. Without a ping, a hung broker or a connection that a
-// firewall has dropped would block the request's lane. A response within the last two round trips is as good as a ping,
-// which saves much time on a slow link.
+// needsPing reports whether to ping the broker before a request. The ping detects a hung broker, or a connection that a
+// firewall has dropped, before the request gets stuck there and holds up others of its kind (see [lane]). No ping is
+// needed if the connection got a response within the last two round trips, which saves much time on a slow link.
 func (l *Lease) needsPing(kind requestKind) bool {
-	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // a read-only lookup's check of its topic
+	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // as sent to check that an internal topic exists
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
 	if isLookup || l.responded || l.conn.Err() != nil {
 		return false
@@ -42,9 +42,9 @@ func (l *Lease) needsPing(kind requestKind) bool {
 // manyBrokers is the cluster size at which the broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
-// ping checks that the broker responds on the connection. It normally asks for the broker list, which also shows which
-// brokers are cut off. In a large cluster it sends ApiVersions instead, because fetching the list from every broker
-// would cause quadratic traffic, and the lists from refreshes are enough.
+// ping checks that the broker responds on the connection. It normally asks for the broker list, which cutoff.go uses to
+// find brokers that the others no longer list. In a large cluster it sends ApiVersions instead, because fetching the
+// list from every broker would cause quadratic traffic. The lists from the periodic Metadata refresh are enough there.
 func (l *Lease) ping(ctx context.Context) error {
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
@@ -54,8 +54,8 @@ func (l *Lease) ping(ctx context.Context) error {
 	return err
 }
 
-// mayPingWithoutList reports whether ApiVersions is enough as a ping. That requires a large cluster, and a broker that
-// has already shown that it is a member.
+// mayPingWithoutList reports whether a ping may use ApiVersions instead of fetching the broker list. That requires a
+// large cluster, a broker that the other brokers list, and a connection that is known to accept our requests.
 func (l *Lease) mayPingWithoutList() bool {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()

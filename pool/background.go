@@ -12,7 +12,7 @@ const (
 	pingInterval = 5 * time.Second
 	// unhealthyPingInterval is how often the pool pings an unhealthy broker.
 	unhealthyPingInterval = time.Second
-	// readyFor is how long the cluster counts as ready after a response. It is long enough for two pings to be lost.
+	// readyFor is how long [Cluster.Ready] stays true after a response. It spans three ping intervals.
 	readyFor = 15 * time.Second
 	// maxBackgroundDials is the maximum number of concurrent background dials.
 	maxBackgroundDials = 16
@@ -155,9 +155,9 @@ func (c *Cluster) dialIfUnconnected(now int64) int64 {
 	return next
 }
 
-// keepsWarm reports whether the pool always keeps a connection open to b. That is true for every discovered broker. For
-// a bootstrap address that no broker advertises, it is true only if discovery is off or isn't working, or if the address
-// seems to be cut off and must be checked again.
+// keepsWarm reports whether the pool tries to keep a connection open to b at all times. It does so for every discovered
+// broker. For a bootstrap address that no broker advertises, it does so only if discovery is off or isn't working, or
+// to recheck a broker list that looks stale (see cutoff.go).
 func (c *Cluster) keepsWarm(b *broker) bool {
 	needsRecheck := b.cutOff && b.health.failedDials == 0
 	return b.discovered || needsRecheck || !c.cfg.DiscoverBrokers || c.onBootstrap()
@@ -173,7 +173,7 @@ func (c *Cluster) onBootstrap() bool {
 }
 
 // wantsPings reports whether to ping the broker. If all its connections are in use, the traffic already shows its
-// health. An unused bootstrap address gets no pings, so that its connections can expire.
+// health. A healthy bootstrap address that the pool no longer needs gets no pings, so that its connections can expire.
 func (c *Cluster) wantsPings(b *broker, now int64) bool {
 	if b.idle == 0 || b.pinging {
 		return false
@@ -201,7 +201,7 @@ func (c *Cluster) pingDue(b *broker, now int64) int64 {
 	case !b.health.accepted || b.health.unhealthy(now):
 		every = min(every, unhealthyPingInterval)
 	}
-	if !c.cfg.DiscoverBrokers && len(c.brokers) > 1 { // ping busy brokers too, because only pings show who is cut off
+	if !c.cfg.DiscoverBrokers && len(c.brokers) > 1 { // ping busy brokers too: without discovery, cutoff.go relies on pings
 		return b.pingedAt + int64(every)
 	}
 	return max(b.activity.respondedAt.Load(), b.pingedAt) + int64(every)
@@ -252,9 +252,9 @@ func (c *Cluster) sweepBroker(b *broker) {
 	}
 }
 
-// renewalsDue reports whether a SASL session must be renewed now. If not, it returns the time of the next renewal, or 0.
-// The pool stores only the earliest renewal time, and giveBack schedules the following renewal as connections return to
-// the pool.
+// renewalsDue reports whether a SASL session must be renewed now. If not, it returns the time of the next renewal, or
+// 0. When a renewal is due, it clears c.renewalAt. The caller then runs sweep, which passes the idle connections
+// through giveBack, and giveBack starts the renewals and sets c.renewalAt again.
 func (c *Cluster) renewalsDue(now int64) (due bool, next int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -21,8 +21,8 @@ const warnEvery = 10 * time.Second
 
 // A broker is one address with its connections. [Cluster.mu] guards the fields after "Under mu".
 //
-// The puddle pool stores the connections once they are ready. Its methods are called with the lock held, so b.idle and
-// b.inUse always equal puddle's own counts. We keep these copies because [puddle.Pool.Stat] allocates.
+// The puddle pool stores the connections once they are ready. Connections are added, taken and returned only under the
+// lock, so b.idle and b.inUse match puddle's own counts. We keep these copies because [puddle.Pool.Stat] allocates.
 type broker struct {
 	addr     string // host:port
 	host     string
@@ -49,7 +49,7 @@ type broker struct {
 	identified       *conn                      // the connection on which we learned which broker responds here
 	clusterID        string                     // the id of the cluster that a bootstrap address leads to
 	listed           brokerList                 // the brokers in this broker's latest Metadata response
-	agreesWith       *sharedList                // b.listed in its shared form; nil if it omits this address
+	agreesWith       *sharedList                // b.listed as a pointer that is cheap to compare; nil if b.listed lacks b.addr
 	peerList         peerList                   // another broker's list, which shows whether this broker is cut off
 	cutOff           bool                       // another broker no longer lists this broker, see cutoff.go
 	clusterChecked   bool                       // this bootstrap address has told us its cluster id
@@ -180,8 +180,8 @@ func newBrokerError(err error, at time.Time) *BrokerError {
 	return &BrokerError{Kind: kind, Message: err.Error(), Cause: cause, Advice: advice, Time: at, err: err}
 }
 
-// whyUnconnected returns an error that says why the broker has no connection. While a dial is in progress, it takes care
-// not to present the error of an earlier dial as the result of the current dial.
+// whyUnconnected returns an error that says why the broker has no connection. While a dial is in progress, the error
+// usually says so, and mentions the previous dial's failure if there was one.
 func (b *broker) whyUnconnected() error {
 	if slow := b.slowDNSError(); slow != nil {
 		return slow.err
@@ -194,7 +194,9 @@ func (b *broker) whyUnconnected() error {
 	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)):
-		// An earlier Unreachable or Timeout still describes the broker during a new dial, but any other error may not.
+		// The new dial may not hit this error again (a TLS or SASL failure, say), so label it as the previous
+		// attempt's. An Unreachable or Timeout error remains true until the broker responds, so the next case returns
+		// it as is.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
 		return b.lastError.err

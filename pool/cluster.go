@@ -38,8 +38,8 @@ func NewCluster(cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// Acquire returns a ready connection to a healthy broker. The argument least is the lowest FindCoordinator version that
-// the broker must support. The caller must Release the lease.
+// Acquire returns a ready connection, to a healthy broker if possible. The argument least is the lowest FindCoordinator
+// version that the broker must support. The caller must Release the lease.
 //
 //   - Acquire prefers the broker for which the latency multiplied by the connections in use is lowest. Brokers that
 //     respond within a millisecond take turns. The table in health.go says when the pool avoids a broker.

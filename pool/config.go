@@ -46,13 +46,14 @@ type Config struct {
 	// response arrives. Default 10s. The caller's context may end the wait earlier.
 	RequestTimeout time.Duration
 
-	// MaxAPIVersions is the highest version of ApiVersions to send. Zero means version 0, and not the default.
-	// [DefaultConfig] sets 3, which every broker answers or rejects in a known way. Azure Event Hubs resets the
-	// connection if it gets version 4 or later.
+	// MaxAPIVersions is the highest version of the ApiVersions request to send. Zero means version 0, and is not
+	// replaced by a default. [DefaultConfig] sets 3, which brokers answer or reject in a known way, whereas Azure Event
+	// Hubs resets the connection if it gets version 4 or later.
 	MaxAPIVersions kafkawire.Version
 
 	// MaxConnectionsPerBroker is the maximum number of connections to one broker, including dials in progress. Default
-	// 4. A connection that stays open only to wait for the response to an overdue request does not count.
+	// 4. It doesn't count the short-lived connections of the pool's own checks, or a connection that stays open only to
+	// await the response to a request whose caller has given up.
 	MaxConnectionsPerBroker int
 
 	// MaxIdleTime is how long a connection may be unused before the pool closes it. Default 3m, because brokers close an
@@ -65,10 +66,11 @@ type Config struct {
 	MaxLifetime time.Duration
 
 	// AcquireTimeout is the maximum wait for a connection. Default 2s. The caller's context may end the wait earlier.
+	// Callers with a context from [Yielding] may wait longer.
 	AcquireTimeout time.Duration
 
 	// MaxWaiters is the maximum number of callers that may wait for a connection. Any further caller gets an error
-	// immediately. Default 1024.
+	// immediately. Default 1024. Callers with a context from [Yielding] are counted separately.
 	MaxWaiters int
 
 	// TLS returns the TLS configuration, and is called for each new connection. If the result has no ServerName, the
@@ -79,7 +81,8 @@ type Config struct {
 	SASL *SASL
 
 	// Protocol is the security protocol that the user wrote as a prefix of the addresses, such as SSL in
-	// SSL://host:9093. Errors then advise changing that prefix. Empty means that TLS and SASL come from other settings.
+	// SSL://host:9093. It affects only the advice in errors, which then tells the user to change that prefix. Leave it
+	// empty if TLS and SASL were chosen through other settings.
 	Protocol string
 
 	// Dial opens the transport connection. It gets "tcp" and host:port, should try every address of a name, and must
@@ -104,12 +107,14 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler keeps the pool from blocking more than one broker thread while ZooKeeper is down. If a request that waits
-	// for ZooKeeper loses its connection, the pool sends no more such requests. By default, it tries again after a pause.
+	// OneHandler keeps the pool from blocking more than one request handler thread while ZooKeeper is down. A request
+	// that waits for ZooKeeper keeps blocking its thread even if its connection is lost. With OneHandler, the pool then
+	// sends no more requests that need ZooKeeper. Without it, the pool tries again after a pause.
 	OneHandler bool
 
-	// SettingNames rewrites error texts, so that a program can rename the coordsvc settings in them, such as
-	// kafka.tls.ca-file. Applying it twice must give the same result as applying it once. Nil changes nothing.
+	// SettingNames lets a program replace the names of coordsvc's settings in error texts, such as kafka.tls.ca-file,
+	// with its own names. It gets a whole text, and must give the same result if it is applied twice. Nil changes
+	// nothing.
 	SettingNames func(text string) string
 
 	// Logger receives the events that an operator should know about. Nil means no logging.

@@ -17,8 +17,8 @@ import (
 // This file makes connections, takes them back from callers, and closes them. It and queue.go call each other: a new or
 // returned connection goes to a waiting caller, and a waiting caller can start a dial.
 
-// connectSteps limits a whole dial to connectSteps * DialTimeout. That is more than [kafkaconn.Dialer.Connect] can need
-// for all of its steps.
+// connectSteps limits the total time of a dial, to connectSteps * DialTimeout. DialTimeout applies to each step, and
+// [kafkaconn.Dialer.Connect] has fewer steps than this.
 const connectSteps = 20
 
 // hedgeAfter is how long callers wait for a dial before the pool dials another broker, too. Otherwise, a host that
@@ -139,8 +139,8 @@ func (c *Cluster) put(b *broker, cn *conn) {
 	}
 }
 
-// giveBack returns a connection to the pool, or closes it if it must not be reused. If used is true, the connection's
-// idle time starts again from zero.
+// giveBack returns a connection to the pool, or closes it if it must not be reused. The argument used says whether the
+// connection has carried traffic, which restarts its idle time.
 func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
 	cn := res.Value()
 	now := c.clock.now()
@@ -266,8 +266,8 @@ func (c *Cluster) whyRemoved() closeReason {
 	return closedRemoved
 }
 
-// lookupFailed handles a failed exchange on a caller's lease. It calls exchangeFailed, and if the broker is to blame, it
-// also counts the failure toward lookupBackoff.
+// lookupFailed handles a failed exchange on a caller's lease. It calls exchangeFailed. If the broker is to blame, it
+// also counts a failed lookup, and several of those in a row make the pool avoid the broker for a while.
 func (c *Cluster) lookupFailed(b *broker, cn *conn, err error) {
 	if !c.exchangeFailed(b, cn, err) {
 		return

@@ -13,13 +13,13 @@ import (
 // A Contact holds what the pool knows about whether a broker is alive. Use it instead of judging by one failed request,
 // which may have waited in our own queue, or lost its connection at a proxy.
 type Contact struct {
-	// Worked reports that the broker has, at some point, authenticated the pool or responded to more than ApiVersions.
+	// Worked reports whether the broker has ever accepted the pool's login, or answered a request other than ApiVersions.
 	Worked bool
-	// Silence is how long the broker has kept dials or small requests waiting without any response. Any response resets
-	// it.
+	// Silence is how long the broker has kept dials or requests waiting without any response. Requests that may be slow
+	// even on a healthy broker don't count. Any response resets Silence to 0.
 	Silence time.Duration
-	// Connecting is how long the pool has been dialing without getting a ready connection, or a response on a ready
-	// connection.
+	// Connecting is how long the pool has been trying to connect to the broker. It goes back to 0 when a dial succeeds,
+	// or when the broker responds on an established connection.
 	Connecting time.Duration
 	// Stalled is how long the broker has accepted new connections without answering any request after the login, while
 	// other brokers responded.
@@ -71,8 +71,8 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 // DialTime returns how long the last successful dial took, including TLS and the login.
 func (c *Cluster) DialTime() time.Duration { return time.Duration(c.dialTook.Load()) }
 
-// lostAfter is the margin for [Cluster.Lost]: a broker counts as lost once dials have had no response for lostAfter plus
-// twice the usual dial time.
+// lostAfter is how long dials must go unanswered before [Cluster.Lost] reports a broker. Twice [Cluster.DialTime] is
+// added, to allow for a slow link.
 const lostAfter = 2 * time.Second
 
 // A LostBroker is a broker that the pool has reached before, and cannot reach now.
@@ -102,8 +102,8 @@ func (c *Cluster) Lost() (lost []LostBroker) {
 	return lost
 }
 
-// whyLost returns why the broker counts as lost, or "" if it does not. Only an unanswered dial counts, because an old
-// connection also stops responding when a firewall drops it.
+// whyLost returns why [Cluster.Lost] should report the broker, or "" if it should not. It requires an unanswered dial.
+// Silence on an existing connection is not enough, because a firewall may have dropped just that connection.
 func (c *Cluster) whyLost(b *broker, now int64) string {
 	dialed := b.activity.unansweredDial()
 	if dialed == 0 || !b.health.accepted || !b.health.unhealthy(now) {
@@ -137,9 +137,9 @@ func (c *Cluster) LastAddr(node int32) string {
 	return ""
 }
 
-// Visit connects once to the address of a broker that Metadata no longer lists. It returns nil if the broker responds
-// there and still lists itself as a member, which means that it is cut off from the controllers. If DiscoverBrokers is
-// off, addr must be a bootstrap address.
+// Visit checks whether a broker that Metadata no longer lists is still running, by connecting once to its address. It
+// returns nil if the broker responds there and still lists itself as a member, which means that it has lost contact
+// with the controllers. If DiscoverBrokers is off, addr must be a bootstrap address.
 func (c *Cluster) Visit(ctx context.Context, node int32, addr string) error {
 	host, port, err := splitAddr(addr)
 	if err != nil {

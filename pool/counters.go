@@ -28,7 +28,7 @@ var closeReasonNames = [closeReasons]string{
 	closedStale:    "stale",    // the broker closed it while it was idle
 	closedIdle:     "idle",     // it was idle for MaxIdleTime
 	closedLifetime: "lifetime", // it lived for MaxLifetime
-	closedSession:  "session",  // the re-authentication failed or came too late
+	closedSession:  "session",  // the re-authentication failed or came too late, or [Lease.Retire] was called
 	closedRemoved:  "removed",  // the broker left the cluster
 	closedClosed:   "closed",   // the pool was closed
 }

@@ -10,8 +10,9 @@ import (
 // coordinators. Nothing in its own responses shows this, but the other brokers stop listing it. So the pool compares the
 // broker lists that its pings and refreshes return anyway, and uses a cut-off broker only if no other broker is healthy.
 //
-// A bootstrap address can also look cut off merely because we fetched its list before some broker left the cluster. So
-// the pool keeps pinging that address until the lists agree again, or until a dial fails (see [Cluster.keepsWarm]).
+// A bootstrap address can look cut off by mistake, if we fetched its list just before some broker left the cluster. To
+// clear that up, the pool keeps pinging the address until the lists agree again, or until a dial fails (see
+// [Cluster.keepsWarm]).
 
 // A peerList is a list of brokers, and the broker that returned it.
 type peerList struct {
@@ -28,8 +29,8 @@ func (c *Cluster) CutOff() []string {
 	return nil
 }
 
-// noteList records the broker list that a broker has just returned, and reevaluates which brokers are cut off. The
-// caller holds c.mu.
+// noteList records the broker list that a broker has just returned. It then works out again which brokers are cut off,
+// that is, missing from another broker's list. The caller holds c.mu.
 func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	list := shared.list
 	if len(list) == 0 { // the broker has just started
@@ -68,9 +69,10 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	c.publishCutOff()
 }
 
-// isOmittedFrom reports whether another broker's list leaves out b. If no broker advertises b's address, we don't know
-// which of the brokers in b's own list it leads to. In that case b counts as omitted if any of those brokers is missing
-// from the other list.
+// isOmittedFrom reports whether b is missing from list, which came from another broker.
+//
+// If b is a bootstrap address that no broker advertises, it could lead to any of the brokers in b.listed. It then
+// counts as missing if any of those brokers is missing.
 func (b *broker) isOmittedFrom(list brokerList) bool {
 	if !overlap(b.listed, list) {
 		return false

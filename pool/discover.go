@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// refreshInterval is the interval between refreshes, before jitter. It is short for two reasons: the pool uses a
-	// restarted broker only after Metadata lists it again, and a broker that is cut off returns stale coordinators until
-	// the pool drops it.
+	// refreshInterval is the interval between Metadata refreshes, before jitter. It is short for two reasons. The pool uses
+	// a restarted broker only after Metadata lists it again. And a broker that has lost contact with the controllers
+	// returns stale coordinators until the pool drops it.
 	refreshInterval = 3 * time.Second
 	// rebootstrapAfter is how long all brokers may be silent before the pool forgets the discovered brokers and returns
 	// to the bootstrap addresses, in case the cluster has moved.
@@ -191,8 +191,9 @@ func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
 	c.indexNodes()
 }
 
-// applyMetadata updates the pool's brokers from a Metadata response that came from the address sender. It ignores an
-// empty broker list, which comes from a broker that has just started. The caller holds c.mu.
+// applyMetadata updates the pool's brokers from a Metadata response. The argument sender is the address that the
+// response came from. An empty broker list is ignored, because it comes from a broker that has just started. The caller
+// holds c.mu.
 func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, sender string) {
 	listed := make(map[*broker]bool, len(resp.Brokers))
 	nodes := make(map[int32]bool, len(resp.Brokers))
@@ -236,8 +237,9 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, sender string)
 	c.noteProblems()
 }
 
-// keepOmitted adds brokers to listed that are missing from the response, but that still respond to us. The sender may be
-// the one that is cut off, so the pool drops these brokers only if a second broker omits them too.
+// keepOmitted keeps the pool from dropping healthy brokers that are missing from sender's Metadata, by adding them to
+// the set listed. The sender's own metadata may be stale, so the pool drops such a broker only if a second broker omits
+// it too.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted
@@ -302,8 +304,8 @@ func (c *Cluster) forgetCluster() {
 	c.noProbesUntil.Store(0)
 }
 
-// keepOnly removes the brokers that are not in listed. Bootstrap addresses stay, but no longer count as discovered. The
-// caller holds c.mu.
+// keepOnly removes every broker that the set listed doesn't contain. Bootstrap addresses stay, but no longer count as
+// discovered. The caller holds c.mu.
 func (c *Cluster) keepOnly(listed map[*broker]bool) {
 	c.discovered = len(listed)
 	c.brokers = slices.DeleteFunc(c.brokers, func(b *broker) bool {

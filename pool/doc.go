@@ -24,13 +24,15 @@
 //   - A dial is all the work of making a ready connection, from DNS and TCP to TLS and SASL.
 //   - A ping is a small Metadata or ApiVersions request that tests whether a broker responds on a connection.
 //   - A refresh is the periodic Metadata request with which the pool discovers the brokers.
-//   - A caller yields if it lets lookups (FindCoordinator requests) go first, and uses only a share of the connections
-//     to each broker, see [Yielding].
-//   - A lane admits one request at a time, and every request that can block a broker's thread must pass through a lane.
-//   - A request in a lane is overdue once it has gone unanswered for so long that the pool fails the requests behind it.
+//   - A lookup is a FindCoordinator request.
+//   - A yielding caller is one with low priority. It lets lookups go first, and may use only some of the connections to
+//     each broker, see [Yielding].
+//   - A lane is a queue that lets one request through at a time. Requests that can block a broker's thread use lanes.
+//   - An overdue request has gone unanswered for so long that the pool fails the requests behind it in its lane.
 //   - A stall is a period in which a broker accepts connections, but answers no request on them.
-//   - A broker is cut off if it still responds, but has lost contact with the controllers, so that its metadata is stale
-//     and the other brokers no longer list it.
+//   - A broker is cut off if it still responds, but has lost contact with the controllers. Its metadata is stale, and the
+//     other brokers no longer list it.
+//   - To rebootstrap is to forget the discovered brokers, and start over from the bootstrap addresses.
 //   - A bootstrap address is an address in [Config.Bootstrap].
 //   - An alias is a bootstrap address that works but that no broker advertises, such as that of a load balancer.
 //   - A visit is a short-lived connection, never lent to a caller, that checks where an address leads now.
@@ -49,12 +51,12 @@ package pool
 // These files send requests:
 //
 //	lease.go        the methods for callers; probe.go asks a broker whether it serves keys
-//	send.go         the steps that every request takes
+//	send.go         the steps that a caller's request takes
 //	kinds.go        what each kind of request can wait for; a new Kafka API needs a row here
 //	alive.go        pings before requests, and replaces connections that a firewall has silently dropped
 //	lanes.go        sends requests through their lanes; overdue.go handles requests that get no response
 //	quota.go        waits while a client quota throttles a connection, and names the quota in timeouts
-//	lost_lookup.go  reopens the ZooKeeper lane if a lookup without a response turns out to be harmless
+//	lost_lookup.go  lets requests that need ZooKeeper resume if an unanswered lookup is not blocking a thread
 //
 // These files discover the brokers and track their health:
 //
@@ -67,7 +69,7 @@ package pool
 //	stall.go        notices a broker that accepts connections, but answers no request
 //	contact.go      tells callers whether a broker has stopped responding
 //	certificates.go notices a certificate that has expired while older connections still work
-//	address_*.go    check whether each address leads to the broker that it stands for
+//	address_*.go    check whether each address leads to the right broker and cluster
 //
 // state.go has the fields of a Cluster and the lock that guards them, and status.go has what operators see. Package
 // internal/kafkaconn implements a single connection. It doesn't import this package, so a connection cannot touch the

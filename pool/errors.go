@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// Error is the type of all errors that this package returns, except for a canceled context: then
-// errors.Is(err, context.Canceled) holds, and there is no *Error. Its fields:
+// Error describes a failure to get a connection or to exchange a request. If the caller's context was canceled, there is
+// no *Error, and errors.Is(err, context.Canceled) holds instead. Its fields:
 //
 //	Kind        what went wrong
 //	Addr        the broker as host:port; empty if the error concerns several brokers
@@ -38,8 +38,8 @@ const (
 	Timeout = kafkaconn.Timeout
 	// Unsupported means that the broker does not offer the API or the version.
 	Unsupported = kafkaconn.Unsupported
-	// Exhausted means that no connection became free in time, or that too many callers are waiting. It is also the kind
-	// for a yielding caller that lost its connection to a lookup, or whose [Admit] function refused a response.
+	// Exhausted means that no connection became free in time, or that too many callers are waiting. For a caller that uses
+	// [Yielding], it can also mean that the pool took its connection away for a lookup, or that [Admit] refused a response.
 	Exhausted = kafkaconn.Exhausted
 	// Closed means that the pool is closed.
 	Closed = kafkaconn.Closed
@@ -90,8 +90,8 @@ func mayBeBlocked(err error) bool {
 // add general advice, which would only distract.
 func Advised(err error) bool { return kafkaconn.Advised(err) }
 
-// WithSettingNames rewrites the setting names in a text, such as general advice to go with err. It uses
-// [Config.SettingNames] of the cluster that err came from.
+// WithSettingNames applies [Config.SettingNames] to text, using the Config of the Cluster that returned err. Use it for
+// advice that the caller wants to show next to err.
 func WithSettingNames(err error, text string) string { return kafkaconn.NamedLike(err, text) }
 
 // Excerpt shortens text from a broker for use in a message. It returns the first 300 bytes as valid UTF-8, followed by

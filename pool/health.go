@@ -33,8 +33,8 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// Any failed exchange on a caller's lease can count as a failed lookup. But it doesn't count if the connection closes on
-// an API that lookups don't need, because a proxy may be blocking that API.
+// "Lookups" in the table includes any other exchange on a caller's lease. But a closed connection doesn't count as a
+// failed lookup if the request was for an API that lookups don't need, because a proxy may be blocking that API.
 //
 // A series of times in the table is the backoff after the first, second and further consecutive failures, with up to 20%
 // jitter. If the request timeout is below one second, half of that timeout replaces the 0.5 s.
@@ -52,8 +52,8 @@ const (
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunUnlessResolved is how long a broker is exempt from Shun after it has returned a coordinator. Such a broker
-	// works, so the keys that it could not resolve probably just needed more time.
+	// shunUnlessResolved is how long a broker is exempt from [Cluster.Shun] after it has returned a coordinator. Such a
+	// broker works, so if it failed to find other coordinators, those probably just weren't available yet.
 	shunUnlessResolved = time.Second
 )
 
@@ -99,8 +99,8 @@ func (h *health) unhealthy(now int64) bool {
 func (h *health) mayDial(now int64) bool { return now >= h.noDialUntil }
 
 // dialSucceeded records a new connection. The argument accepted says whether the broker has authenticated us on it, or
-// responded to more than ApiVersions. ApiVersions alone proves little: a listener that requires SASL answers it, and
-// closes the connection at the next request.
+// answered a request other than ApiVersions. ApiVersions alone proves little, because a listener that requires SASL
+// answers it, and then closes the connection at the next request.
 func (h *health) dialSucceeded(accepted bool) {
 	h.accepted = h.accepted || accepted
 	if h.accepted || h.failedDials == 0 {
@@ -108,7 +108,7 @@ func (h *health) dialSucceeded(accepted bool) {
 	}
 }
 
-// accept notes that the broker has responded to more than ApiVersions.
+// accept records that the broker has authenticated us, or answered a request other than ApiVersions.
 func (h *health) accept() {
 	if !h.accepted {
 		h.accepted = true
@@ -137,8 +137,9 @@ func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
 // connectionLost notes that the broker's connections were closed. The next dial decides whether the broker is healthy.
 func (h *health) connectionLost() { h.connected = false }
 
-// closedWithoutResponse records that the broker closed a connection instead of responding. If the broker has never
-// responded to more than ApiVersions, this counts as a failed dial, and the result is true.
+// closedWithoutResponse records that the broker closed a connection instead of responding, and reports whether that
+// counts as a failed dial. It does if the broker has never authenticated us or answered a request other than
+// ApiVersions.
 func (h *health) closedWithoutResponse() bool {
 	if !h.accepted {
 		h.failedDials++
@@ -177,7 +178,8 @@ func (h *health) lookupSucceeded() {
 // resolved notes that the broker returned a coordinator. It needs no lock.
 func (h *health) resolved(now int64) { h.resolvedAt.Store(now) }
 
-// shun avoids the broker for shunFor, unless it has just returned a coordinator. See [Cluster.Shun].
+// shun makes the pool avoid the broker for the duration shunFor, unless the broker has just returned a coordinator. See
+// [Cluster.Shun].
 func (h *health) shun(now int64) {
 	if at := h.resolvedAt.Load(); at == 0 || now-at > int64(shunUnlessResolved) {
 		h.shunnedUntil = now + int64(shunFor)

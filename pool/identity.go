@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// identity holds the id of our cluster, so that the pool can reject brokers of other clusters. An address can move to
-// such a broker, for example when an IP address is reused, and its responses would look right but be wrong.
+// identity holds the id of our cluster, so that the pool can reject brokers of other clusters. One of our addresses can
+// come to lead to such a broker, for example when an IP address is reused. That broker's responses would look valid,
+// but describe the wrong cluster.
 type identity struct {
 	id         atomic.Pointer[string]
 	onMetadata func(addr string, resp *kafkawire.MetadataResponse) // called with each response that [identity.verify] checks
@@ -28,9 +29,9 @@ type identity struct {
 // the cluster. It takes no lock.
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
-// MaySwitch reports whether the pool may be about to switch to another cluster. That is so if it is starting over from
-// the bootstrap addresses, or will do so within seconds unless a broker responds. A request that is retried for that
-// long may reach the other cluster. It takes no lock.
+// MaySwitch reports whether the pool may be about to switch to another cluster. It is true while the pool is starting
+// over from the bootstrap addresses, and when the brokers have been silent for so long that it soon will. A caller that
+// keeps retrying a request may then get its response from a different cluster. It takes no lock.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2
@@ -41,8 +42,8 @@ func (c *Cluster) MaySwitch() bool {
 // withClusterID is the first Metadata version that has the cluster id.
 const withClusterID kafkawire.Version = 2
 
-// learn stores the cluster id from a response, unless an id is already known. Kafka reports the id since 0.10.1. learn
-// reports whether the pool has switched to another cluster after a rebootstrap.
+// learn stores the cluster id from a response, unless an id is already known. Kafka reports the id since 0.10.1. The
+// result is true if the pool has just started over from the bootstrap addresses, and found a different id than before.
 func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
 	if resp.ClusterID != "" && i.id.Load() == nil {
 		id := strings.Clone(resp.ClusterID) // a copy, so that the id does not keep the whole response in memory
@@ -59,7 +60,8 @@ func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
 	return hasSwitched
 }
 
-// forget drops the cluster id at a rebootstrap, because the cluster may have been recreated with a new id.
+// forget drops the cluster id when the pool starts over from the bootstrap addresses, because the cluster may have been
+// recreated with a new id.
 func (i *identity) forget() {
 	i.previous.Store(cmp.Or(i.id.Load(), new(string)))
 	i.id.Store(nil)

@@ -7,8 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// MadeUpKey is the prefix of the group ids and transactional ids that coordsvc invents to probe a coordinator partition.
-// These keys don't exist, so a request for them never has to wait for a commit.
+// MadeUpKey is the prefix of the group ids and transactional ids that coordsvc invents to probe a coordinator
+// partition. No such group or transaction exists, so the broker can answer a request for one without waiting for a
+// commit in progress.
 const MadeUpKey = "coordsvc-probe"
 
 // A wait says what a request can wait for inside a broker. Higher values do more harm to the broker.
@@ -24,7 +25,8 @@ const (
 // A requestKind is a row of the table requestKinds. It says how the pool treats an API's requests, or some of them.
 type requestKind struct {
 	api kafkawire.APIKey
-	// only restricts the row to the requests for which it returns true. Nil matches all requests of the API.
+	// The function only, if set, limits the row to the requests for which it returns true. If it is nil, the row
+	// matches all requests of the API.
 	only  func(*Lease, kafkawire.Request) bool
 	waits wait
 	// slow marks a request that may take long even on a healthy broker. Its response may be large, and a late response
@@ -34,9 +36,9 @@ type requestKind struct {
 	likePing bool
 }
 
-// requestKinds has at least one row for each API that a lease can send, and the first matching row applies. Before you
-// set the field waits, read how Kafka's source handles the request, both with ZooKeeper and with KRaft. These rows are
-// based on Kafka 0.10.2 to 4.2. docs/operations.md must list each API.
+// requestKinds has at least one row for each API that a lease can send, and the first matching row applies. The rows
+// are based on Kafka 0.10.2 to 4.2. To choose the waits value for a new row, read how Kafka's source handles the
+// request, both with ZooKeeper and with KRaft. docs/operations.md must list each API.
 var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyFindCoordinator}, // waits only if it creates its internal topic, see [Lease.ExpectZooKeeper]
 	{api: kafkawire.APIKeyAPIVersions, likePing: true},
@@ -52,7 +54,7 @@ var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyDescribeQuorum, waits: inQueue, slow: true},
 	{api: kafkawire.APIKeyListPartitionReassignments, waits: inQueue, slow: true},
 	{api: kafkawire.APIKeyListGroups, waits: inQueue},        // waits for the coordinator
-	{api: kafkawire.APIKeyListTransactions, waits: onThread}, // waits for a commit, as requests for real keys do
+	{api: kafkawire.APIKeyListTransactions, waits: onThread}, // waits for a commit, as DescribeTransactions does
 	{api: kafkawire.APIKeyOffsetFetch, only: isForMadeUpKey, waits: inQueue},
 	{api: kafkawire.APIKeyOffsetFetch, only: queuesGroups, waits: inQueue, slow: true},
 	{api: kafkawire.APIKeyOffsetFetch, waits: onThread, slow: true},
@@ -95,8 +97,8 @@ func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
 }
 
-// isFromYieldingCaller reports whether the lease's caller is yielding. Such callers may receive large responses, because
-// unlike lookups they limit the memory that their responses use.
+// isFromYieldingCaller reports whether the lease's caller uses a context from [Yielding]. Such callers are allowed
+// large responses, because they can limit their own memory use with [Admit].
 func isFromYieldingCaller(l *Lease, _ kafkawire.Request) bool { return l.yields }
 
 func isForBrokerConfigs(_ *Lease, req kafkawire.Request) bool {

@@ -26,8 +26,9 @@ func (l *Lease) laneOf(kind requestKind) *lane {
 	return l.broker.lanes[kind.api]
 }
 
-// newBrokerLane returns the lane for one API of one broker. isCommand is true in a one-off command, which sets
-// [Config.OneHandler]. Its errors then advise running the command again, because there is no server to restart.
+// newBrokerLane returns a new lane for one API of one broker. isCommand is true if coordsvc runs as a one-off command,
+// which sets [Config.OneHandler]. The lane's errors then advise running the command again instead of restarting
+// coordsvc.
 func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
 	ln := newLane(fmt.Sprintf("coordsvc is holding the request back, because the broker has not responded to an earlier request (%s)", api))
 	ln.advice = "; if that response was lost, a restart of this coordsvc instance ends the wait"
@@ -37,8 +38,8 @@ func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
 	return ln
 }
 
-// newZooKeeperLane returns the lane for requests that need ZooKeeper, which all brokers share. Its errors never advise
-// running a command again, because each run would block another thread while ZooKeeper is down.
+// newZooKeeperLane returns the lane for requests that need ZooKeeper. All brokers share this one lane. Its errors don't
+// advise running a one-off command again, because each run would block another broker thread while ZooKeeper is down.
 func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
@@ -67,9 +68,10 @@ func expectedWork(req kafkawire.Request) time.Duration {
 
 type oneHandlerKey struct{}
 
-// OneHandler returns a context for background work, whose requests behave as if [Config.OneHandler] were set. Once a
-// request that was waiting for ZooKeeper has lost its connection, the pool refuses further such requests with this
-// context, until another caller's request shows that ZooKeeper works.
+// OneHandler returns a context for background work, which must not block more than one broker thread while ZooKeeper is
+// down. Its requests behave as if [Config.OneHandler] were set. That is, once a request has lost its connection while
+// waiting for ZooKeeper, the pool refuses this context's requests that need ZooKeeper. It accepts them again after
+// another caller's request has shown that ZooKeeper works.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

@@ -28,7 +28,7 @@ type Lease struct {
 	expectsZooKeeper, expectsSlow bool
 }
 
-// Addr returns the broker's address as it was dialed, host:port.
+// Addr returns the broker's bootstrap or advertised address as host:port, before [Config.AddressMap] is applied.
 func (l *Lease) Addr() string { return l.broker.addr }
 
 // Node returns the broker's id, or -1 if only its address is known.
@@ -91,17 +91,17 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // requests are in flight, or fewer if they are large. The responses in resps[:done] are valid, even if there is an
 // error.
 //
-// Exchange waits for each response until RequestTimeout or the end of ctx. After an error, the caller can only release
-// the lease. The exception is a request that cannot be encoded: Exchange then reads the responses to the earlier
-// requests, and returns the error without having sent that request or any later one.
+// Exchange waits for each response until RequestTimeout or the end of ctx. Most errors leave the lease unusable, so
+// that the caller can only release it. An encoding error does not: Exchange reads the responses to the earlier
+// requests, and sends neither the bad request nor any later one.
 //
 // Some requests can block a broker's thread while they wait for ZooKeeper, a disk or a lock. The pool sends only one
 // such request of each kind at a time, and pings the broker first. While an earlier request of that kind is overdue,
 // Exchange returns an error that wraps an [OverdueError]. If the broker is throttling coordsvc, a timeout wraps a
 // [QuotaError].
 //
-// If the first exchange finds that a firewall has silently dropped the connection, the lease switches to a new
-// connection. Lookups skip this check, unless their caller is yielding.
+// The first exchange on a lease checks whether a firewall has silently dropped the connection, and if so, switches to a
+// new connection. Lookups skip this check, unless they use [Yielding] or [Lease.ExpectZooKeeper].
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)
@@ -124,7 +124,8 @@ func (l *Lease) Ask(ctx, _ context.Context, reqs []kafkawire.Request, resps []ka
 	return l.Exchange(ctx, reqs, resps, v, window)
 }
 
-// Await always returns an error, because Ask no longer leaves an exchange unfinished.
+// Await always returns an error. There is nothing to wait for, because [Lease.Ask] finishes its exchange before it
+// returns.
 //
 // Deprecated: use Exchange.
 func (l *Lease) Await(_, _ context.Context) (done int, err error) {
@@ -139,7 +140,8 @@ func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
 // IsSlower reports whether the broker's latency is more than 20% above that of another connected broker. It ignores
-// brokers that the pool ranks worse than the lease's broker, such as a hung broker, whose latency is out of date.
+// brokers that the pool is less willing to use than this one, such as a hung broker, whose recorded latency is out of
+// date.
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 
@@ -175,7 +177,8 @@ func (l *Lease) SessionWaning() bool {
 	return l.conn.session.Load().expiring(l.cluster.clock.now())
 }
 
-// Found tells the pool that the broker has returned a coordinator.
+// Found tells the pool that the broker has returned a coordinator. For the next second, [Cluster.Shun] has no effect on
+// it.
 func (l *Lease) Found() { l.broker.health.resolved(l.cluster.clock.now()) }
 
 // Retire makes Release close the connection, even though it is not broken.
@@ -228,8 +231,8 @@ func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Leas
 	}
 }
 
-// lend wraps a granted connection in a lease. It returns nil, nil if the connection has expired or must re-authenticate
-// first, and the caller then takes another connection.
+// lend wraps a connection from the pool in a lease. It returns nil, nil if the connection has expired or must
+// re-authenticate first, and the caller must then take another connection.
 func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	cn := g.res.Value()
 	if why := cn.expired(g.when, &c.cfg); why != keep {
@@ -248,8 +251,9 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	return &Lease{cluster: c, broker: g.b, res: g.res, conn: cn, node: g.b.node.Load()}, nil
 }
 
-// acquireTimeout returns how long a caller may wait for a connection. A lookup can retry at another broker, but a
-// yielding caller often needs one specific broker, so on a slow link it gets enough time for several dials.
+// acquireTimeout returns how long a caller may wait for a connection. That is normally AcquireTimeout, since a lookup
+// can retry at another broker. A caller that uses [Yielding] often needs one specific broker, so on a slow link it gets
+// enough time for three dials.
 func (c *Cluster) acquireTimeout(want *Want) time.Duration {
 	const dials = 3
 	if want.yields {

@@ -19,8 +19,9 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns the lookup that got no response, and so makes the pool hold back all requests that need
-// ZooKeeper. It returns nil if there is no such lookup.
+// UnansweredLookup returns the lookup that is making the pool hold back requests that need ZooKeeper, or nil. The pool
+// does that when a lookup got no response, because the lookup may be blocking a broker thread while it waits for
+// ZooKeeper.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -33,9 +34,9 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 	return ln.lookup
 }
 
-// ForgetLookup makes the pool stop holding back requests because of a lookup that [Cluster.UnansweredLookup] returned.
-// Call it only if the broker that received the lookup reports that the internal topic exists. That proves that the
-// lookup is not blocking a thread while it waits to create the topic.
+// ForgetLookup lets requests that need ZooKeeper resume, if lookup is what holds them back. The argument comes from
+// [Cluster.UnansweredLookup]. A lookup blocks a thread only while it waits to create its internal topic, such as
+// __consumer_offsets. So call ForgetLookup only if the broker that received the lookup reports that this topic exists.
 func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -51,8 +52,9 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the lane is paused only because a lookup lost its connection. It is false once
-// repeated losses have made the pause longer than firstPause. The caller holds ln.mu.
+// pausesForLookup reports whether the last request to lose its connection in this lane was a lookup, so that the lane
+// may be refusing requests because of it. It is false once repeated losses have made the pause longer than firstPause.
+// The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

@@ -25,13 +25,12 @@ import (
 const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker.
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter is how long a request that needs ZooKeeper may go unanswered before the callers behind it get an
-	// error. A request in another lane may simply be large, so it becomes overdue only once this time has passed and its
-	// own caller has given up.
+	// overdueAfter is how long a request may go unanswered before the callers waiting behind it get an error. If the
+	// request doesn't need ZooKeeper, its own caller must also have given up, because the request may simply be large.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
-	// multiplies the pause by pauseFactor, until a request succeeds. So even a day-long outage blocks fewer than the
-	// eight request handler threads that a broker has by default.
+	// multiplies the pause by pauseFactor, until a request succeeds. Each retry can block another request handler thread.
+	// At this rate, even a day-long outage blocks fewer than the eight threads that a broker has by default.
 	firstPause  = 30 * time.Second
 	pauseFactor = 4
 )
@@ -39,10 +38,11 @@ const (
 // An OverdueError means that a broker has not responded to an earlier request, so the pool holds back other requests of
 // the same kind. The [Error] that wraps it has the kind [Timeout].
 type OverdueError struct {
-	// ZooKeeper reports that ZooKeeper is probably down, because the unanswered request needs it and has had enough
-	// time.
+	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
+	// than a healthy broker would take.
 	ZooKeeper bool
-	// Final reports that waiting will not help this caller, because [Config.OneHandler] rules out a retry after a pause.
+	// Final is true if retrying later will not help. The earlier request lost its connection, and [Config.OneHandler]
+	// or [OneHandler] forbids the pool to risk blocking a second thread.
 	Final bool
 
 	text string
@@ -50,8 +50,8 @@ type OverdueError struct {
 
 func (e *OverdueError) Error() string { return e.text }
 
-// A lane admits one request at a time. The request stays in the lane until its response arrives or its connection is
-// lost.
+// A lane lets one request at a time through to Kafka, and makes the others wait. A request occupies the lane until its
+// response arrives or its connection is lost.
 type lane struct {
 	zooKeeper   bool
 	overdueText string        // the error text for an overdue request
@@ -199,14 +199,14 @@ func (ln *lane) explain(err error) error {
 // The caller holds ln.mu.
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter+ln.work }
 
-// isLate is like isSlow, but also allows for network latency. A slow request may be blocking a thread, but only a late
-// request is a sign of an outage. The caller holds ln.mu.
+// isLate is like isSlow, but also allows time for the network round trip. The pool uses isSlow to decide whether a
+// thread may be blocked, and the stricter isLate before it blames ZooKeeper in an error. The caller holds ln.mu.
 func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave removes the current request from the lane, and admits the next request. If recovered is true, it also ends the
-// pause after lost connections.
+// leave removes the current request from the lane, and lets the next request in. The argument recovered says that the
+// response has shown the broker to be working. The lane then forgets earlier lost connections, and their backoff.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -222,7 +222,8 @@ func (ln *lane) leave(recovered bool) {
 	<-ln.slot
 }
 
-// stopClock keeps the request in the lane from counting as slow or overdue. The caller holds ln.mu.
+// stopClock stops timing the request in the lane, so that it no longer counts as slow or overdue. The caller holds
+// ln.mu.
 func (ln *lane) stopClock() {
 	if ln.isOverdue {
 		ln.isOverdue = false
@@ -235,7 +236,8 @@ func (ln *lane) stopClock() {
 	ln.sent = time.Time{}
 }
 
-// clearLosses ends the pause after lost connections. The caller holds ln.mu.
+// clearLosses forgets the lane's lost connections, so that it stops refusing requests because of them. The caller holds
+// ln.mu.
 func (ln *lane) clearLosses() {
 	ln.lostAt = time.Time{}
 	ln.pause = 0
@@ -243,10 +245,10 @@ func (ln *lane) clearLosses() {
 	ln.wasLate = false
 }
 
-// noteEnd records the outcome of a request whose caller had given up, and reports whether the broker has recovered,
-// which means that it has answered a slow request. If a slow request has lost its connection instead, the lane pauses.
-// The lane doesn't pause for a request that had only just been sent, because every broker restart interrupts some
-// requests.
+// noteEnd records the outcome of a request whose caller had given up. It returns true if the request was slow (see
+// isSlow) and the broker has finally answered it. If a slow request has lost its connection instead, the lane refuses
+// requests for a while. A request that had only just been sent doesn't start that backoff, because every broker restart
+// interrupts some requests.
 func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

@@ -5,17 +5,17 @@ import (
 	"runtime"
 )
 
-// ok-to-stop and is-whole send several requests to every broker at once. With hundreds of brokers, a lookup would have
-// to wait behind thousands of these requests for the CPU and for the pool's lock. This file spreads that work out. It
-// never makes a request to one broker wait for another broker's response, and the delay doesn't make a broker look
-// unresponsive.
+// The commands ok-to-stop and is-whole send several requests to every broker at once. With hundreds of brokers, a
+// lookup would have to wait behind thousands of these requests for the CPU and for the pool's lock. This file spreads
+// that work out over time. It never makes a request to one broker wait for another broker's response, and its delays
+// don't count against a broker's health.
 
 // maxGivingWay is how many yielding callers may be in [Cluster.giveWay] at a time.
 const maxGivingWay = 8
 
-// giveWay pauses a yielding caller, so that goroutines that are waiting for the CPU or the pool's lock go first. If
-// there are none, it returns at once. During ok-to-stop on 500 stub brokers with two cores, this nearly halves the p99
-// latency of lookups.
+// giveWay pauses a low-priority caller (see [Yielding]), so that goroutines that are waiting for the CPU or the pool's
+// lock go first. If there are none, it returns at once. In a benchmark of ok-to-stop with 500 stub brokers and two
+// cores, this nearly halves the p99 latency of lookups.
 func (c *Cluster) giveWay(ctx context.Context) {
 	select {
 	case c.givingWay <- struct{}{}:
@@ -32,8 +32,9 @@ func (c *Cluster) giveWay(ctx context.Context) {
 	<-c.givingWay
 }
 
-// mayPace reports whether the pool may put off dialing for a caller. The caller must be yielding, and must still have
-// time for a dial after it has waited lateAfter for a busy connection, which is not the case on a slow link.
+// mayPace reports whether the pool may make a caller wait up to lateAfter for a busy connection before it dials a new
+// one. It may do so only for callers that use [Yielding], and only if enough time would remain for the dial. That rules
+// out a slow link and a short AcquireTimeout.
 func (c *Cluster) mayPace(want *Want) bool {
 	return want.yields && c.DialTime() < hedgeAfter && c.cfg.AcquireTimeout >= 2*lateAfter
 }

@@ -43,9 +43,9 @@ type grant struct {
 	err  error
 }
 
-// take returns an idle connection, or else adds the caller to the queue and returns its waiter. Yielding callers wait
-// behind all others. isRetry means that the caller's previous connection turned out to be unusable. The caller then goes
-// ahead of the other waiters of its class, yielding or not.
+// take returns an idle connection, or else adds the caller to the queue and returns its waiter. Callers that use
+// [Yielding] have low priority, and wait behind all others. isRetry means that the caller's previous connection turned
+// out to be unusable, and puts the caller first among the waiters of the same priority.
 func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -138,9 +138,9 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	}
 }
 
-// giveUp removes a waiter from the queue after its timeout, or after ctx has ended, and returns its result. There is one
-// exception, for which ends is false: if yielding callers have used up their share of the connections, a yielding caller
-// keeps waiting until ctx ends.
+// giveUp ends a wait that has timed out or whose ctx has ended. It removes the waiter from the queue, and returns its
+// result and true. It returns false instead if the caller should keep waiting. That happens to a caller that uses
+// [Yielding], while ctx is still live and such callers hold all the connections that they are allowed.
 func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -216,8 +216,8 @@ func (c *Cluster) exhausted(what error) error {
 	return &Error{Kind: Exhausted, Op: "acquire", Err: err}
 }
 
-// The ranks order the brokers from best to worst. The pool doesn't use a broker while a better-ranked broker has an open
-// connection.
+// The ranks order the brokers from best to worst. A caller doesn't get a broker if it also accepts a better-ranked
+// broker that has an open connection.
 const (
 	rankServing      = iota // Metadata lists the broker, or no broker has been discovered
 	rankCallerAvoids        // the caller has asked to avoid the broker, in [Want.Avoid]
@@ -294,8 +294,9 @@ func (c *Cluster) takeAll(b *broker) []*puddle.Resource[*conn] {
 // serve. Call it after each change to brokers or connections. The caller holds c.mu.
 func (c *Cluster) serveQueue() { c.serveQueueAt(kafkawire.NoNode) }
 
-// serveQueueAt is like serveQueue, for a change that concerns only one broker. It skips the callers that are waiting for
-// other brokers, because ok-to-stop queues thousands of them in a large cluster. If node is NoNode, it skips nobody.
+// serveQueueAt is like serveQueue, for a change that concerns only the broker with the id node. It skips the callers
+// that are waiting for other brokers, because the ok-to-stop command queues thousands of them in a large cluster. If
+// node is NoNode, it skips nobody.
 func (c *Cluster) serveQueueAt(node int32) {
 	if c.closed || c.waiters.Len() == 0 {
 		return
@@ -305,7 +306,7 @@ func (c *Cluster) serveQueueAt(node int32) {
 	c.failUnservable(node)
 }
 
-// handOut gives each idle connection to the first waiter that can use it.
+// handOut gives each idle connection to the first waiter that can use it. See serveQueueAt for the argument node.
 func (c *Cluster) handOut(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil && c.idle > 0; {
@@ -322,12 +323,13 @@ func (c *Cluster) handOut(node int32) {
 	}
 }
 
-// dialForWaiters starts dials until there are as many in progress as there are waiters. Slow dials do not count, because
-// another broker may be quicker. A connection that is re-authenticating will soon be free, so it counts as a dial.
+// dialForWaiters starts dials, until there is one in progress for each waiter or no more may start. A dial that has
+// taken longer than hedgeAfter doesn't count, because a dial to another broker may be quicker. A connection that is
+// re-authenticating will soon be free, so it counts as a dial.
 func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
 	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
-	noneFrom := kafkawire.Version(math.MaxInt16) // no broker can be dialed for this version or a higher one
+	noneFrom := kafkawire.Version(math.MaxInt16) // the lowest FindCoordinator version for which nextDial found no broker
 	for e := c.waiters.Front(); e != nil && missing > 0; e = e.Next() {
 		want := &e.Value.(*waiter).want
 		if want.oneBroker() || want.FindCoordinator >= noneFrom {
@@ -459,9 +461,9 @@ func (c *Cluster) noBrokerError(want *Want) error {
 	return c.connections.NamedError(e)
 }
 
-// maySupport reports whether an unconnected broker might support version v of FindCoordinator. A broker that we have
-// never reached might support any version. But an unreachable bootstrap address that Metadata doesn't list is ignored,
-// because it is probably not a broker of the cluster. The caller holds c.mu.
+// maySupport reports whether an unconnected broker might support version v of FindCoordinator. If the pool has never
+// been able to reach the broker, its version is unknown, and the result is true. But it is false for an unreachable
+// bootstrap address that Metadata doesn't list, which is probably not a broker of the cluster. The caller holds c.mu.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true
@@ -501,9 +503,9 @@ func (c *Cluster) notListed(want *Want) error {
 // mayDial reports whether a new dial to b may start. While b has no open connection, or a dial to it is slow, the pool
 // normally runs only one dial at a time, because the result of that dial applies to all waiters.
 //
-// But if an unconnected address has responded recently and all dials to it are slow, a few dials may run at once. The
-// address may lead to several brokers, of which only one hangs. This exception doesn't apply with SASL, so that a broker
-// that is slow to check a password doesn't receive the password again.
+// There is one exception. If an unconnected address has responded recently and all dials to it are slow, up to three
+// dials may run at once. The address may be a load balancer for several brokers, of which only one hangs. The exception
+// doesn't apply with SASL, to avoid sending the password again to a broker that is just slow to check it.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
 

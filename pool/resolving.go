@@ -14,7 +14,8 @@ import (
 const (
 	// slowDNSAfter is how long a dial may wait for DNS before errors say so.
 	slowDNSAfter = 25 * time.Millisecond
-	// hedgeSlowDNSAfter replaces hedgeAfter for a bootstrap address that is waiting for DNS.
+	// hedgeSlowDNSAfter is how long a dial to a bootstrap address may wait for DNS before the pool dials another address
+	// too. Other slow dials get the longer hedgeAfter.
 	hedgeSlowDNSAfter = 2 * slowDNSAfter
 )
 
@@ -54,8 +55,8 @@ func (b *broker) dnsError() *BrokerError {
 	return b.slowDNSError()
 }
 
-// addDNSCause extends err, the error of a caller's context, if DNS has kept the caller from getting a connection.
-// Otherwise it returns err unchanged. The caller holds c.mu.
+// addDNSCause adds the DNS errors to err if DNS has kept the caller from getting a connection. Otherwise it returns err
+// unchanged. The argument err is the error of the waiting caller's context. The caller of addDNSCause holds c.mu.
 func (c *Cluster) addDNSCause(err error, want *Want) error {
 	var causes kafkaconn.Causes
 	for _, b := range c.candidates(want) {

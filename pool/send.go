@@ -24,7 +24,8 @@ func oneRequest(req kafkawire.Request, resp kafkawire.Response, v kafkawire.Vers
 
 func (x exchange) api() kafkawire.APIKey { return x.reqs[0].APIKey() }
 
-// send is the path of every request on a ready connection, whether it comes from a caller or from the pool itself:
+// send sends the requests of [Lease.Exchange], and those with which the pool identifies a broker. Pings and requests
+// for the broker list bypass it. Its steps are:
 //
 //  1. Look up the kind of the request (kinds.go).
 //  2. Make sure that the connection still works (alive.go).
@@ -98,8 +99,8 @@ func (l *Lease) noteResult(err error) {
 	}
 }
 
-// beginWait records that the call that ctx belongs to is waiting for this broker, so that its log line and error can say
-// so. Call end when the wait is over. See [waits.Begin].
+// beginWait notes in ctx that the client's call is waiting for this broker, so that the call's log line and error can
+// say what it waited for. Call end when the wait is over. See [waits.Begin].
 func (l *Lease) beginWait(ctx context.Context, cause waits.Cause, api kafkawire.APIKey) (end func()) {
 	record := waits.Of(ctx)
 	if record == nil { // nobody records the waits, so spare lookups the cost of formatting names

@@ -17,8 +17,8 @@ type session struct {
 }
 
 const (
-	// minSession is the shortest session that can be renewed in time, because a broker rejects a second authentication
-	// within a second. We treat a shorter lifetime as a misconfiguration, and re-authenticate after renewalPause.
+	// minSession is the shortest session that can be renewed in time, because a broker allows at most one authentication
+	// per second on a connection. We treat a shorter lifetime as a misconfiguration, and re-authenticate after renewalPause.
 	minSession   = time.Second
 	renewalPause = 5 * time.Second
 )

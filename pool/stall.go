@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
-// A stall is a period in which a broker accepts connections, but answers no request on them, as happens when its request
-// handler threads are stuck. The broker's network threads still answer the TLS handshake and the login, and with SASL
-// also the first ApiVersions. So only a response on a ready connection ends a stall.
+// A stall is a period in which a broker accepts connections, but answers no request on them. That happens when its
+// request handler threads are stuck. Its network threads still answer the TLS handshake and the login, and with SASL
+// also the first ApiVersions, so these responses don't end a stall. A response on a fully established connection does.
 type stall struct {
 	since       int64 // when the pool opened the first connection that got no response
 	connections int   // how many connections have timed out since then

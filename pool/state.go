@@ -53,7 +53,7 @@ type Cluster struct {
 	throttled    int                 // connections that are held back because of a client quota
 	renewing     int                 // connections that are re-authenticating
 	renewalAt    int64               // when the next SASL session must be renewed, or 0
-	warmAt       int64               // the state of the rate limit on background dials, see backgroundDialEvery
+	warmAt       int64               // rate limiter for background dials: each one adds backgroundDialEvery
 	prepareUntil int64               // when the effect of [Cluster.Prepare] ends
 	waiters      list.List
 	discovery    discovery
@@ -98,8 +98,9 @@ type discovery struct {
 // refreshPause is the minimum time between the last refresh and an early one, see [discovery.refreshSoon].
 const refreshPause = time.Second
 
-// refreshSoon schedules an early refresh, because brokers may have joined or left. It still waits for refreshPause
-// after the last refresh, because otherwise every failure would cost one more connection.
+// refreshSoon schedules an early Metadata refresh after a failure, because brokers may have joined or left. The refresh
+// starts no sooner than refreshPause after the previous one. Otherwise every failure would trigger a refresh, and each
+// of those may need a new connection.
 func (d *discovery) refreshSoon(now int64) { d.due = min(d.due, max(now, d.begun+int64(refreshPause))) }
 
 // departure is what the pool last knew about a broker that Metadata no longer lists.

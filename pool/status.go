@@ -12,13 +12,14 @@ import (
 type BrokerState int
 
 const (
-	// BrokerUntried means that the pool has not connected yet, or is trying for the first time.
+	// BrokerUntried means that the pool has not connected yet, or is trying for the first time. A working bootstrap address
+	// that the pool no longer uses has this state too.
 	BrokerUntried BrokerState = iota + 1
 	// BrokerUp means that a connection is open, and the broker is healthy.
 	BrokerUp
 	// BrokerSuspect means that a connection is open, but the broker has recently failed or stopped responding.
 	BrokerSuspect
-	// BrokerDown means that the pool is not connected.
+	// BrokerDown means that the broker has had an error, and the pool has no working connection to it.
 	BrokerDown
 )
 
@@ -29,13 +30,13 @@ type BrokerStatus struct {
 	Port   int32
 	Rack   string
 	// State is the current state, and StateSince is when the pool noticed it. Once Start has been called, the pool
-	// notices a change within five seconds. If the broker leaves a state for less than a second, StateSince is not
-	// reset.
+	// notices a change within five seconds. If the broker returns to its previous state within a second, StateSince
+	// returns to its previous value too.
 	State      BrokerState
 	StateSince time.Time
 	// Reachable reports whether State is BrokerUp.
 	Reachable bool
-	// Admitted reports whether the broker has ever authenticated the pool, or responded to more than ApiVersions.
+	// Admitted reports whether the broker has ever accepted the pool's login, or answered a request other than ApiVersions.
 	Admitted bool
 	// FindCoordinator is the FindCoordinator version that the newest connection uses, and FindCoordinatorRange is the
 	// range that the broker offers. Both are nil before the first connection.
@@ -115,7 +116,8 @@ func (c *Cluster) Brokers() []BrokerStatus {
 	return all
 }
 
-// showProblem corrects the status of a broker whose address does not lead to it.
+// showProblem adjusts a broker's status if its address has an [AddressProblem]. A broker whose address leads to another
+// broker is not shown as up, and an unreachable advertised address gets specific advice.
 func (c *Cluster) showProblem(s *BrokerStatus) {
 	switch p := c.problemOf(s.NodeID); {
 	case p == nil:
@@ -223,8 +225,9 @@ func (b *broker) noteState(now int64) {
 	b.previous, b.state = b.state, changed
 }
 
-// minInterruption is how long a broker must be out of a state for its StateSince to be reset when it returns. This hides
-// the brief moment in which the pool replaces its only connection to the broker.
+// minInterruption keeps brief state changes out of StateSince. If a broker returns to its previous state within this
+// time, it gets its previous StateSince back. That happens whenever the pool replaces its only connection to the
+// broker.
 const minInterruption = time.Second
 
 // brokerChange is a state and when the pool noticed it.
@@ -259,7 +262,7 @@ func (b *broker) status(now int64) BrokerStatus {
 // Stats holds the pool's totals since NewCluster. Only the fields from Idle to Waiting are current values.
 type Stats struct {
 	// Acquired counts leases. Waited counts the callers that had to wait for a lease, and Exhausted the callers that got
-	// none because all connections were in use.
+	// none because all connections were in use or the queue was full.
 	Acquired, Waited, Exhausted int64
 	// Dials counts finished attempts to make a connection ready, by result: "ok" or the name of an [ErrorKind].
 	// It leaves out the regular visits to the bootstrap addresses.

@@ -18,7 +18,7 @@ import (
 // connection. Only a new connection shows where an address leads now.
 
 const (
-	// visitEvery is the interval between two rounds of visits, before jitter.
+	// visitEvery is the interval between two rounds of visits to the bootstrap addresses, before jitter.
 	visitEvery = 20 * time.Second
 	// visitsToConfirm is how many visits in a row it takes to conclude that an address is down, or leads to another
 	// cluster.
@@ -61,9 +61,10 @@ func (c *Cluster) visitBootstrap() {
 // A roundState is what the visits of one round have found so far.
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
-// visitRound runs one round of visits. It visits every address that has an error. It visits the remaining addresses only
-// until it finds one that leads to our cluster. It returns the queue for the next round, with the visited addresses at
-// the end, so that every address gets its turn.
+// visitRound goes through the bootstrap addresses in queue once. It visits those that have failed or never responded,
+// and the others only until one is known to lead to our cluster. It stops early if a login is refused or the cluster is
+// not ready. It returns the queue for the next round, with the visited addresses at the end, so that every address gets
+// its turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {
 	var round roundState
 	round.foundOurs.Store(len(c.brokersWith((*broker).isConnectedMember)) > 0)
@@ -153,8 +154,9 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited checks the cluster id on the connection of a visit. It records the broker list only the first time that
-// an address responds, because a load balancer may lead to a broker whose list is out of date.
+// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened. It records the broker list only
+// for the first response from an address. Later lists are ignored, because a load balancer may lead to a broker whose
+// list is out of date.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata

@@ -8,13 +8,16 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file keeps visits from repeating a refused login, which could lock the account. It also records the logins of the
-// pool's regular dials, but doesn't restrict those dials, whose backoff is in health.go.
+// This file keeps the periodic visits to the bootstrap addresses (visits.go) from repeating a refused login, which
+// could lock the account. It also records the logins of the pool's regular dials, but doesn't restrict those dials,
+// whose backoff is in health.go.
 
-// After an address has refused the credentials, visits don't send it the same credentials again for one of these pauses.
-// If logins at the address have worked before, the pauses start short and grow, because Kafka may just not have the new
-// password yet. A typical policy locks an account after five failures unless there is a 30-minute break, and two
-// coordsvc instances together must stay below that limit.
+// These pauses say how long visits wait before they send an address the credentials that it has refused. If logins
+// there have worked before, the three pauses apply in turn, because Kafka may just not have the new password yet.
+// Otherwise the longest applies at once.
+//
+// A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure.
+// The pauses keep two coordsvc instances together below that limit.
 const (
 	firstLoginPause  = 2 * time.Minute
 	secondLoginPause = 32 * time.Minute
@@ -74,9 +77,9 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	return true
 }
 
-// loginSucceeded records a successful login at b. If b had refused the credentials before, it ends the pauses of all
-// addresses. In any case it ends the pauses that the issuer of the credentials caused, such as a token endpoint or a
-// KDC. The caller holds c.mu.
+// loginSucceeded records a successful login at b, and lets paused visits resume. If b had refused the credentials
+// before, visits to all addresses resume. Otherwise only those resume that were paused because a token endpoint, a KDC
+// or AWS refused to issue credentials. The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}

@@ -21,8 +21,8 @@ type Want struct {
 	// every broker.
 	Addr string
 
-	// Avoid lists the addresses of brokers to avoid while another healthy broker is connected. The
-	// caller then waits for a connection to the other broker.
+	// Avoid lists the addresses of brokers to use only if no other healthy broker is connected. If another broker is
+	// connected but all its connections are busy, the caller waits for one of those.
 	Avoid []string
 
 	yields     bool // the caller's context comes from [Yielding]
@@ -40,9 +40,9 @@ func (w *Want) matchesNodeAndAddr(b *broker) bool {
 	return (w.Node == nil || *w.Node == b.node.Load()) && (w.Addr == "" || strings.EqualFold(w.Addr, b.addr))
 }
 
-// candidates returns the brokers that are worth checking for a caller. If the caller wants one node id, they come from
-// an index. This matters in a large cluster, where ok-to-stop has waiters for every broker, and comparing each waiter
-// with each broker after every event would delay lookups. The caller holds c.mu.
+// candidates returns the brokers that might match want: those with the wanted node id, or else all brokers. It uses the
+// index c.byNode because the ok-to-stop command can have callers waiting for every broker of a large cluster. Comparing
+// each of them with each broker would delay lookups. The caller holds c.mu.
 func (c *Cluster) candidates(want *Want) []*broker {
 	if want.Node != nil && *want.Node != kafkawire.NoNode {
 		return c.byNode[*want.Node]
@@ -65,9 +65,9 @@ func (w *Want) accepts(b *broker) bool {
 	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether b suits the caller better than other, which has the same rank. If only one of them is in
-// w.Avoid, the other wins, so that a retry goes to a new broker even if the pool is avoiding all brokers. Otherwise the
-// result is lessBusy, which says whether b is less busy than other.
+// prefers reports whether to choose b over other, when both have the same rank. A broker that is not in w.Avoid wins
+// over one that is, so that a retry goes to a different broker even if all brokers are unhealthy. If that doesn't
+// decide it, the result is lessBusy, which says whether b is the less busy of the two.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried

@@ -11,22 +11,23 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file has the rules for yielding callers, such as ok-to-stop and explain, which must give way to lookups.
+// This file has the rules for yielding callers. These are low-priority callers, such as the ok-to-stop and explain
+// commands, which must not delay lookups.
 
-// Admit decides whether a lease may read a response larger than 64 KiB into resp. It may block until ctx ends. The lease
-// calls decoded when it no longer needs the response's bytes, even after an error. If Admit returns an error, the
-// exchange fails with an error of kind [Exhausted] that wraps it.
+// An Admit function decides whether a lease may read a response larger than 64 KiB into resp. It may block until ctx
+// ends. The lease calls the returned function, decoded, once it no longer needs the response's bytes, even if reading
+// them failed. If Admit returns an error, the exchange fails with an error of kind [Exhausted] that wraps it.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
 // Yielding returns a context for requests that must not delay lookups. If admit is not nil, it limits the memory of
 // their responses. These rules apply to callers with such a context:
 //
-//   - Together, they get a share of three quarters of MaxConnectionsPerBroker, and at least one connection. Once the
-//     share is used up, the next yielding caller waits for a free connection until its context ends.
+//   - Together, they may hold three quarters of MaxConnectionsPerBroker, and at least one connection. At that limit, the
+//     next such caller waits for a free connection until its context ends.
 //   - They wait behind all other callers, and have a separate limit of MaxWaiters. The limit grows by another MaxWaiters
 //     for every 100 brokers.
-//   - If another caller has waited for half a second, and a broker has no connection left for it, the pool takes a
-//     connection from a yielding caller, which gets an error of kind [Exhausted].
+//   - If they and the pool itself hold all connections to a broker, and an ordinary caller has waited for half a second,
+//     the pool takes a connection away from one of them. That caller gets an error of kind [Exhausted].
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
@@ -36,8 +37,8 @@ func Yielding(ctx context.Context, admit Admit) context.Context {
 
 func isYielding(ctx context.Context) bool { return kafkaconn.AdmitOf(ctx) != nil }
 
-// isShareUsedUp reports whether the caller is yielding, and yielding callers already use their whole share of the
-// connections to b. The caller holds c.mu.
+// isShareUsedUp reports whether the caller uses [Yielding], and such callers already hold as many connections to b as
+// they may. The caller holds c.mu.
 func (c *Cluster) isShareUsedUp(want *Want, b *broker) bool {
 	return want.yields && len(b.yielding) >= c.share()
 }
@@ -48,8 +49,9 @@ func (c *Cluster) share() int { return max(1, c.cfg.MaxConnectionsPerBroker*3/4)
 // prepareFor is how long a call to [Cluster.Prepare] stays in effect.
 const prepareFor = 5 * time.Second
 
-// Prepare starts opening connections to each healthy broker, as many as yielding callers may use. Call it some time
-// before sending many requests to all brokers, because on a slow link, connecting takes longer than the requests.
+// Prepare starts opening connections to each healthy broker, up to the number that callers with a [Yielding] context
+// may hold. Call it some time before sending many requests to all brokers, because on a slow link, connecting takes
+// longer than the requests.
 func (c *Cluster) Prepare() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,20 +59,21 @@ func (c *Cluster) Prepare() {
 	c.wake()
 }
 
-// needsPreparedDial reports whether [Cluster.Prepare] is in effect, and calls for another connection to b. The caller
-// holds c.mu.
+// needsPreparedDial reports whether to open another connection to b because of a recent call to [Cluster.Prepare]. The
+// caller holds c.mu.
 func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	works := b.open() > 0 && !b.health.unhealthy(now)
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether the caller is yielding, and yielding callers already hold their whole share of the
-// connections to a broker that it accepts. The caller holds c.mu.
+// waitsForShare reports whether isShareUsedUp is true for any broker that want accepts, so that the caller has to wait
+// for another yielding caller to release a connection. The caller holds c.mu.
 func (c *Cluster) waitsForShare(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isShareUsedUp(want, b) })
 }
 
-// releaseShare stops counting the connection toward the share of the yielding callers. The caller holds [Cluster.mu].
+// releaseShare removes cn from b.yielding, so that it no longer counts toward the connection limit of yielding callers.
+// The caller holds [Cluster.mu].
 func (b *broker) releaseShare(cn *conn) {
 	if n := slices.Index(b.yielding, cn); n >= 0 {
 		b.yielding = slices.Delete(b.yielding, n, n+1)
@@ -88,8 +91,8 @@ func (c *Cluster) yieldingWaiters() (first *list.Element, count int) {
 
 var errPreempted = kafkaconn.Advise(errors.New("the connection was taken over for lookups, which have priority"), "raise pool.max-connections-per-broker")
 
-// preemptFor frees a connection for w by aborting the exchange of a yielding caller. It does so only if all connections
-// to a broker are in use by yielding callers or by the pool itself. The caller holds c.mu.
+// preemptFor frees a connection for w by aborting the exchange of a low-priority caller (see [Yielding]). It does so
+// only at a broker whose connections are all held by such callers or by the pool itself. The caller holds c.mu.
 func (c *Cluster) preemptFor(w *waiter) {
 	if !w.want.mayPreempt || w.want.yields || w.served {
 		return
