@@ -47,20 +47,22 @@ func (a ACL) Action(iam bool) string {
 	return a.Operation
 }
 
-// Permission describes the ACL in words, such as "DESCRIBE on TOPIC orders". The operation is named as by [ACL.Action].
+// Permission describes the ACL in words, such as "DESCRIBE on TOPIC orders". If iam is true, it uses the IAM action of
+// Amazon MSK as the operation; see [ACL.Action].
 func (a ACL) Permission(iam bool) string {
 	return strings.TrimSpace(a.Action(iam) + " on " + a.ResourceType + " " + a.ResourceName)
 }
 
-// missing returns the cause of a gap that granting the ACL would close.
+// missing returns the Cause for a check that coordsvc could not make because it lacks the given ACL.
 func missing(acl ACL) Cause {
 	return Cause{Text: "grant coordsvc " + acl.Permission(false), MissingACL: acl}
 }
 
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
-// refusal returns the cause to report when a broker refuses an action that needs DESCRIBE on CLUSTER. The cause tells
-// the user to grant that permission, unless the view shows that coordsvc already has it.
+// refusal returns the Cause to report when a broker denies a request that needs DESCRIBE on CLUSTER. The Cause tells the
+// user to grant that permission, unless coordsvc already has it. The argument action says what was denied, such as "list
+// reassignments".
 func (view *View) refusal(action string) Cause {
 	if view.SeesAllGroups {
 		return Cause{Text: "the broker denied the request to " + action + ", although coordsvc has " + describeCluster.Permission(false)}
@@ -68,8 +70,8 @@ func (view *View) refusal(action string) Cause {
 	return missing(describeCluster)
 }
 
-// mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER. It returns false if
-// the request fails, which is safe because the caller then reports a gap.
+// mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER. It returns false if the
+// request fails. That is safe, because the caller then tells the user that a check could not be made.
 func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	const (
 		describeConfigs kafkawire.ACLOperations = 1 << 10
@@ -84,7 +86,7 @@ func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	}))
 }
 
-// For adapts the cause to the cluster's type of authorization. If iam is true, the text of the result names the IAM
+// For returns the cause in the wording for the cluster's type of authorization. If iam is true, the text names the IAM
 // action of Amazon MSK instead of the missing ACL.
 func (c Cause) For(iam bool) Cause {
 	if iam && c.MissingACL != (ACL{}) {

@@ -21,8 +21,8 @@ const (
 // A request is a function that queries a broker on a leased connection, and returns the result.
 type request[T any] func(context.Context, *pool.Lease) (T, error)
 
-// askNode sends a request to one broker. If the connection is closed, it tries once more, because a new connection
-// shows whether the broker has stopped or a proxy has only cut the old one.
+// askNode sends a request to one broker. If the connection breaks during the request, it tries once more. The new
+// connection shows whether the broker has stopped, or a proxy has only closed the old connection.
 func askNode[T any](ctx context.Context, cluster *pool.Cluster, node int32, ask request[T]) (T, error) {
 	connected := false
 	value, err := askAt(ctx, cluster, pool.Want{Node: &node}, func(ctx context.Context, lease *pool.Lease) (T, error) {
@@ -35,9 +35,9 @@ func askNode[T any](ctx context.Context, cluster *pool.Cluster, node int32, ask 
 	return value, err
 }
 
-// orZero returns the value, or the zero value if err is not nil. Use it only for a request whose failure can't hide a
-// danger, and say at each use why the result is still right without the value. The linter allows no other way to discard
-// an error in this package.
+// orZero returns the value, or the zero value if err is not nil. Use it only if ignoring the error can't make the cluster
+// look healthier than it is, and say at each use why the result is still right. It exists because the linter forbids
+// assigning an error to _ in this package.
 func orZero[T any](value T, err error) T {
 	if err != nil {
 		var zero T
@@ -57,7 +57,8 @@ func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, as
 	return ask(ctx, lease)
 }
 
-// askShared is like askNode, but concurrent calls with the same id share one request. Use it for large responses.
+// askShared is like askNode, but concurrent calls with the same id share one request, provided that it was sent after the
+// time in began. Use it for large responses.
 func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
 	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
 	return value, cluster.NameQuota(err, pool.Want{Node: &node})
@@ -74,10 +75,12 @@ func each[E, R any](list []E, f func(E) R) []R {
 	return results
 }
 
-// askAny sends a request to one of the sources, which are usually [View.sources]. If sources is empty, it uses any
-// broker. If the request fails, it tries the next broker, because the first may be starting or stopping. If the request
-// is slow, a second broker gets it meanwhile, and the first success counts. If all attempts fail, askAny returns the
-// value of a failed attempt together with its error, so a request can use the value for details about the failure.
+// askAny sends a request to one of the brokers in sources, or to any broker if sources is empty. Callers usually pass
+// [View.sources], the brokers whose metadata is up to date.
+//
+// If the request fails, askAny tries the next broker, because the first may be starting or stopping. If the request is
+// slow, a second broker gets it too, and the first success wins. If all attempts fail, askAny returns both the value and
+// the error of a failed attempt, so the value can carry details about the failure.
 func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, ask request[T]) (T, error) {
 	requests := 1
 	if cluster.Known() > 1 && len(sources) != 1 {
@@ -86,8 +89,8 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 	return askHedged(ctx, cluster, sources, requests, hedgeAfter, ask)
 }
 
-// askHedged is like askAny, but lets the caller choose how to hedge. Each time the interval passes without a result, it
-// sends another copy of the request, up to the given number of requests.
+// askHedged is like askAny, but the caller chooses when to send extra copies of a slow request. Each time the interval
+// passes without a result, it sends another copy. The argument requests limits the total number of copies.
 func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, requests int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T

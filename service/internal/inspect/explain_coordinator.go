@@ -30,8 +30,8 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators asks the coordinators of the keys with the finding PartitionsChanged. It stores the results in
-// AtCoordinator, and leaves Finding unchanged.
+// askOtherCoordinators handles the keys whose coordinator is not the leader of their partition (PartitionsChanged). It
+// asks these coordinators whether they serve the keys, stores the results in AtCoordinator, and leaves Finding unchanged.
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
@@ -49,7 +49,7 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 	}
 }
 
-// askCoordinator probes and describes the keys of one coordinator.
+// askCoordinator asks one coordinator whether it serves the keys, and then has it describe the keys that it serves.
 func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, all []*Explanation, how detail) {
 	t := view.Topics[0].KeyType
 	_, err := askTwice(ctx, i.cluster, view, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
@@ -57,7 +57,7 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	})
 
 	unresolved := withFinding(all, "")
-	// If the coordinator answered for some keys, it isn't silent. There were just too many keys for the time.
+	// A coordinator that answered for some keys isn't hung. The time just wasn't enough for all keys, so report a timeout.
 	if errors.Is(err, errUnanswered) && len(unresolved) < len(all) {
 		err = context.DeadlineExceeded
 	}
@@ -91,9 +91,9 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	}
 }
 
-// askShareCoordinator checks whether a share coordinator serves the partitions of the keys. That needs CLUSTER_ACTION,
-// which the successful lookup has just proven. It sends made-up keys from the same partitions, because the topics that
-// the real keys name may not exist.
+// askShareCoordinator checks whether a share coordinator serves the partitions of the keys. It asks about made-up keys
+// that hash to the same partitions, because the real keys may name topics that don't exist. The request needs
+// CLUSTER_ACTION, and coordsvc has that permission, or the lookup would have failed.
 func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, view *View, node int32, all []*Explanation) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {
@@ -125,11 +125,12 @@ func withFinding(all []*Explanation, f Finding) []*Explanation {
 	return slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Finding != f })
 }
 
-// probeAll asks a coordinator whether it serves the keys. A coordinator loads and serves whole partitions, so probeAll
-// sends one key per partition. It probes the other keys only if that key's error code says nothing about the partition.
+// probeAll asks a coordinator whether it serves the keys, and sets their findings. A coordinator loads and serves whole
+// partitions, so one key per partition is usually enough. If that key gets an error that concerns only itself, such as a
+// denial, probeAll asks about the partition's other keys too.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
-	// A probe of a share partition can time out just because a commit is pending, so only a ping shows whether the broker
-	// is silent.
+	// For share keys, only ping the broker. A request about a share partition can time out just because a commit is
+	// pending, so it wouldn't show whether the broker is hung.
 	if !Listable(t) {
 		return ping(ctx, lease, all)
 	}
@@ -163,7 +164,8 @@ func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all [
 	return err
 }
 
-// probeEach probes every key, and sets the finding of each key for which the coordinator returns a code.
+// probeEach asks the coordinator whether it serves each of the keys, and sets the finding of each key that gets a
+// response.
 func probeEach(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) ([]kafkawire.ErrorCode, error) {
 	codes, err := probe(ctx, lease, t, keysOfAll(all))
 	for n, code := range codes {

@@ -14,9 +14,9 @@ import (
 // CordonSetting is the broker config that closes log directories to new replicas, from Kafka 4.3 on.
 const CordonSetting = "cordoned.log.dirs"
 
-// cordoned returns the running brokers that can't get a new replica, because all their log directories are cordoned. It
-// stops asking once it has found enough brokers that aren't cordoned. A broker that doesn't return its configs counts as
-// not cordoned.
+// cordoned returns the running brokers that can't get a new replica, because all their log directories are cordoned. The
+// argument enough is the number of usable brokers after which it stops asking. A broker that doesn't return its configs
+// counts as usable.
 func (i *Inspector) cordoned(ctx context.Context, view *View, enough int) (closed partitions.Nodes) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

@@ -30,7 +30,7 @@ type Description struct {
 	PartitionsDue bool
 	// Unassigned reports that the group is stable and has members, but none of them has a partition.
 	Unassigned bool
-	// Missing are the topics that the group needs but that don't exist. Each topic adds 1 to Missing.Count.
+	// Missing are the topics that the group needs but that don't exist. Here, Missing.Count counts topics, not partitions.
 	Missing SomePartitions
 	// Leaderless are the partitions of the group's topics that have no working leader.
 	Leaderless SomePartitions
@@ -47,14 +47,15 @@ type Description struct {
 	// topic does not work.
 	ShareState *Explanation
 
-	// These fields are set only if the call has at most MaxDetailed keys. The field consumed lists the topics of which
-	// members have partitions. The field subscription is set only for a stable group.
+	// The next two fields are set only if the call has at most MaxDetailed keys. The field consumed lists the topics that
+	// have a partition assigned to a member. The field subscription also requires that the group is stable.
 	consumed     []kafkawire.GroupTopic
 	subscription *subscription
 }
 
 const (
-	// describedPerRequest limits the keys per request, because the response has the assignments of all their members.
+	// describedPerRequest limits the keys per describe request. The response is large, because it holds the assignment of
+	// each member of each group.
 	describedPerRequest = 250
 	// maxClientText limits the length of strings that Kafka's clients choose, such as client ids, in bytes.
 	maxClientText = 250
@@ -245,7 +246,8 @@ func clientText(text string) string {
 	return strings.Clone(strings.ToValidUTF8(keytext.Shorten(text, maxClientText), "\uFFFD"))
 }
 
-// refused records the error code that a coordinator returned instead of a description, as a new finding or as a gap.
+// refused handles an error code that a coordinator returned instead of a description. If the code is a denial, or says
+// that the broker doesn't serve the partition, it changes the finding. Otherwise it sets DescriptionNotSeen.
 func (e *Explanation) refused(code kafkawire.ErrorCode) {
 	if denied(code) || isAboutPartition(code) {
 		e.setFinding(findingOf(code))

@@ -16,7 +16,7 @@ type Member struct {
 	State      MemberState
 }
 
-// A MemberState says how a member keeps its group from working. It is "" for other members.
+// A MemberState says why a member is holding up its group. It is "" for a member that causes no problem.
 type MemberState string
 
 // The values of Member.state in the API.
@@ -31,7 +31,8 @@ type SomeMembers struct {
 	First []Member
 }
 
-// A detail says how much the descriptions of one call may include, and which topic names the caller may see.
+// A detail holds the options for describing the keys of one call: how much to include, and which topic names the caller
+// may see.
 type detail struct {
 	full        bool // the call has at most MaxDetailed keys
 	maySeeTopic func(string) bool
@@ -39,7 +40,8 @@ type detail struct {
 
 func (d detail) maySee(topic string) bool { return IsInternal(topic) || d.maySeeTopic(topic) }
 
-// limit returns how many names a description may list: the given number in a full description, and 1 otherwise.
+// limit returns how many names a description may list. That is the argument full if d asks for full detail, and 1
+// otherwise.
 func (d detail) limit(full int) int {
 	if d.full {
 		return full
@@ -76,10 +78,10 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
-// A rebalance waits for the members that must give up partitions, and such a member keeps its old epoch until it has done
-// so. Some Kafka versions don't report these partitions, so the old epoch is the only sign. But a healthy member also
-// keeps its old epoch until its next heartbeat. So an outdated member that is due to gain partitions is marked Awaited
-// only if all outdated members are due to gain some.
+// A rebalance waits for the members that must give up partitions, and judgeMembers marks them Awaited. Some Kafka versions
+// don't report these partitions, so it looks for members that still have an old epoch. But a member that only gains
+// partitions also keeps its old epoch until its next heartbeat. So the members with fewer partitions than their target are
+// marked only if no other member has an old epoch.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"
@@ -139,8 +141,8 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.addTopics(names, how)
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
-	// A pattern can reveal any topic name, so show it only to a caller who may see all topics. Only such a caller may see
-	// the topic "".
+	// A pattern can reveal any topic name, so show it only to a caller who may see all topics. To test for that, ask about
+	// the empty topic name, which no narrower permission matches.
 	if how.maySeeTopic("") {
 		d.Pattern = clientText(a.Pattern)
 	}

@@ -25,8 +25,8 @@ func (i *Inspector) explainAbsent(ctx context.Context, view *View, absence *Abse
 	return all
 }
 
-// whyNoOffsetsTopic returns the explanation if __consumer_offsets is missing and Kafka can't create it, or else nil. The
-// other internal topics are left out, because many clusters never need them.
+// whyNoOffsetsTopic explains why Kafka can't create __consumer_offsets. It returns nil unless that topic is missing and
+// can't be created. It doesn't check the other internal topics, because many clusters never need them.
 func (i *Inspector) whyNoOffsetsTopic(ctx context.Context, view *View) *Explanation {
 	topic := &view.Topics[0]
 	hidesConfigs := i.cluster.IDsDenied() || i.cluster.IDsPaused()
@@ -50,8 +50,8 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	if Listable(topic.KeyType) {
 		e.Description = new(Description)
 	}
-	// Read the replication factor from the broker configs of any one broker, although brokers may differ. If coordsvc
-	// can't read them, the finding stays TopicMissing.
+	// Read the replication factor from one broker's configs, and assume that the other brokers have the same value. If
+	// coordsvc can't read it, the finding stays TopicMissing.
 	type facts struct {
 		factor  int32
 		brokers int

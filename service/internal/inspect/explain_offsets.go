@@ -13,8 +13,8 @@ import (
 // offsets are only compared here, and never appear in a result.
 
 const (
-	// maxOffsetChecks is the largest number of keys in a call for which pending offsets are checked. Each group costs one
-	// request, and the broker threads that serve these requests also serve heartbeats.
+	// maxOffsetChecks limits the check for pending offsets: a call with more keys than this skips the check. Each group
+	// costs one request, and the broker threads that serve these requests also serve heartbeats.
 	maxOffsetChecks = 500
 	// maxNamedPartitions limits the partitions that one request names.
 	maxNamedPartitions = 10_000
@@ -23,9 +23,9 @@ const (
 
 var tooManyGroups = Cause{Text: fmt.Sprintf("explain at most %d groups in one call", maxOffsetChecks)}
 
-// needsOffsetCheck reports whether a group should be checked for pending offsets. It skips groups whose partition has a
-// silent follower: from Kafka 4.0 on, a request for stable offsets waits for the partition's earlier commits, and would
-// delay the probes of other calls meanwhile.
+// needsOffsetCheck reports whether a group should be checked for pending offsets. It skips a group if an in-sync follower
+// of its coordinator partition doesn't respond, because commits to that partition then hang. From Kafka 4.0 on, our
+// OffsetFetch would wait for these commits, and would delay the requests of other calls.
 func (e *Explanation) needsOffsetCheck(view *View) bool {
 	d := e.Description
 	if e.Finding != Serving || d == nil || d.State == "" {
@@ -45,11 +45,11 @@ type topicPartition struct {
 	partition int32
 }
 
-// check is the [keyCheck] for groups. It keeps the partitions whose offset is still pending and whose committed offset
-// hasn't changed, and returns the groups that have any. The committed offset matters because a busy producer can have an
-// offset pending at every check, each time in a different transaction.
+// check is the [keyCheck] for groups. It returns the groups that still seem stuck on some partition: an offset is pending,
+// and the committed offset hasn't changed since the last check. A pending offset alone proves nothing, because a busy
+// producer can have one at every check, each time from a new transaction.
 func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
-	// On an older broker, consumers don't wait for pending offsets.
+	// A broker that is too old for RequireStable never makes consumers wait for pending offsets, so no group is stuck.
 	if !speaks(lease, kafkawire.APIKeyOffsetFetch, kafkawire.FirstStableOffsets) {
 		return nil, nil
 	}
@@ -77,8 +77,9 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch reads the offsets of the groups, and stores in h the partitions that the function keep accepts. It returns the
-// groups that have such a partition, and after an error also the groups that got no response.
+// fetch reads the offsets of the groups, and calls the function keep for each partition. It stores the accepted partitions
+// in h, and returns the groups that have any. After an error, the result also includes the groups that got no response.
+// The argument stable sets RequireStable in the requests.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, stable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {
@@ -121,9 +122,9 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 	return remaining, err
 }
 
-// selection returns the partitions whose offsets to fetch for a group, or nil for all that have a committed offset. The
-// first check names the partitions of the consumed topics if it can, because an offset can also be pending for a
-// partition that has no committed offset yet.
+// selection returns the partitions to name in a group's OffsetFetch request. Nil asks for all partitions that have a
+// committed offset, which misses a partition whose very first offset is pending. So the first request names the partitions
+// of the consumed topics, unless they are unknown or too many. Later requests name the partitions that are still in h.
 func (h pendingOffsets) selection(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
 	byTopic := map[string][]int32{}
 	for id := range h[e] {

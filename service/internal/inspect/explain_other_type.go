@@ -9,8 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// otherTypeTimeout limits checkOtherType, and with it the delay that a silent broker adds to the explanation of an
-// unknown key.
+// otherTypeTimeout limits how long checkOtherType may take, so that a hung broker doesn't hold up the whole call.
 const otherTypeTimeout = time.Second
 
 // OtherType returns the key type that a user may have meant instead: transaction for group, and group otherwise.
@@ -21,9 +20,10 @@ func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 	return kafkawire.KeyTypeGroup
 }
 
-// checkOtherType sets Description.OtherType for each key that does not exist with the requested type, but does with the
-// other type. It asks every broker, because looking up the coordinator could create the other internal topic. It does
-// nothing if q.MaySee is set, because that filter covers only the requested type.
+// checkOtherType detects a mix-up of key types, such as a transactional id that was given as a group. It sets
+// Description.OtherType for each key that exists only with the other type. It asks all working brokers, because looking up
+// the coordinator could create the other type's internal topic. It does nothing if q.MaySee is set, because that
+// permission filter covers only the requested type.
 func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explanation, q Question) {
 	var absent []int
 	for n, e := range all {

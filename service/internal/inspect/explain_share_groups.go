@@ -26,8 +26,8 @@ func (i *Inspector) checkShareGroups(ctx context.Context, all []Explanation) {
 	}
 }
 
-// shareState returns the worst finding for the share state topic, or nil if it finds no problem. It checks all
-// partitions, because Kafka doesn't report which of them a group uses.
+// shareState returns the worst problem of the share state topic, or nil if it finds none. It checks all partitions,
+// because Kafka doesn't report which of them a group uses. The Gap is set if coordsvc could not read the topic.
 func (i *Inspector) shareState(ctx context.Context) (*Explanation, *Gap) {
 	view, err := i.View(ctx, kafkawire.KeyTypeShare)
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// searchTimeout limits the time that a suggestion waits for the lists of keys.
+	// searchTimeout limits how long Explain waits for the brokers to list their keys, for example to suggest a similar
+	// name.
 	searchTimeout = 2 * time.Second
 	// If a search covered more than longList keys, its result is cached for up to keepSimilar. Otherwise "coordsvc watch"
 	// with a key that does not exist would make the brokers list all keys every second.
@@ -56,8 +57,9 @@ func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, 
 	}
 }
 
-// closest returns for each key the name that is the fewest typos away, among the names that maySee allows, or "" if none
-// is close. On a tie, the first name in sort order wins. If ctx ends during the search of a long list, it returns nil.
+// closest returns, for each key, the name in the lists that is the fewest typos away, or "" if none is close. It skips the
+// names that maySee rejects. On a tie, the first name in sort order wins. If ctx ends while it searches a long list, it
+// returns nil.
 func closest(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {

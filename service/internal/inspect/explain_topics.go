@@ -79,9 +79,9 @@ func readingGap(why Cause) *Gap {
 
 var tooManyTopics = readingGap(Cause{Text: "it has more than 100 topics, and explain checks only the first 100; coordsvc is-whole checks the leaders of all topics"})
 
-// checkTopics checks that the topics of the stable groups exist, and that their partitions have leaders and owners. It
-// reads all topics with one Metadata request. If that fails, for example for lack of time or memory, each group gets a
-// gap.
+// checkTopics checks that the topics of the stable groups exist, and that each partition has a leader and is assigned to a
+// member. It reads these topics with one Metadata request. If that fails, for example for lack of time or memory, it sets
+// ReadingNotSeen for each group.
 func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanation, how detail) {
 	var groups []*Explanation
 	var names []string

@@ -93,7 +93,8 @@ func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Exp
 	}
 }
 
-// isEnding reports whether the coordinator has decided a transaction, and has yet to write its markers. d may be nil.
+// isEnding reports whether the transaction is in PrepareCommit or PrepareAbort, where the coordinator has yet to write its
+// markers. d may be nil.
 func (d *Description) isEnding() bool { return d != nil && strings.HasPrefix(d.State, "Prepare") }
 
 // stillEnding is the [keyCheck] for transactional ids. It returns the ids whose transaction is still in PrepareCommit or

@@ -11,15 +11,16 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A brokerDefault holds the highest default for min.insync.replicas among the brokers. It is zero if no broker reported
-// its default.
+// A brokerDefault holds the highest default for min.insync.replicas among the brokers, or 0 if none reported its default.
+// The field notSeen says why a broker's default could not be read.
 type brokerDefault struct {
 	highest int32
 	notSeen Cause
 }
 
-// internalDefault reads the brokers' default min.insync.replicas. It passes readDefault an internal topic that inherits
-// the default, so that the read can start before the user topics are known. It returns zero if there is no such topic.
+// internalDefault reads the brokers' default min.insync.replicas without waiting for the user topics. readDefault needs a
+// topic that inherits the default, so internalDefault gives it an internal topic. It returns zero if no internal topic
+// inherits the default.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -28,9 +29,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. If a broker has not reported the value in
-// its broker configs, readDefault asks it for the configs of the given topic, which must inherit the default. That is
-// only the fallback, because with ZooKeeper only one broker at a time may get a request for topic configs.
+// readDefault returns the highest default min.insync.replicas of all brokers. It prefers the values from their broker
+// configs. If a broker hasn't reported one, readDefault asks it for the configs of the given topic, which must inherit the
+// default. This is slower with ZooKeeper, where coordsvc sends only one request for topic configs at a time.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -46,12 +47,12 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 	return brokerDefault{highest: max(highest, ofOthers), notSeen: notSeen}
 }
 
-// beginOwnDefaults starts to read min.insync.replicas from the broker configs of the brokers that responded to the roll
-// call. The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not
-// asked or did not report one.
+// beginOwnDefaults starts to read min.insync.replicas from the broker configs of the brokers that have responded so far.
+// The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not asked or
+// did not report one.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Servers of other vendors may close the connection on this request, so we ask only brokers that have already
-	// confirmed their id through their broker configs.
+	// Some Kafka-compatible servers close the connection on a request for broker configs. So ask only the brokers that
+	// have already answered such a request, which the pool sends to verify a broker's id.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // a lone broker counts as identified without having confirmed its id
 		nodes = nil
@@ -100,11 +101,12 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 	return resp.Resources[0].Settings, nil
 }
 
-// highestDefault returns the highest min.insync.replicas that any of the brokers reports for a topic that inherits it.
-// Brokers disagree while a rolling restart changes the default, and the value that applies is the leader's, which any of
-// them may become. notSeen is set if a broker answers Metadata but doesn't return the configs. A broker that fails other
-// requests too may be slow or down, so it only gets a gap in [Facts.Unread], and the verdict decides whether that gap
-// matters.
+// highestDefault asks each of the brokers for the min.insync.replicas of a topic that inherits the default, and returns
+// the highest value. The values differ while a rolling restart changes the default. The leader's value applies, and any of
+// the brokers may become the leader.
+//
+// notSeen is set if a broker answers Metadata but doesn't return the configs. A broker that is slow, or fails Metadata
+// too, may simply be down. It is recorded in [Facts.Unread] instead, and package verdict decides whether that matters.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {

@@ -18,8 +18,8 @@ type Visibility struct {
 	Hidden []string
 	// Unlisted says why coordsvc could not find out which topics are hidden. If it is set, Hidden is not known.
 	Unlisted Cause
-	// Likely reports that probably no topic is hidden although Unlisted is set, because coordsvc may describe a topic with
-	// a random name. Only a DENY ACL for specific topics could still hide some.
+	// Likely is set along with Unlisted if coordsvc can probably see all topics anyway, because it is authorized to
+	// describe a topic with a random name. Only a DENY ACL for specific topics could still hide some.
 	Likely bool
 	// NoACLs reports that the brokers don't support Kafka's ACL APIs, so they may hide topics through another kind of
 	// authorization.
@@ -50,8 +50,8 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess estimates the visibility for a broker that did not list its topics. wildcard and err are the result of checking
-// whether coordsvc may describe a topic with a random name.
+// guess estimates whether topics are hidden on a broker that did not list its log directories. The argument wildcard says
+// whether coordsvc is authorized to describe a topic with a random name, and err is the error of that check.
 func (v Visibility) guess(wildcard bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic

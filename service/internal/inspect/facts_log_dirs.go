@@ -19,9 +19,10 @@ type storedTopics struct {
 	snapshotAt time.Time
 }
 
-// storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list. Concurrent calls
-// share the read, so the topics may have been compared with another call's snapshot. A newer snapshot is fine. After an
-// older one, the read is repeated, because an ACL may have hidden a topic in the meantime.
+// storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list.
+//
+// Concurrent calls share the read, so the result may be based on another call's snapshot. If that snapshot is older than
+// s, the read is repeated, because an ACL may have hidden a topic between the two snapshots.
 func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt

@@ -24,8 +24,8 @@ func (f *Facts) IsBroker(node int32) bool {
 	return slices.Contains(f.Brokers, node) || slices.Contains(f.Hosts.All, node) || f.HasReplica(node)
 }
 
-// lacksListener reports whether a broker that Metadata omits seems to be working, which means that it just doesn't
-// advertise the listener that coordsvc uses.
+// lacksListener reports whether a broker that Metadata omits seems to be running anyway. Metadata omits a running broker
+// if it doesn't advertise the listener that coordsvc uses.
 func (f *Facts) lacksListener(node int32) bool {
 	if f.Quorum.NotSeen.Failed { // a failed DescribeQuorum doesn't show that the broker is down
 		return f.Evidence.Broker(node).State == partitions.BrokerNotChecked

@@ -91,7 +91,7 @@ func (t *packedTopic) nodes(start, end int32) []int32 {
 	return t.data[start:end:end]
 }
 
-// all returns the partitions in the order of their positions.
+// all iterates over the partitions in their stored order.
 func (t *packedTopic) all() iter.Seq[kafkawire.MetadataPartition] {
 	return func(yield func(kafkawire.MetadataPartition) bool) {
 		for n := range t.count() {

@@ -16,14 +16,14 @@ import (
 // Kafka doesn't report the count that a broker uses, so we detect a change by its symptom: the broker names coordinators
 // that do not lead the partitions of their keys.
 
-// A Resize says whether the partition count of an internal topic has changed since the brokers started. If so, a restart
-// would assign its keys to other partitions.
+// A Resize says whether the partition count of an internal topic has changed since the brokers started. If so, restarting
+// a broker would make it hash the topic's keys to other partitions.
 type Resize struct {
 	Topic *Topic
-	// Changed reports that a broker names coordinators that differ from the leaders in its own Metadata. A proxy that
-	// rewrites keys has the same effect.
+	// Changed reports that some broker returns coordinators that aren't the leaders of the keys' partitions, according to
+	// its own Metadata. That happens after the count has changed, but also behind a proxy that rewrites keys.
 	Changed bool
-	// NotSeen says why coordsvc could not check this at any broker.
+	// NotSeen says why coordsvc could not check the partition count. It is set only if the check failed at every broker.
 	NotSeen Cause
 }
 
@@ -32,8 +32,8 @@ func (r Resize) Gap() Gap {
 	return Gap{Kind: GapPartitionCount, Fact: "whether the number of partitions of " + r.Topic.Name + " has changed", Cause: r.NotSeen, Topic: r.Topic}
 }
 
-// resizeCheckKeys is the number of keys that we look up at each broker. If a quarter of all keys would get another
-// coordinator, the chance that the check misses this is 1 in 10,000.
+// resizeCheckKeys is the number of keys that we look up at each broker. If a new partition count moves a quarter of all
+// keys to another coordinator, the chance that none of our keys shows this is 1 in 10,000.
 const resizeCheckKeys = 32
 
 // checkResizes checks each existing topic of the view for a changed partition count.
@@ -103,8 +103,8 @@ type resizeCheck struct {
 	keys    []string
 	lookUp  LookUp
 
-	// Only one broker at a time confirms a disagreement, because its result usually makes asking the other brokers
-	// unnecessary.
+	// A mismatch between coordinators and leaders is confirmed at one broker at a time. The first result usually settles
+	// the question, so the other brokers need no more requests.
 	turn    chan struct{} // guards the fields below
 	topic   *Topic
 	changed bool
@@ -123,12 +123,12 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 	return s
 }
 
-// onlyForBrokers is the cause for a fact that needs CLUSTER_ACTION. It doesn't suggest granting that ACL, which would let
-// coordsvc read every record.
+// onlyForBrokers is the Cause for a check that needs CLUSTER_ACTION. Its text doesn't suggest granting that ACL, because
+// the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
 // lookUpAll returns a request that looks up all of s.keys. Kafka logs each key that it denies, so the request tries a
-// single key first, unless Kafka allowed the last made-up key.
+// single key first. It skips that step if the flag allowed is set, which records that Kafka accepted our last made-up key.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -175,9 +175,9 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether the coordinator of some key differs from the leader of its partition. If the caller passes
-// several reads of the topic, the coordinator must differ in all of them. It returns false if the broker named no
-// coordinator at all, because that broker is probably just starting.
+// disagrees reports whether the lookup named a coordinator that is not the leader of the key's partition, for any key. The
+// argument topics holds one or more reads of the same topic, and a key counts only if it mismatches in all of them. The
+// result is false if no key got a coordinator, because the broker is then probably just starting.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false
@@ -195,8 +195,9 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	return false
 }
 
-// confirm repeats the lookup between two reads of Metadata on one connection, because leaders may have moved. The
-// result has the topic as the broker last described it.
+// confirm checks that a mismatch between coordinators and leaders is not just due to a leader change. On one connection,
+// it reads Metadata, repeats the lookup, and reads Metadata again if the mismatch persists. The result's Topic comes from
+// the last of these reads.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Survey holds what the brokers say about themselves. Metadata alone is not enough for a verdict, because it keeps
-// listing a dead broker as in sync for several seconds.
+// A Survey holds the results of asking each broker directly whether it works. Metadata alone can't show that, because it
+// keeps listing a dead broker as in sync for several seconds.
 type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
 	// Loading are the brokers that have not loaded all of their keys.
@@ -91,9 +91,9 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
-// askLeaders calls askLeader in parallel for the leaders of a topic, skipping the brokers in except. It returns a cause
-// if coordsvc lacks a permission, or if a leader can't report whether it serves its partitions. Failed requests are
-// recorded only in topic.Responses.
+// askLeaders asks the leaders of a topic in parallel whether they serve their partitions. It skips the brokers listed in
+// the argument except. It returns a Cause if coordsvc lacks a permission, or if a leader can't answer the question. A
+// failed request doesn't affect the result, but is recorded in topic.Responses.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)
@@ -113,8 +113,9 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic discards the survey's results for a topic whose partition count has changed, because they mislead. Until it
-// restarts, a broker may refuse our made-up keys, and a transaction coordinator never finishes loading a partition.
+// discardTopic discards the survey's results for a topic whose partition count has changed, because they would be false
+// alarms. Until a broker restarts, it uses the old count. It may then refuse the keys that we test it with, and a
+// transaction coordinator never finishes loading a partition.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
@@ -142,7 +143,8 @@ func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 	return &keyList{loading: resp.ErrorCode == kafkawire.ErrCoordinatorLoadInProgress || resp.ErrorCode == kafkawire.ErrCoordinatorNotAvailable}, nil
 }
 
-// unusedGroups is a ListGroups response of which only the error code matters. An old broker lists all groups anyway.
+// unusedGroups is a ListGroups response of which we need only the error code. It can still be large, because an old broker
+// can't filter by state and lists all groups.
 type unusedGroups struct{ kafkawire.ListGroupsResponse }
 
 // Transient tells package reads that the response needs memory only while it is decoded.

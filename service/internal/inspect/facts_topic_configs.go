@@ -22,7 +22,7 @@ const (
 
 // Settings are the topic configs that matter when a broker stops.
 type Settings struct {
-	// MinInSync is min.insync.replicas. If it is 0, NotSeen says why.
+	// MinInSync is min.insync.replicas, or 0 if it is not known. NotSeen says why coordsvc could not read it.
 	MinInSync int32
 	NotSeen   *Cause
 	// Unclean reports that a replica may become leader although it is not in sync.
@@ -32,7 +32,7 @@ type Settings struct {
 	deleted   bool // the topic does not exist
 }
 
-// describeAtAny reads topic configs from one of the sources.
+// describeAtAny reads topic configs from one of the brokers in sources, or from any broker if sources is empty.
 func (i *Inspector) describeAtAny(ctx context.Context, sources []int32, topics []string) (map[string]Settings, error) {
 	if len(topics) == 0 {
 		return nil, nil
@@ -106,7 +106,7 @@ func readSettings(d *kafkawire.DescribedConfigs) (s Settings) {
 	return s
 }
 
-// positiveValue returns the value of a setting that is a positive number, or 0.
+// positiveValue returns the value of the named config, or 0 if it is missing or not a positive number.
 func positiveValue(settings []kafkawire.ConfigSetting, name string) int32 {
 	for _, s := range settings {
 		if n, err := strconv.ParseInt(s.Value, 10, 32); s.Name == name && err == nil && n > 0 {
@@ -119,8 +119,8 @@ func positiveValue(settings []kafkawire.ConfigSetting, name string) int32 {
 const (
 	// topicsPerRequest is the most topics in one DescribeConfigs request. A KRaft broker needs about 0.1 s for that many.
 	topicsPerRequest = 1000
-	// requestsInFlight is the maximum number of concurrent requests for topic configs per snapshot. Each goes to another
-	// broker, if possible.
+	// requestsInFlight limits the concurrent requests for topic configs that readFromKRaft sends. They go to different
+	// brokers if possible.
 	requestsInFlight = 6
 
 	// With ZooKeeper, the first request asks for firstFromZooKeeper topics. Later requests are sized so that each
@@ -215,7 +215,8 @@ func nextSize(size int, worked time.Duration) int {
 }
 
 // confirmDeleted rechecks the topics that a broker reported as unknown, because that broker may just not have heard of
-// them yet. It asks the broker that listed them in the snapshot. If that broker no longer knows a topic, it was deleted.
+// them yet. It asks the broker that the snapshot came from, which did know them. If that broker no longer knows a topic,
+// the topic was deleted.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

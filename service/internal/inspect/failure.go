@@ -10,10 +10,10 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// This file turns the error of a request into the cause of a gap. view_broker_states.go decides what the error means for
-// the broker.
+// This file turns the error of a request into a [Cause], which tells the user why a check could not be made.
+// view_broker_states.go decides what the error means for the broker's state.
 
-// failed converts the error of a request into the cause of a gap.
+// failed converts the error of a request into a Cause, which tells the user why a check could not be made.
 func failed(err error) Cause {
 	cause := Cause{Text: reason(err), Failed: true, throttled: isThrottled(err), late: timedOut(err), unsent: lackedConnection(err)}
 	if overdue, ok := errors.AsType[*pool.OverdueError](err); ok {
@@ -67,9 +67,11 @@ func lackedConnection(err error) bool {
 
 func isThrottled(err error) bool { return errors.As(err, new(*pool.QuotaError)) }
 
-// isFinal reports whether retrying at another broker would not help, because the Kafka version doesn't support the
-// request, the response exceeds the memory limit, or the pool is holding back such requests while an earlier one is
-// overdue.
+// isFinal reports whether retrying at another broker would not help. That is the case if:
+//
+//   - the Kafka version doesn't support the request,
+//   - the response exceeds the memory limit, or
+//   - the pool is holding back such requests until a broker answers an earlier one.
 func isFinal(err error) bool {
 	unsupported := pool.KindOf(err) == pool.Unsupported || errors.Is(err, kafkawire.ErrNotExpressible)
 	return unsupported || errors.As(err, new(*reads.MemoryError)) || errors.As(err, new(*pool.OverdueError))

@@ -9,7 +9,8 @@ type Gap struct {
 	// Topic and Brokers are set if the gap concerns only one internal topic, or only some brokers.
 	Topic   *Topic
 	Brokers []int32
-	// InSummary reports that the verdict's summary already describes this gap, so a client need not show it again.
+	// InSummary reports that the summary in the call's response already mentions this gap, so a client need not
+	// show it again.
 	InSummary bool
 }
 

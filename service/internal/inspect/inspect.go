@@ -1,9 +1,13 @@
-// Package inspect reads the state of a Kafka cluster's partitions, controller quorum, groups and transactional ids. Its
-// requests never create a topic. A result says what coordsvc could not check, and never mistakes "not authorized to see
-// it" for "it doesn't exist".
+// Package inspect reads the state of a Kafka cluster's partitions, controller quorum, groups and transactional ids. It
+// avoids requests that would create a topic. The exception is [Inspector.CheckCreation], which is part of an ordinary
+// lookup. A result says what coordsvc could not check, and doesn't mistake "not authorized to see it" for "it doesn't
+// exist".
 //
 // # Terms
 //
+//   - A key is a consumer group, a transactional id or a share partition.
+//   - The internal topics are those in which coordinators store their keys, such as __consumer_offsets.
+//   - A verdict is the answer to a question such as "is it safe to stop this broker?". Package verdict computes it.
 //   - An inspection is any call other than a plain lookup: a verdict, an explanation or a list.
 //   - A view ([View]) is one broker's Metadata for the internal topics, together with the state of the other brokers
 //     and of the controller quorum. Inspections start from a view, which view_current.go builds.
@@ -25,7 +29,7 @@
 //
 //  1. Write a request: a function that takes a lease, calls [pool.Lease.Do], and returns the fact. readFenced is a short
 //     example. Use [speaks] to skip brokers that are too old for the API, and return a codeError if the response has an
-//     error code. If the API is new to coordsvc, add it to kafkawire, and give it a row in pool/kinds.go for its lane.
+//     error code. If the API is new to coordsvc, add it to kafkawire, and give it a row in pool/kinds.go.
 //  2. Send it from [Inspector.Complete], which serves the commands ok-to-stop, is-whole and partitions. The last two
 //     treat every broker as one that may stop. Start the request with survey.Go, so that it runs in parallel with the
 //     other requests. Pass on the context, which carries the call's deadline and counts the response against the memory
@@ -48,8 +52,8 @@ package inspect
 //	topic*.go    whether an internal topic exists, and what a lookup may do while it doesn't
 //	roster*.go   the list of brokers, including those that are down, and the state of each broker
 //
-// All features send their requests through ask.go. failure.go, gap.go and acl.go turn a failed request into a gap, which
-// also names the missing permission if there is one.
+// ask.go has the helpers that choose a broker for a request, and retry it. failure.go, gap.go and acl.go turn a failed
+// request into a [Gap], which tells the user what could not be checked, and names the missing permission if there is one.
 
 import (
 	"context"
@@ -61,8 +65,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// An Inspector reads from the brokers of one cluster. It is safe for concurrent use. Its results come from requests that
-// were sent after the call began, apart from a few remembered facts (see learned and searches).
+// An Inspector reads from the brokers of one cluster. It is safe for concurrent use. Its results are fresh: they come from
+// requests that were sent after the call began. The exceptions are the few facts that the types learned and searches
+// cache.
 type Inspector struct {
 	cluster     *pool.Cluster
 	lastLearned atomic.Pointer[learned]

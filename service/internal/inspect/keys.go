@@ -32,15 +32,16 @@ type Keys struct {
 	probeDenied bool  // coordsvc isn't authorized to ask whether the broker serves its partitions
 }
 
-// isCutShort reports whether the broker failed to return its whole list. It is false if the list is only in doubt because
-// of a missing ACL, or because the broker may still be starting.
+// isCutShort reports whether the broker failed to return its whole list. It returns false if we merely can't verify that
+// the list is complete, because an ACL is missing or the broker may still be starting.
 func (k *Keys) isCutShort() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }
 
 var mayBeStarting = Cause{Text: "the list is empty, and this Kafka version doesn't report whether the broker is still starting"}
 
-// A listID names the list of one type of keys on one broker.
+// A listID identifies a request for one broker's keys of one type. Concurrent calls with the same listID share the
+// request.
 type listID struct {
 	node    int32
 	keyType kafkawire.KeyType
@@ -60,8 +61,8 @@ func Listable(t kafkawire.KeyType) bool {
 	return t == kafkawire.KeyTypeGroup || t == kafkawire.KeyTypeTransaction
 }
 
-// Keys asks the given brokers in parallel for the consumer groups or transactional ids that they coordinate. The topic
-// decides which of the two. The results are in the order of nodes. If a broker is still loading, Keys keeps asking it
+// Keys asks the given brokers in parallel for the keys that they coordinate: consumer groups or transactional ids,
+// depending on the topic. The results are in the same order as nodes. If a broker is still loading, Keys keeps asking it
 // for as long as ctx allows. Other calls share the lists, so the caller must not change them.
 func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []int32) []Keys {
 	all := each(nodes, func(node int32) Keys {
@@ -73,12 +74,12 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 	return all
 }
 
-// loadingPause is the pause before asking a broker again that is still loading its keys, or that refuses a partition.
+// loadingPause is how long to wait before asking a broker again if it is still loading its keys, or refuses a partition.
 const loadingPause = 250 * time.Millisecond
 
 // keysOf lists the keys of one broker, and retries while the broker is loading. A broker silently omits the keys of
-// partitions that it does not serve, which in its first second means all keys. So keysOf also asks the broker whether it
-// serves each partition that it leads.
+// partitions that it doesn't serve, so right after its start it returns an empty list. To detect that, keysOf also asks
+// the broker whether it serves each partition that it leads.
 func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node int32) Keys {
 	began := view.began
 	keys := Keys{Node: node}
@@ -122,8 +123,9 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing sets k.Incomplete if the list may lack the keys of a partition. The argument why is the result of
-// askLeader. The result final is true if the list can't be verified, and asking the broker again would not change that.
+// checkServing sets k.Incomplete if the list may lack the keys of a partition. The argument why is the Cause that
+// askLeader returned. It returns true if the caller should stop retrying, because the list can't be verified and another
+// attempt would not change that.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)

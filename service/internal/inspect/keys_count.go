@@ -62,7 +62,8 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// Read only the responses of these nodes, because other goroutines may still be writing those of other leaders.
+	// Skip HiddenKeys if a broker accepted a made-up transactional id, because coordsvc can then see all ids. Look only at
+	// the brokers in nodes, because other goroutines may still be writing the responses of other leaders.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
@@ -117,8 +118,9 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	return keys, gaps
 }
 
-// Leaderless returns a gap for the chosen partitions that have no leader, because no broker lists their keys. This can
-// happen even if all brokers are up, since a broker starts before it leads. It returns nil if all have a leader.
+// Leaderless returns a gap that says that keys can't be listed because their partitions have no leader. That can happen
+// even if all brokers are up, since a broker starts before it leads. It considers only the partitions that the function
+// chosen accepts, and returns nil if they all have a leader.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {
@@ -149,9 +151,9 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 		return []Gap{i.hiddenGroups(topic)}
 	}
 
-	// No cluster permission implies access to all transactional ids. So probe a made-up id: if coordsvc may describe
-	// that, we assume that it may describe every id. Any broker will do, because each checks the permission whether or
-	// not it coordinates the id.
+	// Unlike for groups, there is no permission on CLUSTER that makes all transactional ids visible. So ask about a
+	// made-up id: if coordsvc may describe it, we assume that it may describe every id. Any broker will do, because each
+	// checks the permission whether or not it coordinates the id.
 	codes, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]kafkawire.ErrorCode, error) {
 		return probe(ctx, lease, topic.KeyType, []string{probeKey})
 	})
@@ -173,8 +175,8 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 	return topic.keysGap("that ACLs may hide", missing(describeCluster))
 }
 
-// keysGap returns a gap for some keys of the topic. The argument which describes the keys. For example, "of broker 2"
-// gives the fact "groups of broker 2".
+// keysGap returns a gap for keys of the topic that coordsvc could not list. The first argument says which keys these are.
+// For example, "of broker 2" makes the gap's Fact "groups of broker 2".
 func (t *Topic) keysGap(which string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
 		cause.Text += "; try again with a longer --timeout"

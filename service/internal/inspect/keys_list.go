@@ -11,9 +11,10 @@ import (
 )
 
 // ListKeys lists the groups or transactional ids of a cluster. The arguments brokers and indexes filter the keys by
-// coordinator and by partition. Both must be sorted, and an empty list selects all. The error is a [*WrongBrokersError]
-// for a broker that is not running, a [*WrongPartitionError] for an unknown partition, a [*CannotCreateError] or
-// [ErrNoTopic].
+// coordinator and by partition. Both must be sorted, and an empty list selects all.
+//
+// It returns a [*WrongBrokersError] for a broker that is not running, and a [*WrongPartitionError] for an unknown
+// partition. If the internal topic is missing, it returns a [*CannotCreateError] or [ErrNoTopic].
 func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, indexes []int32) (*Listing, error) {
 	began := time.Now()
 	view, err := i.currentView(ctx, viewPlan{types: []kafkawire.KeyType{t}, complete: i.completeView, quorum: quorumIfQuick})

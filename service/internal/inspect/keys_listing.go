@@ -25,7 +25,8 @@ type Listing struct {
 	// Began is when the listing was started. All of its requests to Kafka were sent later.
 	Began time.Time
 	Gaps  []Gap
-	// Incomplete reports that a broker did not return its whole list, or that a selected partition has no leader.
+	// Incomplete reports that keys may be missing: a broker did not return its whole list, a selected partition has no
+	// leader, or the Metadata may be stale or from another cluster.
 	Incomplete bool
 
 	topic   *Topic

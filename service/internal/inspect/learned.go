@@ -17,8 +17,9 @@ type learned struct {
 	voters   atomic.Pointer[partitions.Nodes]        // the last known quorum voters, for the advice while the quorum is down
 }
 
-// learned returns the remembered facts about the pool's current cluster. While the pool may be about to switch to another
-// cluster, it returns an empty value instead. The old facts are kept in case the same cluster comes back.
+// learned returns the remembered facts about the cluster that the pool is connected to. After a long outage, the pool
+// starts over from the bootstrap addresses, and may reach another cluster. While that is possible, learned returns an
+// empty value. It keeps the old facts in case the pool reaches the same cluster again.
 func (i *Inspector) learned() *learned {
 	if i.cluster.MaySwitch() {
 		return new(learned)

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// BrokerStates returns a view without topics, whose evidence has the states of the brokers. It returns quickly even in an
-// outage, because it doesn't wait for brokers that the pool has already failed to reach.
+// BrokerStates returns the state of each broker, in the Evidence field of a view without topics. It returns quickly even
+// in an outage, because it doesn't wait for brokers that the pool has already failed to reach.
 func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, error) {
 	connections := map[int32]pool.BrokerState{}
 	unreachable := map[int32]error{}
@@ -51,8 +51,8 @@ func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, er
 	return view, nil
 }
 
-// readBrokersOnly reads a view without topics. Before Kafka 0.10, Metadata always includes all topics, so it sends no
-// request and uses the brokers that the pool has discovered.
+// readBrokersOnly reads a view without topics. Before Kafka 0.10, Metadata always includes all topics. So for such a
+// broker, readBrokersOnly sends no request, and uses the brokers that the pool has discovered.
 func (i *Inspector) readBrokersOnly(ctx context.Context, lease *pool.Lease) (*View, error) {
 	if speaks(lease, kafkawire.APIKeyMetadata, 1) {
 		m, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))

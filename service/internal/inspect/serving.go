@@ -21,13 +21,14 @@ func (t *Topic) Health(p *partitions.Partition) partitions.Health {
 	return p.Health(t.MinInSync, t.Responses.Of(p.Index), cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// IfStopped returns which broker would lead a partition if the given brokers stopped, and the partition's fate.
+// IfStopped predicts what would happen to a partition if the given brokers stopped: which broker would lead it, and
+// whether it would still work.
 func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int32, fate partitions.Fate) {
 	return p.IfStoppedNow(stopping, t.MinInSync, cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// LostLeaders returns, for each running follower that has fallen out of an ISR of this topic, the leaders of those
-// partitions.
+// LostLeaders finds the running followers that have fallen out of an ISR of this topic. It maps each such follower to the
+// leaders of the partitions in which it lags.
 func (t *Topic) LostLeaders() partitions.LostLeaders {
 	lost := partitions.LostLeaders{}
 	t.addLostLeaders(lost)
@@ -101,9 +102,9 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 // only a moment after Metadata names it.
 const refusalTimeout = 2 * time.Second
 
-// askLeader asks a broker whether it serves the partitions that it leads, and records the results in topic.Responses. It
-// retries refused partitions for up to refusalTimeout, and late reports whether it had to. If coordsvc could not find
-// out, why holds the cause.
+// askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
+// the broker refuses a partition, askLeader retries for up to refusalTimeout. The result late reports whether it retried.
+// The result why is set if coordsvc could not get an answer.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -144,8 +145,8 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	}
 }
 
-// probeLeader connects to the leader and calls askLeaderOn. It repeats a probe that times out, except for share
-// partitions, where the second probe would only wait for the same pending commit.
+// probeLeader gets a connection to the leader and calls askLeaderOn. If that times out, it tries once more. It doesn't
+// retry a timeout for share partitions, where the likely cause is a pending commit that would delay the retry too.
 func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	ask := func(ctx context.Context, lease *pool.Lease) (Cause, error) {
 		return i.askLeaderOn(ctx, lease, view, topic, node, indexes)
@@ -167,13 +168,13 @@ func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, n
 	return Cause{Text: reason(err)}, nil
 }
 
-// unprobedGap returns the gap for a leader whose probe got no response.
+// unprobedGap returns the gap to report when a leader doesn't answer the question whether it serves its partitions.
 func (t *Topic) unprobedGap() Gap {
 	return Gap{Kind: GapServing, Fact: "the partitions of " + t.Name, Topic: t}
 }
 
-// responseAfter returns the response to record for a leader's partitions after a failed request, given the leader's
-// state.
+// responseAfter returns the value to store in Topic.Responses after a request to a leader has failed. That is NoResponse
+// if the broker itself is at fault, and NotReached otherwise.
 func responseAfter(leader partitions.Broker) partitions.Response {
 	if leader.Fails() {
 		return partitions.NoResponse
@@ -181,7 +182,8 @@ func responseAfter(leader partitions.Broker) partitions.Response {
 	return partitions.NotReached
 }
 
-// askLeaderOn probes some partitions once, and records the responses in the topic.
+// askLeaderOn asks a leader once, on the given connection, whether it serves the partitions in indexes. It records the
+// answers in topic.Responses.
 func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	keys := topic.madeUpKeys(indexes)
 	codes, err := i.probeIfAllowed(ctx, lease, view, topic, node, keys)
@@ -232,9 +234,10 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation keeps new share partitions from being reported as broken, because creating them can take seconds. If
-// all unserved partitions of the broker are in their first leader epoch, it marks them CannotTell and returns the cause.
-// Such partitions were empty when their leader got them, so loading them cannot have failed.
+// allowForCreation keeps new share partitions from being reported as broken, because creating them can take seconds. It
+// looks at the partitions that the broker leads but doesn't serve. If they are all in their first leader epoch, it marks
+// them CannotTell and returns a Cause. Such partitions were empty when the broker got them, so loading them cannot have
+// failed.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
@@ -248,8 +251,8 @@ func (t *Topic) allowForCreation(node int32) Cause {
 	return Cause{Text: "broker " + decimal(node) + " is probably still creating its partitions"}
 }
 
-// probeIfAllowed probes the keys. Kafka logs each key that it denies, so probeIfAllowed tries a single key first, unless
-// Kafka allowed the last probe.
+// probeIfAllowed asks the broker whether it serves the keys. Kafka logs each key that it denies, so probeIfAllowed sends a
+// single key first, and stops if that is denied. It skips this step if Kafka allowed the previous request of this kind.
 func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view *View, topic *Topic, node int32, keys []string) ([]kafkawire.ErrorCode, error) {
 	t := topic.KeyType
 	if t == kafkawire.KeyTypeShare { // the caller has checked for CLUSTER_ACTION, so send all keys at once
@@ -277,10 +280,12 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership finds out why a broker refuses some partitions and names another coordinator for their keys. If the
-// broker's own Metadata shows that it no longer leads a partition, the response becomes HasLeft. If it still leads the
-// partition, it must be hashing keys with an old partition count (see facts_partition_count.go). The probe then proved
-// nothing, so the response becomes NotAsked.
+// checkLeadership handles the partitions that a broker refuses to serve while it names another broker as their
+// coordinator. It reads that broker's own Metadata, and updates t.Responses:
+//
+//   - If the broker no longer leads the partition, it stores HasLeft.
+//   - If the broker still leads it, the broker must be hashing keys with an old partition count (see
+//     facts_partition_count.go). The refusal then proves nothing, so it stores NotAsked.
 func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) error {
 	if indexes == nil {
 		return nil
@@ -323,9 +328,9 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns, for each of the partitions, an unused key that hashes to it. The indexes must be sorted. If
-// Metadata left out some partitions, no such key may be found. The result for that partition is then probeKey, which may
-// hash to any partition.
+// madeUpKeys returns, for each partition in indexes, an unused key that hashes to it. The indexes must be sorted. The
+// search can fail for a partition if Metadata left out some partitions. Its entry is then probeKey, which may hash to any
+// partition.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // far more attempts than a partition needs
 	keys := fill(make([]string, len(indexes)), probeKey)
@@ -340,9 +345,9 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 	return keys
 }
 
-// madeUpKey returns a different key for each n. A share key must name a real partition, or Kafka logs an error, so it
-// names a partition of the internal topic itself. Consecutive share keys have the same group, so that they fit into one
-// request.
+// madeUpKey returns a different unused key for each n. A share key consists of a group, a topic and a partition. Kafka
+// logs an error unless that partition exists, so madeUpKey uses the partitions of the internal topic itself. Consecutive
+// share keys have the same group, so that they fit into one request.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return probeKey + "-" + strconv.Itoa(n)

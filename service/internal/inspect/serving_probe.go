@@ -11,7 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// probe is like [pool.Lease.Probe], but also handles the empty transactional id, by sending likeEmpty in its place.
+// probe asks a broker whether it serves the keys, like [pool.Lease.Probe]. Brokers reject the empty transactional id, so
+// probe sends the constant likeEmpty in its place.
 func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
 	if t == kafkawire.KeyTypeTransaction {
 		keys = slices.Clone(keys)
@@ -26,7 +27,8 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 // call's timeout, but leaves time for the call's other requests.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
-	// While a follower is down, commits wait, so probably only a refusal would arrive in time, and refusals come at once.
+	// While a follower is down, commits hang, and so does the response for a partition that the broker serves. Only a
+	// refusal is likely to arrive, and it comes at once, so a short wait is enough.
 	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}
@@ -35,9 +37,11 @@ func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) tim
 	return max(enough*3/2, time.Until(deadline)/3)
 }
 
-// probeShares is like [pool.Lease.Probe] for share partitions, which must all belong to one existing topic. An error
-// doesn't mean that the broker is unhealthy. A coordinator refuses a key immediately, but for a key that it serves, it
-// first waits for earlier writes to the partition. A waiting request blocks no broker thread.
+// probeShares asks a broker whether it serves the share keys, like [pool.Lease.Probe]. The keys must all name the same
+// existing topic.
+//
+// An error, such as a timeout, doesn't mean that the broker is unhealthy. A coordinator refuses a key immediately, but
+// before it confirms a key, it waits for earlier writes to the partition. That wait blocks no broker thread.
 func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout time.Duration) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
@@ -96,7 +100,7 @@ func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int
 // as a stand-in, because every broker rejects the empty id, whether it leads that partition or not.
 const likeEmpty = "f5a5a608"
 
-// probeKey is a made-up key for probes, which no real client uses.
+// probeKey is a key that no real client uses. coordsvc asks about it to test whether a broker serves a partition.
 const probeKey = pool.MadeUpKey
 
 // served reports whether the error code from a probe means that the broker serves the key.

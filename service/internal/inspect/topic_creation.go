@@ -9,13 +9,13 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// This file keeps lookups from blocking a broker while ZooKeeper is down. If an internal topic is missing, the broker
-// that gets a lookup creates the topic in ZooKeeper, which occupies a request handler thread. The Finder retries and
-// hedges, so it would soon block all of these threads. Therefore, until the topic is known to exist, each call first
-// looks up a single trial key, and the pool sends only one such request at a time.
+// This file keeps lookups from blocking a broker while ZooKeeper is down. If an internal topic is missing, the broker that
+// gets a lookup creates the topic in ZooKeeper, which occupies a request handler thread. coordsvc retries slow lookups, so
+// it would soon block all of these threads. Therefore, until the topic is known to exist, each call first looks up just
+// one of its keys, the "trial key". The pool sends only one such request at a time.
 
-// trialKeyTimeout is how long the lookup of the trial key may take. After that, CheckCreation reads Metadata to see
-// whether the topic exists, which is only the fallback because the response can be megabytes long.
+// trialKeyTimeout is how long CheckCreation waits for the lookup of its first key. After that, it reads Metadata to see
+// whether the topic exists. It tries the lookup first, because the Metadata response can be megabytes long.
 const trialKeyTimeout = 500 * time.Millisecond
 
 // MayCreateTopic reports whether a lookup needs [Inspector.CheckCreation] first. It sends no request.
@@ -53,9 +53,10 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup tells the pool to stop waiting for an unanswered trial lookup, if the broker that received it now lists
-// the topic. That broker can't be waiting for ZooKeeper, so its response must have been lost. Another broker's Metadata
-// would prove nothing, because the broker that received the lookup may have missed the topic's creation.
+// checkLostLookup detects that the response to a lookup from lookUpTrialKey was lost, and tells the pool to stop waiting
+// for it. It asks the broker that received the lookup. If that broker now lists the internal topic, it can't still be
+// waiting for ZooKeeper to create it. Another broker's Metadata would prove nothing, because brokers learn of a new topic
+// at different times.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -74,9 +75,9 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey looks up the first key, unless the cluster turns out to use KRaft or the topic is known to exist. It
-// reports whether it is harmless to look up the other keys, and if not, err says why. It takes at most half of the
-// remaining time.
+// lookUpTrialKey looks up only the first key, to test whether a lookup hangs on ZooKeeper. If Kafka denies that key, it
+// tries all keys. It skips the test if the cluster uses KRaft or the topic is known to exist. It reports whether the
+// caller can safely look up the keys, and if not, err says why. It takes at most half of the remaining time.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

@@ -19,7 +19,8 @@ import (
 // deletes them. If somebody deletes one by hand, the next lookup creates it again.
 type seenTopics [kafkawire.KeyTypeShare + 1]atomic.Bool
 
-// An Absence says why coordsvc must not look up keys: a lookup might create their internal topic.
+// An Absence means that an internal topic doesn't exist, or may not. coordsvc must then not look up its keys, because a
+// lookup might create the topic.
 type Absence struct {
 	// Hidden means that coordsvc can't tell whether the topic exists: it can't see the topic, and it found no
 	// coordinator.
@@ -28,8 +29,9 @@ type Absence struct {
 	Denied map[string]kafkawire.ErrorCode
 }
 
-// TopicAbsent returns nil if the internal topic for keys of type t exists. It never creates the topic.
-// The error wraps [kafkawire.ErrKeyType] if the brokers do not support the key type.
+// TopicAbsent checks whether the internal topic for keys of type t exists, without creating it. It returns nil if the
+// topic exists, and an Absence otherwise. The error wraps [kafkawire.ErrKeyType] if the brokers do not support the key
+// type.
 //
 // Once it has seen the topic, TopicAbsent returns nil without a request. That matters with old brokers, which must be
 // asked for all topics, and may return megabytes.
@@ -122,9 +124,11 @@ func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 // minConfirmWait is the shortest time that checkMissing waits for the remaining brokers after the first has answered.
 const minConfirmWait = 500 * time.Millisecond
 
-// checkMissing finds out whether the brokers serve keys of a topic that Metadata reports as unknown, as the servers of
-// some vendors do. This check is common, because it runs on every cluster that has never used transactions, so a slow
-// broker must not delay it: after the first answer, the others get only a few round trips.
+// checkMissing double-checks the internal topics that Metadata reports as unknown. Some Kafka-compatible servers don't
+// show these topics but serve their keys anyway, so it asks the brokers directly.
+//
+// This runs on every cluster that has never used transactions, so one slow broker must not delay it. After the first
+// conclusive answer, the other brokers get only a few more round trips.
 func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	nodes := view.quickerThan(max(minConfirmWait, 3*view.latency().request))
 	wait := max(minConfirmWait, 6*view.latency().request) // a probe may have to wait for the call's other requests
@@ -139,7 +143,8 @@ func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	})
 }
 
-// correctMissing marks a topic as Unlisted if the brokers serve its keys, and as Hidden if no broker has answered.
+// correctMissing applies the results of checkMissing to the topics that seemed to be Missing. A topic becomes Unlisted if
+// the brokers serve its keys, and Hidden if the check failed.
 func (view *View) correctMissing(results []keySearch) {
 	for _, r := range results {
 		gap := Gap{Kind: GapPartitions, Fact: "the partitions of " + r.topic.Name, Topic: r.topic}
@@ -167,18 +172,18 @@ type keySearch struct {
 	topic  *Topic
 	serves bool
 	denied map[string]kafkawire.ErrorCode
-	err    error // set only if no broker has answered
+	err    error // set only if the search failed, so that the topic may still exist
 }
 
-// probesPerRound is the number of keys after which anyServes checks whether another broker has ended the search.
+// probesPerRound is how many keys probeUntil sends to a broker before it checks whether it can stop early.
 const probesPerRound = 100
 
-// anyServes finds out whether one of the nodes serves or is loading one of the keys, or lists any key. It probes every key
-// rather than a sample, because ACLs and leaders differ by key.
+// anyServes looks for signs that an internal topic exists: one of the nodes serves or is loading one of the keys, or lists
+// any key at all. It asks about every key rather than a sample, because ACLs and leaders differ by key.
 //
-// It calls the function answered as soon as the result is good enough: a broker serves a key, a broker has returned its
-// list of keys, or all nodes have refused the keys. A single refusal proves nothing, because every broker but the
-// coordinator refuses a key.
+// The argument answered is a callback that tells the caller that it need not wait for the remaining brokers. It is called
+// when a broker serves a key, when a broker has returned its list of keys, or when all nodes have refused the keys. A
+// single refusal proves nothing, because every broker but the coordinator refuses a key.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, answered func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
@@ -225,8 +230,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a request that probes the keys in rounds. It sets the shared flag serves if the broker serves or is
-// loading a key, and stops once any broker has set that flag. The request returns the keys that Kafka denied.
+// probeUntil returns a request that asks a broker whether it serves the keys, in batches of probesPerRound. If the broker
+// serves or is loading a key, the request sets the flag serves. The requests to all brokers share that flag, and stop once
+// it is set. The request returns the keys that Kafka denied.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

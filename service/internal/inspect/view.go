@@ -23,18 +23,20 @@ type View struct {
 	ClusterID string
 	// Mixed is set if the bootstrap addresses lead to different clusters, so the view may describe the wrong cluster.
 	Mixed *AddressProblem
-	// Gaps are the facts that coordsvc could not check for this view. Any of them keeps a verdict from being SAFE.
+	// Gaps are the facts that coordsvc could not check for this view. While there are any, coordsvc doesn't report that a
+	// broker is safe to stop.
 	Gaps []Gap
 	// SeesAllGroups reports that no ACL hides a group from coordsvc.
 	SeesAllGroups bool
-	// ZooKeeper is the cause of a request that failed while it waited for ZooKeeper. It is zero if no request did.
+	// ZooKeeper is set if a request failed because ZooKeeper seems to be down, and describes that failure.
 	ZooKeeper Cause
 	// Redpanda reports that the cluster is Redpanda, which assigns keys to partitions by
 	// rules of its own.
 	Redpanda bool
-	// Evidence holds the state of each broker. Each of the Topics points to the same Evidence.
+	// Evidence holds the state of each broker, such as up or down. The Evidence field of each topic is the same pointer.
 	Evidence *partitions.Evidence
-	// Quorum is nil if coordsvc did not ask for it, because Kafka would deny the request.
+	// Quorum is the state of the controller quorum. It is nil if coordsvc did not ask, because Kafka would deny the
+	// request or the cluster is Redpanda.
 	Quorum *Quorum
 
 	roll                *rollCall // nil if the view came from bareView alone
@@ -122,8 +124,8 @@ const (
 	Unlisted
 )
 
-// bareView reads a view from one broker, without a roll call, the quorum or the topic configs. Its requests never wait
-// for ZooKeeper.
+// bareView reads a view from one broker's Metadata alone. It doesn't check the other brokers or the quorum, and doesn't
+// read topic configs, so its requests never wait for ZooKeeper.
 func (i *Inspector) bareView(ctx context.Context, sources []int32, types []kafkawire.KeyType) (*View, error) {
 	began := time.Now()
 	view, err := askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (*View, error) {
@@ -232,7 +234,8 @@ func (t *Topic) readIdentity(m *metadata) {
 	}
 }
 
-// resetEvidence resets the broker states and the leaders' responses, so that a cloned view doesn't share them.
+// resetEvidence gives the view a new, empty Evidence, and each topic new, empty Responses. A cloned view then doesn't
+// share them with the original.
 func (view *View) resetEvidence() {
 	view.Evidence = new(partitions.Evidence)
 	view.noted = new(notedFailures)
@@ -276,8 +279,9 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	return nil
 }
 
-// findMissing finds out which Hidden topics are really Missing, if Metadata could not show that. It uses
-// DescribeConfigs, which checks the permission before it reports a topic as unknown, and never creates a topic.
+// findMissing marks Hidden topics as Missing if they don't exist. This is needed with old brokers, whose Metadata can't
+// tell the two apart. It uses DescribeConfigs, which never creates a topic, and checks the permission first, so "unknown
+// topic" really means missing.
 func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	if !view.needsExistenceCheck {
 		return nil
@@ -291,9 +295,10 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	return view.noteConfigsFailure(err)
 }
 
-// noteConfigsFailure handles the error of a request for topic configs. The call can go on without the configs if the request
-// is overdue, usually because ZooKeeper is down, or if a proxy may have blocked it. In these cases, noteConfigsFailure
-// records the cause and returns nil. It returns other errors unchanged.
+// noteConfigsFailure decides whether a call can go on after a request for topic configs has failed. It can in two cases:
+// the pool reports an overdue response, usually because ZooKeeper is down, or the connection was closed, perhaps by a
+// proxy that blocks this API. noteConfigsFailure then records the cause and returns nil. It returns other errors
+// unchanged.
 func (view *View) noteConfigsFailure(err error) error {
 	if err == nil {
 		return nil
@@ -338,9 +343,9 @@ func (view *View) names(state TopicState) (names []string) {
 	return names
 }
 
-// addSettings adds the topic configs to a view. ctx must belong to a call, not to a shared read, so that the call has
-// time left to report a ZooKeeper outage. While it waits for the configs, it calls the function meanwhile, which may
-// change the view.
+// addSettings adds the topic configs to a view. The argument meanwhile is a function that runs while the request is in
+// flight, and may change the view. ctx must carry the call's own deadline, not that of a read that several calls share, so
+// that the call has time left to report a ZooKeeper outage.
 func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func()) error {
 	if view.Redpanda {
 		meanwhile()

@@ -16,7 +16,8 @@ import (
 // An AddressProblem describes an address that does not lead to the expected broker or cluster.
 type AddressProblem = pool.AddressProblem //nolint:errname // callers get it as data
 
-// Mixed returns the problem if the bootstrap addresses lead to different clusters, and nil otherwise. It never blocks.
+// Mixed returns an AddressProblem if the pool has found that the bootstrap addresses lead to different clusters, and nil
+// otherwise. It sends no request.
 func (i *Inspector) Mixed() *AddressProblem {
 	all := i.cluster.AddressProblems()
 	if n := slices.IndexFunc(all, func(p AddressProblem) bool { return p.Kind == pool.MixedClusters }); n >= 0 {
@@ -33,16 +34,16 @@ func (i *Inspector) confirmCluster(ctx context.Context, view *View) {
 	}
 }
 
-// MayBeDown reports whether the brokers in an address problem may simply be down, and their addresses correct. The pool
-// blames the address if it can't reach a broker that Kafka keeps listing. But without a controller quorum, Kafka keeps
-// listing dead brokers too.
+// MayBeDown reports whether p may be a false alarm, because its brokers are simply down. The pool suspects a wrong address
+// if it can't reach a broker that Kafka keeps listing. But without a controller quorum, Kafka keeps listing dead brokers
+// too.
 func (view *View) MayBeDown(p *AddressProblem) bool {
 	othersWereReached := len(p.Nodes) < len(view.Brokers)
 	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
 }
 
-// askNodeOrAddress is like askNode, but has a fallback for an [AddressProblem]. It then asks whichever broker responds at the
-// node's advertised address, or any broker if that address is unreachable.
+// askNodeOrAddress is like askNode, but doesn't give up on an [AddressProblem]. If the node's advertised address leads to
+// another broker, it asks that broker. If the address is unreachable, it asks any broker.
 func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
 	p, isAddressProblem := errors.AsType[*AddressProblem](err)
@@ -77,10 +78,11 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified handles the brokers whose id the pool has just failed to verify, because their addresses may lead
-// to other brokers. It marks them as not checked, and discards their refusals of partitions. Some servers always close
-// the connection on the request for the id. So if no broker at all was identified, it distrusts only the brokers that
-// refuse their partitions.
+// distrustUnidentified handles the brokers whose id the pool has just failed to verify. Their addresses may lead to other
+// brokers, so it marks them as not checked. If such a broker refused to serve a partition, it discards that response.
+//
+// Some Kafka-compatible servers never answer the request for the id. So if no broker at all was verified, it marks only
+// the brokers that refused a partition.
 func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
@@ -110,15 +112,15 @@ func someKeyIDs(list []Key) (ids []string) {
 	return ids
 }
 
-// ownedBy reports whether a list of keys seems to come from the given broker: the list is empty, or the broker leads the
-// partition of at least one of a few keys from the list.
+// ownedBy reports whether a list of keys seems to come from the given broker. It samples a few keys, and returns true if
+// the broker leads the partition of at least one. It also returns true for an empty list.
 func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// canCheckAddress reports whether the broker's address is still unverified, and the keys that it lists could reveal
-// whether the address leads to another broker. Keys reveal nothing with Redpanda or an Unlisted topic, because other
-// vendors assign keys to partitions differently.
+// canCheckAddress reports whether it is worth using a broker's list of keys to verify that its address leads to the right
+// broker. It isn't if the pool has already verified the address. Nor does it work with Redpanda or an Unlisted topic,
+// because other vendors assign keys to partitions differently.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
@@ -133,9 +135,10 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 	return p
 }
 
-// checkList discards a broker's list of keys if it really came from another broker, because of a wrong address.
+// checkList discards a broker's list of keys if a wrong address led coordsvc to another broker.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// Also check the list of a broker that refuses some partitions, because that is just what the wrong broker would do.
+	// Also check the list if the broker refuses partitions that it should lead, because that is a typical sign of reaching
+	// the wrong broker.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -172,9 +175,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists detects two addresses that lead to the same broker, which checkList can't do if coordsvc isn't
-// authorized to describe the keys. If two brokers returned the same keys, it discards the list of the broker that doesn't
-// lead the first key's partition, and marks that list as incomplete.
+// dropDuplicateLists discards a list of keys that two brokers returned, because that means that both addresses lead to the
+// same broker. It keeps the list of the broker that leads the first key's partition, and marks the other as incomplete.
+// This catches the wrong addresses that checkList misses when coordsvc isn't authorized to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

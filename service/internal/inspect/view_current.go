@@ -8,25 +8,26 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A viewPlan lets a caller of currentView customize its steps. Only the fields types and complete are required.
+// A viewPlan holds the options for currentView. Only the field complete is required.
 type viewPlan struct {
 	types []kafkawire.KeyType
-	// afterFirst runs after the first Metadata response, and afterRoll runs after the roll call. Callers use them to save
-	// round trips, by starting requests that don't need the finished view.
+	// afterFirst runs after the first Metadata response, and afterRoll runs after the brokers have returned their broker
+	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// The function read is called instead of bareView when the view from the first response is missing or can't be trusted.
+	// The function read, if set, replaces bareView. It is called only if the view from the first Metadata response is
+	// missing or may be stale.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
 	// The function complete adds more facts to the view, while the request for the quorum is in flight.
 	complete func(context.Context, *View) error
 	quorum   quorumUse
-	// askAll makes the roll call ask every broker. Otherwise it asks only the witnesses: a few random brokers, plus the
-	// brokers that the function concerned returns.
+	// askAll makes currentView check every broker. Otherwise, unless it sees a fault, it checks only a few random brokers,
+	// plus the brokers that the function concerned returns.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
-	// rollWait is the minimum time that the roll call waits for a silent broker. Zero means minSilence.
+	// rollWait is the minimum time that currentView waits for a broker to return its broker list. Zero means minSilence.
 	rollWait time.Duration
-	// mayAsk reports whether the roll call may ask a broker. Nil allows all brokers.
+	// mayAsk reports whether currentView may ask a broker for its broker list. Nil allows all brokers.
 	mayAsk func(node int32) bool
 }
 
@@ -36,15 +37,15 @@ type quorumUse int
 const (
 	quorumIfAllowed quorumUse = iota // ask unless Kafka would deny it, and wait long enough to notice an outage
 	quorumIfQuick                    // ask unless Kafka would deny it, but wait only a few round trips
-	quorumAlways                     // ask even if Kafka will deny it, because a verdict must name the permission
+	quorumAlways                     // ask even if Kafka will deny it, so that the result can name the missing ACL
 )
 
-// currentView builds the view that an inspection starts from. It avoids taking facts from a broker that is cut off or
-// lags behind the controller quorum, in these steps:
+// currentView builds the view that a call starts from. A broker that is cut off from the controllers, or lags behind them,
+// returns stale Metadata. currentView avoids such brokers in these steps:
 //
 //  1. It asks any broker for the list of brokers.
-//  2. A roll call shows which brokers respond and list each other. These are the sources. view_witnesses.go chooses
-//     the brokers to ask.
+//  2. It asks several brokers for their own broker lists (the roll call; view_witnesses.go chooses whom to ask). The
+//     brokers that respond and appear in all lists count as up to date. They are called sources.
 //  3. It reads the view from one source, and the state of the quorum from another, in parallel.
 //  4. If the quorum shows that a source is behind, it drops that source and reads the view again.
 func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {
@@ -89,8 +90,9 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned reads a view from a source, or reuses the view of the first response, and passes it to plan.complete. The
-// view comes from a request that was sent after the time began.
+// readPlanned reads a view from a broker with up-to-date metadata, and passes it to plan.complete. If the call's first
+// response came from such a broker, it reuses the view from that response. The argument began is the earliest time at
+// which the view's request may have been sent.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -140,8 +142,9 @@ func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes lets probes send all of their made-up keys at once if the view shows that ACLs don't restrict coordsvc.
-// Otherwise a probe tries a single key first, because Kafka logs every key that it denies.
+// allowProbes records that Kafka won't deny requests about made-up keys, if the view shows that ACLs don't restrict
+// coordsvc. Later checks then send all their keys at once. Otherwise they try a single key first, because Kafka logs every
+// key that it denies.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

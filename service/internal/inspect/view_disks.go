@@ -9,11 +9,12 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// This file keeps a restart from looking like a failed disk. With ZooKeeper, Metadata lists a broker together with its
-// offline replicas while it shuts down, and again for a moment when it starts. So if a broker has no in-sync replica at
-// all, its disk counts as failed only if its own Metadata confirms the offline replicas.
+// This file keeps a restart from looking like a failed disk. Offline replicas on a listed broker normally mean a failed
+// disk. But with ZooKeeper, Metadata also shows them while the broker shuts down, and for a moment when it starts. So if a
+// broker has no working replica at all, its disk counts as failed only if its own Metadata shows the offline replicas too.
 
-// confirmDisks removes the brokers that seem to be restarting from OnFailedDisk in the view's partitions.
+// confirmDisks removes false reports of failed disks from the view's partitions. It takes the brokers that seem to be
+// merely restarting out of each partition's OnFailedDisk.
 func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	i.findRestarting(ctx, view, view.internalHosts())
 	if view.restarting == nil {
@@ -29,8 +30,9 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting checks the brokers that seem to have a failed disk and have no working replica. It adds each to
-// view.lostDisks if the broker confirms the failure, and to view.restarting otherwise. It asks no broker twice.
+// findRestarting tells failed disks from restarts, which look alike with ZooKeeper. It checks the brokers that have
+// offline replicas and no working one. If a broker's own Metadata shows its offline replicas, the broker is added to
+// view.lostDisks, and otherwise to view.restarting. It skips the brokers that are already in either list.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {
@@ -42,7 +44,8 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 
 	responded := view.roll.responded()
 	confirmed := each(suspects, func(node int32) bool {
-		// Ignoring an error is safe: the replicas still count as offline, so the verdict can't become more optimistic.
+		// Ignoring an error is safe: the broker's replicas still count as offline, so the cluster can't look healthier
+		// than it is.
 		return responded.Has(node) && orZero(askNode(ctx, i.cluster, node, readOffline)).Has(node)
 	})
 

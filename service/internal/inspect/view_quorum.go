@@ -22,13 +22,13 @@ type Quorum struct {
 	// ByOffsets reports that lag was judged by offsets, because this Kafka version doesn't report timestamps. A dead voter
 	// in an idle cluster then looks up to date.
 	ByOffsets bool
-	// NotSeen says why the quorum could not be read. A failed request means that the quorum is down only if Silent is
-	// true.
+	// NotSeen says why the quorum could not be read. That alone doesn't mean that the quorum is down; see Silent.
 	NotSeen Cause
 	// Silent reports that the quorum has no leader, or did not respond although it had enough time.
 	Silent    bool
 	ZooKeeper bool
-	// Replaced are lagging voters that follow the quorum as observers, because they have a new disk.
+	// Replaced are voters whose disk was replaced. Such a node is listed twice: as a lagging voter, and as an observer
+	// that keeps up.
 	Replaced []int32
 
 	current, behind partitions.Nodes // the voters and observers that keep up with the leader, and those that don't
@@ -99,14 +99,14 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 	}
 }
 
-// quickQuorum is how long quorumIfQuick waits for the quorum, on top of twice the time that the call's first request
-// took.
+// quickQuorum is how long currentView waits for the state of the quorum with the option quorumIfQuick. Twice the duration
+// of the call's first request is added to it.
 const quickQuorum = 200 * time.Millisecond
 
 // quorumFor reads the state of the quorum, in at most half of the remaining time. If Kafka would deny the request, it
 // returns nil without asking, except with quorumAlways.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
-	// Seeing all groups and describing the quorum both need DESCRIBE on CLUSTER, so the first predicts the second.
+	// DescribeQuorum needs DESCRIBE on CLUSTER. SeesAllGroups tells us whether coordsvc has that permission.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
 	if wouldBeDenied && use != quorumAlways {
 		return nil
@@ -120,12 +120,14 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 	return i.sharedQuorum(ctx, roll, began)
 }
 
-// sharedQuorum returns the state of the quorum, from a request that was sent after the time began. Concurrent calls share
-// that request.
+// sharedQuorum returns the state of the controller quorum. Concurrent calls share one request, but only a request that was
+// sent after the time in began is reused.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
-	// Start at the second source. The view is being read from the first, which would need another connection.
+	// Start with the second broker in the list. The first is busy with the request for the view, so asking it would take
+	// another connection.
 	sources := rotate(roll.sources, 1)
-	// With ZooKeeper, ask the controller last, because only a response from another broker reveals a migration to KRaft.
+	// With ZooKeeper, ask the controller last. checkMigration can detect a migration to KRaft only at a broker that
+	// Metadata doesn't name as the controller.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -167,9 +169,9 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum marks the quorum as not checked if the brokers that were asked don't support DescribeQuorum but another
-// broker does. Otherwise the verdict would wrongly ignore the quorum. Call it last, because the pool may have reached
-// that other broker only after the roll call.
+// requireQuorum catches a quorum that coordsvc has overlooked: the brokers that it asked don't support DescribeQuorum, but
+// another broker does. It then marks the quorum as not checked, so that the call doesn't treat the cluster as having none.
+// Call it as late as possible, because the pool may connect to that other broker only during the call.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 	if wasSkipped && i.quorumDescribers() != nil {
@@ -177,8 +179,8 @@ func (i *Inspector) requireQuorum(view *View) {
 	}
 }
 
-// showsNoLeader reports whether err means that the broker could not reach a quorum leader. Other error codes count as a
-// refusal of the request, because some managed services return them although their quorum works.
+// showsNoLeader reports whether err means that the broker could not reach a quorum leader. It accepts only a few error
+// codes, because some managed services reject DescribeQuorum with other codes although their quorum works.
 func showsNoLeader(err error) bool {
 	code, _ := errors.AsType[codeError](err)
 	return errors.Is(err, errNoLeader) || slices.Contains(noLeaderCodes, kafkawire.ErrorCode(code))
@@ -188,8 +190,9 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
-// A quorumWait measures how long requests for the quorum have gone unanswered, without the time spent waiting for a
-// connection. It adds up consecutive requests, because calls share their reads and one call may wait for several.
+// A quorumWait measures how long the controller quorum has left our requests unanswered. Time spent waiting for a
+// connection doesn't count. The time adds up across consecutive requests, because calls share requests, so one call may
+// wait through several.
 type quorumWait struct {
 	mu           sync.Mutex
 	inFlight     int
@@ -236,7 +239,8 @@ func (w *quorumWait) duration() time.Duration {
 	return time.Since(w.since)
 }
 
-// refusalSince returns the error of the last response, if that came after began and shows that the quorum has no leader.
+// refusalSince returns the error of the last response if it shows that the quorum has no leader. It returns nil if that
+// response is older than the given time.
 func (w *quorumWait) refusalSince(began time.Time) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -271,9 +275,9 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 	return NewQuorum(&resp)
 }
 
-// showsZooKeeper reports whether the broker is Kafka with ZooKeeper, which offers LeaderAndIsr or is too old for
-// ApiVersions. It is stricter than [pool.Lease.UsesZooKeeper], which assumes ZooKeeper for every old Metadata version,
-// although servers of other vendors speak those versions too.
+// showsZooKeeper reports whether the broker is certainly Kafka with ZooKeeper: it supports LeaderAndIsr, or is too old for
+// ApiVersions. [pool.Lease.UsesZooKeeper] is less strict, because it goes by the Metadata version, and so also matches
+// some Kafka-compatible servers.
 func showsZooKeeper(lease *pool.Lease) bool {
 	const leaderAndIsr = 4
 	return lease.Offers(leaderAndIsr) || !lease.Offers(kafkawire.APIKeyAPIVersions)

@@ -13,9 +13,10 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// This file implements the roll call, which detects brokers with stale metadata. A broker that is cut off from the
-// controllers keeps returning its old Metadata, in which it still leads partitions and is in sync. Nothing in its own
-// response shows the problem, but the other brokers stop listing it, and the controller quorum reports that it lags.
+// This file implements the "roll call": coordsvc asks several brokers for their broker lists, to detect brokers with stale
+// metadata. A broker that is cut off from the controllers keeps returning its old Metadata, in which it still leads
+// partitions and is in sync. Nothing in its own response shows the problem, but the other brokers stop listing it, and the
+// controller quorum reports that it lags.
 
 // A rollCall holds what each broker replied when coordsvc asked it for its list of brokers.
 type rollCall struct {
@@ -24,10 +25,10 @@ type rollCall struct {
 	mayAsk  func(int32) bool    // which brokers may be asked; nil allows all
 	minWait time.Duration       // how long to wait for a reply on a fast link; see rollWait
 	latency latency
-	// sources are the brokers that are up to date: they have responded, and all other brokers list them. The order is
-	// random, except that the broker of the first response comes last, because it may still be busy.
+	// sources are the brokers whose metadata is up to date: they have responded, and all other responses list them. The
+	// order is random, except that first.node comes last, because it may still be busy with an earlier request.
 	sources []int32
-	// view is the view from the first response. It is nil unless that response came from a source.
+	// view is first.view if the broker that sent it is in sources, and nil otherwise.
 	view *View
 }
 
@@ -41,11 +42,11 @@ type rollReply struct {
 	total, request time.Duration
 }
 
-// isLate reports whether the roll call ended before the broker could reply.
+// isLate reports whether the time ran out before the broker replied, or before coordsvc got a connection to it.
 func (r rollReply) isLate() bool { return timedOut(r.err) || lackedConnection(r.err) }
 
-// A firstResponse is the first Metadata response of an inspection, from any broker. It tells the roll call which brokers
-// exist.
+// A firstResponse is the first Metadata response of a call, from any broker. It tells coordsvc which brokers exist, so
+// that it can ask them next.
 type firstResponse struct {
 	nodes partitions.Nodes
 	view  *View // nil if the broker is too old to be asked for the internal topics by name
@@ -55,13 +56,13 @@ type firstResponse struct {
 	took time.Duration
 }
 
-// askFirst gets the list of brokers from any broker. It also requests the internal topics of the key types, which saves
-// a request later if that broker turns out to be up to date.
+// askFirst gets the list of brokers from any broker. If the broker is new enough, it also requests the internal topics of
+// the key types. That saves a request later if the broker turns out to be up to date.
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
-		// Remember that the cluster uses KRaft, so that lookups can skip CheckCreation. Otherwise a lookup might have to
-		// wait for this call's connection twice: once for that check, and once for its keys.
+		// Remember that the cluster uses KRaft, so that concurrent lookups can skip CheckCreation. Otherwise they might
+		// queue for a connection twice: once for that check, and once for their keys.
 		if !lease.UsesZooKeeper() {
 			i.learned().kraft.Store(true)
 		}
@@ -78,15 +79,16 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 	return first, err
 }
 
-// runRollCall asks the witnesses for their broker lists. If a witness fails or disagrees with the first response, it asks
-// all brokers.
+// runRollCall asks the brokers that i.witnesses selects for their broker lists. If one of them fails, or returns a
+// different list than the first response had, it asks all brokers.
 func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstResponse) *rollCall {
 	r := &rollCall{first: first, mayAsk: plan.mayAsk, minWait: cmp.Or(plan.rollWait, minSilence), replies: map[int32]rollReply{}}
 	i.extendRollCall(ctx, r, i.witnesses(plan, first))
 	return r
 }
 
-// extendRollCall is like runRollCall, but adds more witnesses to an existing roll call. It asks no broker twice.
+// extendRollCall asks more brokers (witnesses) for their broker lists, and adds the replies to r. If any reply is an error
+// or differs from the first response, it asks all brokers. It asks no broker twice.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
@@ -128,9 +130,9 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	r.chooseSources()
 }
 
-// awaitDNS waits while the dial to a broker is held up by a DNS lookup, for at most half of the call's remaining time. It
-// reports whether there was such a lookup and it has ended. The roll call itself waits only briefly, so without this
-// extra wait, even a long timeout would not help with slow DNS.
+// awaitDNS waits for a DNS lookup that is holding up the dial to a broker, for at most half of the call's remaining time.
+// It returns true if there was such a lookup and it has ended. askForLists gives each broker only a short time, so without
+// this extra wait, slow DNS would make it fail however long the call's timeout is.
 func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 	const poll = 100 * time.Millisecond
 
@@ -155,7 +157,7 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 	return false
 }
 
-// rollWait returns how long a roll call waits for a silent broker.
+// rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
 	const slowFactor = 3 // the CLI has yet to dial the other brokers, and each may be as slow as the first
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
@@ -175,8 +177,8 @@ func (r *rollCall) isUnanimous() bool {
 	return true
 }
 
-// chooseSources sets r.sources to the brokers that responded and are in every reply's list. It sets r.view if the first
-// response came from one of them.
+// chooseSources sets r.sources to the brokers that responded and appear in the broker list of every reply. If the first
+// response came from one of these brokers, it also sets r.view.
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 	r.view = nil
@@ -259,14 +261,14 @@ func listBrokers(ctx context.Context, lease *pool.Lease) (nodes []int32, err err
 	return partitions.NodesOf(nodes), nil
 }
 
-// dropBehind removes the brokers that lag the quorum from the sources. q may be nil.
+// dropBehind removes from r.sources the brokers that lag behind the controller quorum. q may be nil.
 func (r *rollCall) dropBehind(q *Quorum) {
 	if q != nil {
 		r.sources = slices.DeleteFunc(slices.Clone(r.sources), q.behind.Has)
 	}
 }
 
-// isSource reports whether the broker at an address is one of the sources.
+// isSource reports whether the broker at an address is in r.sources, which means that its metadata is up to date.
 func (r *rollCall) isSource(addr string) bool {
 	return slices.ContainsFunc(r.sources, func(node int32) bool { return r.replies[node].addr == addr })
 }
@@ -277,7 +279,7 @@ func rotate(nodes []int32, n int) []int32 {
 	return slices.Concat(nodes[n:], nodes[:n])
 }
 
-// addRollCall sets the state of each broker from its reply to the roll call. Call addQuorum first.
+// addRollCall records the state of each broker in view.Evidence, based on its reply in view.roll. Call addQuorum first.
 func (i *Inspector) addRollCall(view *View) {
 	r := view.roll
 	for node, reply := range r.replies {
@@ -300,8 +302,8 @@ func (view *View) sources() []int32 {
 	return view.roll.sources
 }
 
-// quickerThan returns the view's brokers, except those that took d or longer to reply to the roll call. If that would
-// leave no source, it returns all brokers.
+// quickerThan returns the view's brokers, except those that timed out or took d or longer to return their broker list. If
+// that would leave no broker with up-to-date metadata, it returns all brokers.
 func (view *View) quickerThan(d time.Duration) partitions.Nodes {
 	isQuick := func(node int32) bool {
 		reply := view.roll.replies[node]
@@ -314,7 +316,7 @@ func (view *View) quickerThan(d time.Duration) partitions.Nodes {
 	return view.Brokers.Where(isQuick)
 }
 
-// latency returns the typical response times from the roll call, or zero if the view had no roll call.
+// latency returns the brokers' typical response times, or zero if they were not measured for this view.
 func (view *View) latency() latency { return cmp.Or(view.roll, new(rollCall)).latency }
 
 // Doubted reports whether the view may be stale, or may describe another cluster.

@@ -8,15 +8,16 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A roll call of all brokers is expensive: each broker lists all the others, so the bytes grow with the square of the
-// cluster size. A verdict accepts that, because it needs the state of each broker anyway. Other calls ask only a few
-// brokers, the witnesses, and ask the rest only if they see a sign of a fault.
+// Asking all brokers for their broker lists is expensive: each broker lists all the others, so the traffic grows with the
+// square of the cluster size. Calls such as ok-to-stop do it anyway, because they need the state of each broker. Most
+// other calls ask only a few brokers, called witnesses, and ask the rest only if they see a sign of a fault.
 
-// fewWitnesses is the number of brokers that a roll call asks if it doesn't ask them all. The brokers that
-// viewPlan.concerned selects come on top of this number.
+// fewWitnesses is how many brokers coordsvc samples for their broker lists when it doesn't ask all brokers. It also asks
+// the brokers that the function viewPlan.concerned returns.
 const fewWitnesses = 5
 
-// witnesses returns the brokers for the first round of a roll call.
+// witnesses returns the brokers to ask first for their broker lists. That is a small sample, unless plan.askAll is set or
+// there is a sign of a fault.
 func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nodes {
 	poolSeesFault := i.cluster.CutOff() != nil || i.cluster.Lost() != nil
 	if plan.askAll || poolSeesFault || first.view != nil && first.view.showsFault() {
@@ -29,8 +30,8 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
-// laterWitnesses returns the brokers for the second round of a roll call, once the view and the quorum are known. If
-// either shows a fault, it returns all brokers.
+// laterWitnesses returns the brokers to ask for their broker lists in a second round, once the view and the quorum are
+// known. If either shows a fault, it returns all brokers.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
@@ -54,7 +55,7 @@ func (view *View) showsFault() bool {
 	return view.configsFailure.Failed || slices.ContainsFunc(view.Topics, func(t Topic) bool { return slices.ContainsFunc(t.Partitions, isUnhealthy) })
 }
 
-// askRemainingBrokers asks the brokers that the roll call left out, and records their states. Call it after finding a
+// askRemainingBrokers checks the brokers that currentView did not ask, and records their states. Call it after finding a
 // fault, so that the result can name every broker that is down.
 func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
 	r := view.roll
@@ -62,7 +63,8 @@ func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
 		_, asked := r.replies[node]
 		return !asked
 	})
-	// Use a separate roll call, because other requests are still reading r.sources.
+	// Use a separate rollCall, because askForLists changes its sources, and other goroutines may still be reading
+	// r.sources.
 	rest := &rollCall{first: r.first, minWait: r.minWait, replies: map[int32]rollReply{}}
 	i.askForLists(ctx, rest, left)
 	for node, reply := range rest.replies {
