@@ -13,11 +13,12 @@ import (
 // A host name may resolve to several addresses, and some of them may drop packets or lead to a broker that hangs. So
 // the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
-// nextAddressAfter is the minimum time that the Dialer waits for an address before it also tries the next one. The
-// Dialer adds twice the duration of its last successful attempt.
+// nextAddressAfter is the minimum time that the Dialer waits for an address before it also tries the next one. To allow
+// for a slow link, the Dialer waits longer by twice the time that its last successful dial and negotiation took.
 const nextAddressAfter = 250 * time.Millisecond
 
-// resolve returns the addresses of the target as host:port, beginning with the preferred one.
+// resolve looks up the host to dial, and returns its IP addresses as host:port. The list begins with d.preferred, which
+// is normally the address that worked last.
 func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
 	addresses, err := dns.Resolve(ctx, d.cfg.LookupHost, d.target)
 	if err != nil {
@@ -94,8 +95,9 @@ func (d *Dialer) try(ctx context.Context, addresses []string, index int) (a atte
 	return a
 }
 
-// allFailed returns an error that names each address with its cause. If any server accepted the connection, the kind
-// and advice come from that server's error, because it says more than the error of a dead address.
+// allFailed returns the error for a host whose addresses have all failed. Its text lists each address with its cause.
+// Its kind and advice come from an address that accepted the connection, if any did, because such an error is more
+// informative than a failed dial.
 func (d *Dialer) allFailed(addresses []string, errs []error) error {
 	if len(errs) == 1 {
 		return errs[0]

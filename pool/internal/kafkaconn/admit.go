@@ -6,8 +6,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Admit decides whether a connection may read a large response into resp, given its size in bytes. It may block until
-// memory is free. The connection calls decoded when it no longer needs the bytes, even after an error.
+// Admit decides whether a connection may read a large response into resp. The argument bytes is the response's size.
+// Admit may block until memory is free, and refuses by returning an error. Otherwise it returns the function decoded,
+// which the connection calls when it no longer needs the raw bytes, even if reading or decoding has failed.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
 // largeResponse is the size in bytes above which a connection asks [Admit] before it reads a response.
@@ -15,7 +16,7 @@ const largeResponse = 64 << 10
 
 type admitKey struct{}
 
-// WithAdmit returns a context whose exchanges call admit.
+// WithAdmit returns a context that makes [Conn.Exchange] call admit before it reads a large response.
 func WithAdmit(ctx context.Context, admit Admit) context.Context {
 	return context.WithValue(ctx, admitKey{}, admit)
 }

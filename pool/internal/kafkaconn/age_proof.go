@@ -18,18 +18,19 @@ import (
 const GuessedFor = 20 * time.Second
 
 var (
-	// errAgeUnproven makes the negotiation open a new connection, and guess that the server is old. Callers never see
-	// it.
+	// errAgeUnproven means that the server responded to Metadata v0, but not to v1. The negotiation then opens a new
+	// connection, and guesses that the server is older than Kafka 0.10. Connect never returns this error.
 	errAgeUnproven = errors.New("the server responds only to Metadata v0")
 
 	errAPIVersionsLost = Advise(errors.New("the broker runs Kafka 0.10 or later, but ApiVersions requests get no response"),
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge finds the versions of a server that has not responded to ApiVersions, and returns the ApiVersions version
-// that later connections should send first. It tests the server with Metadata, which unlike a lookup creates no topic.
-// It sends Metadata v0 before v1, because a server that closes the connection on v1 would otherwise look like a server
-// that is down.
+// proveAge finds out whether a server that has not responded to ApiVersions is really older than Kafka 0.10. It returns
+// noAPIVersions if so. If the server is newer, proveAge tries ApiVersions v0 once more, and returns that version.
+//
+// The test uses Metadata, because FindCoordinator could create a topic. Metadata v1 reveals the age (see ageProof), but
+// v0 goes first to show that the server is up, because an old server may close the connection on v1.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
@@ -65,9 +66,10 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess returns the pseudo-version for a server that responds only to Metadata v0. Normally that is
-// guessedNoAPIVersions, which is soon checked again. But checking a silent server takes seconds, during which it serves
-// no lookups. So a silent server gets noAPIVersions if the previous negotiation also found it to be old.
+// guess returns what the Dialer should remember about a server that responds only to Metadata v0. Normally that is
+// guessedNoAPIVersions, which expires after GuessedFor, so the negotiation is soon repeated. But if the server ignores
+// requests instead of closing the connection, each negotiation takes seconds, and lookups must wait. So if such a server
+// looks old for the second time in a row, guess returns noAPIVersions, which is remembered for longer.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		return noAPIVersions
@@ -75,9 +77,9 @@ func (n *negotiation) guess() kafkawire.Version {
 	return guessedNoAPIVersions
 }
 
-// An ageProof is the response to a Metadata v1 request without topics. Metadata v1 came together with ApiVersions, in
-// Kafka 0.10. An older broker ignores the version of the request and responds in the layout of v0. That proves its age,
-// which a lost connection cannot.
+// An ageProof decodes the response to a Metadata v1 request without topics, to find out whether the broker is older than
+// Kafka 0.10. That version added both Metadata v1 and ApiVersions. An older broker ignores the version of the request
+// and responds in the format of v0, which sets isOld.
 type ageProof struct {
 	kafkawire.MetadataResponse
 

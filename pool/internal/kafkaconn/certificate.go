@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// DoubtsCertificate reports whether the broker's latest certificate has failed verification, or has expired since its
-// handshake.
+// DoubtsCertificate reports whether the certificate that the broker last presented failed verification, or has expired
+// since then.
 func (d *Dialer) DoubtsCertificate() bool {
 	until := d.trustedUntil.Load()
 	return until != nil && !time.Now().Before(*until)

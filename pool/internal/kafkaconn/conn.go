@@ -14,8 +14,8 @@ import (
 // Abort. After an I/O or protocol error, Broken reports true and the connection can only be closed, because the stream
 // may still hold a response that nobody is waiting for.
 type Conn struct {
-	// Slow marks the next exchanges as ones that may take long. Their responses may be larger than usual, and their
-	// duration is not reported to the Observer. Set it only between exchanges.
+	// Slow says that the next exchanges may take long. Their responses may be larger than usual, and the Observer gets
+	// no Begin, End or Took for them. Set it only between exchanges.
 	Slow bool
 
 	raw      net.Conn // the socket
@@ -88,7 +88,7 @@ func (c *Conn) Aborted() <-chan struct{} { return c.abort }
 // expire interrupts the reads and writes in progress. It ignores the error, which occurs only on a closed connection.
 func (c *Conn) expire() { _ = c.nc.SetDeadline(time.Unix(1, 0)) }
 
-// Addr returns the address that was dialed, host:port.
+// Addr returns the broker's address, host:port, as it was given to [NewDialer].
 func (c *Conn) Addr() string { return c.addr }
 
 // Versions returns the results of ApiVersions.
@@ -97,9 +97,10 @@ func (c *Conn) Versions() *Versions { return c.versions }
 // Session returns the connection's latest SASL session.
 func (c *Conn) Session() Session { return c.session }
 
-// Accepted reports whether the broker has shown that it will serve this connection, by authenticating it or by
-// responding to a request other than ApiVersions. It is also true if the broker does not offer Metadata, because then
-// the pool has no request to test the connection with.
+// Accepted reports whether the broker has shown that it will serve this connection: the SASL login has succeeded, or the
+// broker has responded to a request other than ApiVersions. (A listener that requires SASL answers ApiVersions even
+// without a login.) Accepted is also true if the broker does not offer Metadata, because the pool then has no request to
+// test the connection with.
 func (c *Conn) Accepted() bool {
 	return c.served || c.session.Mechanism != "" || c.versions.metadata < 0
 }
@@ -112,7 +113,8 @@ func (c *Conn) Broken() bool {
 // Err returns the error that broke the connection, or nil.
 func (c *Conn) Err() error { return c.broken }
 
-// Break makes the connection unusable for a reason that only the caller knows, and returns it as an [Error].
+// Break marks the connection as broken, for a problem that the caller has found, such as a response from the wrong
+// cluster. It returns reason wrapped in an [Error].
 func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	c.broken = &Error{Kind: kind, Addr: c.addr, Op: op, Err: reason}
 	return c.broken

@@ -23,7 +23,7 @@ type Config struct {
 	ClientID        string
 	SoftwareName    string
 	SoftwareVersion string
-	DialTimeout     time.Duration // for each step of Connect
+	DialTimeout     time.Duration // for the dial, the TLS handshake and each response during Connect
 	RequestTimeout  time.Duration // for each response on a ready connection
 	MaxAPIVersions  kafkawire.Version
 	TLS             func() *tls.Config
@@ -45,7 +45,8 @@ type Config struct {
 // An Observer learns what happens on the connections to one address. Its methods are called by the
 // goroutines that use the connections, and must not block.
 type Observer interface {
-	// Begin and End mark the start and the end of an exchange, during which a response is due.
+	// Begin and End are called before and after an exchange, unless [Conn.Slow] is set. In between, the broker is
+	// expected to respond.
 	Begin()
 	End()
 	// Sent reports that requests have been written to a connection.
@@ -54,7 +55,8 @@ type Observer interface {
 	Responded(ready bool)
 	// Throttled reports that the broker will read no request from the connection for a while, because of a quota.
 	Throttled(time.Duration)
-	// Took reports how long the first response of an exchange took on a ready connection.
+	// Took reports how long the first response of an exchange took. It is called only for a ready connection, and not if
+	// [Conn.Slow] is set.
 	Took(latency time.Duration)
 }
 
@@ -89,7 +91,8 @@ func NewDialer(cfg *Config, addr string, observer Observer) *Dialer {
 	return d
 }
 
-// Connect returns a new, ready connection. Each step may take DialTimeout, not counting the time that it waits for DNS:
+// Connect returns a new, ready connection. DialTimeout applies separately to the dial, the TLS handshake and each
+// response, and doesn't count the wait for DNS. The steps are:
 //
 //  1. open:         resolve the name, dial its addresses, then TLS
 //  2. negotiate:    ApiVersions, on several connections if it gets no response
@@ -211,8 +214,9 @@ func (d *Dialer) addrSetting() string {
 	return "kafka.brokers"
 }
 
-// orCorrectAddress extends advice with how to fix a wrong address, unless the address has worked before. It never
-// suggests changing advertised.listeners, because that affects all clients, and the address may work for them.
+// orCorrectAddress appends a hint on how to fix a wrong address to the advice, unless the Dialer has got through to a
+// broker at this address before. It doesn't suggest changing advertised.listeners, because that affects all clients, and
+// the address may work for them.
 func (d *Dialer) orCorrectAddress(advice string) string {
 	switch {
 	case d.preferred.Load() != nil:
@@ -234,8 +238,8 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit formats a connection limit as the first item in a list of likely causes. With TLS it returns "", because a
-// connection that has completed the handshake has already passed the limits.
+// orLimit returns the text limit followed by a comma, to begin a list of likely causes in an error message. With TLS it
+// returns "": Kafka enforces its connection limits before the handshake, so they can't explain a later failure.
 func (d *Dialer) orLimit(limit string) string {
 	if d.cfg.TLS != nil {
 		return ""
@@ -263,8 +267,8 @@ func (d *Dialer) explainDial(err error) error {
 	}
 }
 
-// ErrNotListening means that a broker's own address refuses connections, as opposed to a proxy or a tunnel in front of
-// it.
+// ErrNotListening means that the broker's address refused the connection. It is not used if a SOCKS5 proxy or a tunnel
+// from kafka.address-map refused it.
 var ErrNotListening = errors.New("nothing is listening")
 
 var errClosed = errors.New("the pool was closed")
@@ -274,10 +278,11 @@ func Panicked(addr string, value any) error {
 	return &Error{Kind: Unreachable, Addr: addr, Op: "connect", Err: fmt.Errorf("panic: %v", value)}
 }
 
-// Silent reports whether a dial is in progress whose server has accepted the connection, but has not responded yet.
+// Silent reports whether a Connect is in progress, and the server has accepted the connection but has not responded yet.
 func (d *Dialer) Silent() bool { return d.silent.Load() }
 
-// NoResponseYet returns an error that describes the dial in progress while [Dialer.Silent] reports true.
+// NoResponseYet returns an error that says that the server has accepted the connection, but has not responded yet. Use
+// it while [Dialer.Silent] is true, when Connect has no error of its own yet.
 func (d *Dialer) NoResponseYet() error {
 	return d.cfg.NamedError(&Error{Kind: Unreachable, Addr: d.addr, Err: Advise(errors.New("the server accepts the connection, but has not responded yet"),
 		"if this persists, check the port in "+d.addrSetting()+" and kafka.tls.*, and look for "+limitThatDelays)})

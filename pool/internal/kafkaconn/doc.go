@@ -17,7 +17,7 @@
 //	tls.go        the TLS handshake; tls_errors.go says what its failures mean
 //	negotiate.go  which ApiVersions request to send, and what to fall back to
 //	versions.go   the API versions that a connection may use
-//	sasl.go       authentication; scram.go has the one mechanism with several steps
+//	sasl.go       authentication; mechanisms.go, scram.go and gssapi.go have the mechanisms
 //	conn.go       a connection, and what its owner can learn about it
 //	exchange.go   writes requests and reads responses, pipelined
 //	wait.go       how long to wait for a response, and what its absence means

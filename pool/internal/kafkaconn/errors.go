@@ -50,8 +50,8 @@ type Error struct {
 	Addr string
 	// Op is the operation that failed: "dial", "ApiVersions v3", "acquire".
 	Op string
-	// Have and Want are set if Kind is Unsupported. Have is the range of API versions that the broker offers, or {-1,
-	// -1} if it does not offer the API. Want is the range that the caller can use.
+	// Have and Want are set if Kind is Unsupported. Have is the range of API versions that the broker offers, or
+	// [NoVersions] if it does not offer the API. Want is the range that the caller can use.
 	Have, Want kafkawire.VersionRange
 	Err        error
 }
@@ -104,8 +104,8 @@ func Advise(cause error, advice string) error {
 	return &advisedError{fmt.Errorf("%w; %s", cause, advice), cause.Error(), advice}
 }
 
-// Parts splits the error of one broker into its cause, without the broker's address, and its advice, which may be
-// empty.
+// Parts splits the error of one broker into two texts: what went wrong, and what to do about it. The cause omits the
+// broker's address, and the advice may be empty.
 func Parts(err error) (cause, advice string) {
 	var advised *advisedError
 	var e *Error
@@ -133,11 +133,11 @@ func Advised(err error) bool {
 	return false
 }
 
-// Causes are the errors of several attempts or brokers.
+// Causes combines the errors of several attempts or brokers into one error.
 type Causes []error //nolint:errname // one error has several
 
-// causesNamed is how many errors, and how many addresses per error, the text of [Causes] lists. The text must stay
-// short, because a response may repeat it for each key.
+// causesNamed limits the text of [Causes] to this many errors, and to this many addresses per error. The text must stay
+// short, because coordsvc's response to a lookup may repeat it for each key.
 const causesNamed = 10
 
 // Error lists the errors. If several brokers have the same error, it appears once, after their addresses.

@@ -29,10 +29,11 @@ type exchange struct {
 	encodeErr error // why a request could not be encoded; the responses to earlier requests are still read
 }
 
-// Exchange sends the requests in version v and decodes the responses into resps, in order. At most window requests are in
-// flight. The responses in resps[:done] are valid, even if there is an error. An I/O or protocol error breaks the
-// connection. If a request cannot be encoded, the connection stays usable, and that request and the later ones are not
-// sent.
+// Exchange sends the requests in version v and decodes the responses into resps, in order. At most window requests are
+// in flight. The responses in resps[:done] are valid, even if there is an error.
+//
+// An I/O or protocol error breaks the connection, but an error in encoding a request does not. In that case Exchange
+// reads the responses to the earlier requests, and sends neither the bad request nor any later one.
 func (c *Conn) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	if len(reqs) != len(resps) {
 		return 0, fmt.Errorf("%d requests, but %d responses to fill", len(reqs), len(resps))
@@ -74,7 +75,8 @@ func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 
 func (c *Conn) end(stop func() bool) {
 	if !stop() && c.broken == nil {
-		// The responses are valid, but the connection can't be reused, because c.interrupt may still change its deadline.
+		// The context has ended, so c.interrupt may still be about to change the deadline. The responses are valid, but
+		// the connection can't be reused.
 		c.broken = context.Cause(c.ctx)
 	}
 	if !c.Slow {
@@ -82,8 +84,8 @@ func (c *Conn) end(stop func() bool) {
 	}
 	c.ctx = nil
 
-	// Free a large buffer even if the connection broke in the middle of a response, because the pool keeps a reference
-	// to each broker's newest connection.
+	// Free a large buffer even if the connection broke in the middle of a response. The garbage collector might not free
+	// it, because the pool keeps a reference to each broker's newest connection, broken or not.
 	if c.in.buffered() == 0 || c.broken != nil {
 		c.in.shrink()
 	}
@@ -182,8 +184,8 @@ func (c *Conn) receive(x *exchange) error {
 	if err != nil {
 		return c.fail(InvalidAnswer, key, x.v, err)
 	}
-	// Kafka 0.8.2 sends correlation id 0 after an internal error. We accept that only from such a broker, and only if one
-	// request is in flight.
+	// Kafka 0.8.2 sends correlation id 0 after an internal error. We accept that only from a broker without ApiVersions,
+	// and only if a single request is in flight.
 	quirk := got == 0 && c.versions.Assumed && x.sent-x.done == 1
 	if got != id && !quirk {
 		return c.fail(InvalidAnswer, key, x.v, fmt.Errorf("the response has correlation id %d, not the request's %d", got, id))
@@ -203,10 +205,10 @@ const (
 	maxSingleLookup = 128 << 10 // FindCoordinator before v4, which returns two strings of up to 32,767 bytes
 	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on may return this plus batchFactor times the request size
 	batchFactor     = 128       // high, because a short key may get a long host name or error message
-	maxOther        = 2 << 20   // other small responses get this (200 bytes for each of 10,000 keys) plus twice the request
+	maxOther        = 2 << 20   // other small responses: this (200 bytes for each of 10,000 keys) plus twice the request size
 	maxAllTopics    = 8 << 20   // Metadata for all topics; enough for 150,000 partitions with three replicas
 	maxSlow         = 32 << 20  // any response while Conn.Slow is set; enough for Metadata with 600,000 partitions
-	maxAdmitted     = 1 << 30   // replaces maxSlow if the caller's Admit decides what fits into memory
+	maxAdmitted     = 1 << 30   // replaces maxSlow if the context has an Admit function, which limits the memory itself
 )
 
 // ErrListTooLarge means that a ListGroups or ListTransactions response exceeds Config.MaxListBytes.

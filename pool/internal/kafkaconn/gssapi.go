@@ -9,7 +9,8 @@ import (
 type KerberosLogin struct {
 	// Principal is the client's principal, such as coordsvc/app.example@EXAMPLE.COM.
 	Principal string
-	// Token is the first token. It contains the ticket for the broker, and does not ask for mutual authentication.
+	// Token is the first token that the client sends. It contains the ticket for the broker, and does not ask for mutual
+	// authentication.
 	Token []byte
 	// Answer checks the broker's token, and returns the client's final token.
 	Answer func(offer []byte) ([]byte, error)

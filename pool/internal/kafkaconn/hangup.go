@@ -16,7 +16,8 @@ type hangUpError struct {
 
 func (e *hangUpError) Unwrap() error { return e.error }
 
-// hungUp explains an error for which isHangUp is true, and records the request's API for [ClosedOn].
+// hungUp returns the error for a request during which the peer closed or reset the connection. The error records the
+// request's API, for [ClosedOn].
 func (c *Conn) hungUp(api kafkawire.APIKey, err error) error {
 	cause := ioCause(c.addr, err)
 	if errors.Is(err, io.EOF) {
@@ -35,8 +36,8 @@ func (c *Conn) hungUp(api kafkawire.APIKey, err error) error {
 // broker's list of API versions, although they can't parse all of those versions.
 const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 
-// ClosedOn returns the API of a request that failed because the peer closed the connection. It doesn't look into
-// [Causes], which are the errors of earlier requests.
+// ClosedOn reports whether err means that the peer closed the connection during a request, and returns that request's
+// API. It reports false if err contains [Causes], because those errors belong to earlier requests.
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) {
 	hangUp, closed := errors.AsType[*hangUpError](err)
 	if !closed || errors.As(err, new(Causes)) {

@@ -51,7 +51,7 @@ func Mechanisms() (names []string) {
 	return names
 }
 
-// mechanismOf returns nil for an unknown name.
+// mechanismOf returns the mechanism with this name, or nil if there is none.
 func mechanismOf(name string) *mechanism {
 	if i := slices.IndexFunc(mechanisms, func(m mechanism) bool { return m.name == name }); i >= 0 {
 		return &mechanisms[i]

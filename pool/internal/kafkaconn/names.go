@@ -2,8 +2,8 @@ package kafkaconn
 
 import "errors"
 
-// Named rewrites the names of settings in a text, such as kafka.brokers, to the names that they have for this cluster.
-// It uses Config.SettingNames.
+// Named rewrites the names of coordsvc's settings in an error text, such as kafka.brokers, with Config.SettingNames.
+// That lets the text use the names under which the user has configured this cluster.
 func (cfg *Config) Named(text string) string {
 	if cfg.SettingNames == nil {
 		return text
@@ -11,8 +11,8 @@ func (cfg *Config) Named(text string) string {
 	return cfg.SettingNames(text)
 }
 
-// NamedError applies [Config.Named] to the text of an [Error], and to the cause and advice that [Parts] returns for it.
-// The chain of wrapped errors stays intact.
+// NamedError rewrites the names of settings (see [Config.Named]) in the text of an [Error], and in the cause and advice
+// that [Parts] returns for it. The chain of wrapped errors stays intact. Any other error is returned unchanged.
 func (cfg *Config) NamedError(err error) error {
 	e, ok := err.(*Error) //nolint:errorlint // the text of an error around it would be lost
 	if !ok || cfg.SettingNames == nil {
@@ -26,7 +26,8 @@ func (cfg *Config) NamedError(err error) error {
 	return &named
 }
 
-// NamedLike applies [Config.Named] to a text, using the Config of the cluster that err comes from.
+// NamedLike rewrites the names of settings in a text (see [Config.Named]), in the same way as they were rewritten in
+// err. If err has not been through [Config.NamedError], the text stays unchanged.
 func NamedLike(err error, text string) string {
 	var named *namedError
 	if !errors.As(err, &named) {

@@ -22,7 +22,8 @@ func (e *LoginOutageError) Unwrap() error { return e.Err }
 // IsLoginOutage reports whether err's chain has a [LoginOutageError].
 func IsLoginOutage(err error) bool { return errors.As(err, new(*LoginOutageError)) }
 
-// adviseOnLogin adds advice to an error from one of the functions in [SASL]. An outage gets its own advice instead.
+// adviseOnLogin adds advice to an error in getting the credentials. For a [LoginOutageError] or a DNS failure, it
+// replaces the given advice with a more specific one.
 func adviseOnLogin(err error, advice string) error {
 	if outage, ok := errors.AsType[*LoginOutageError](err); ok {
 		advice = "retry, and if the error persists, check that " + outage.Service + " is up and that coordsvc can reach it"
@@ -33,7 +34,8 @@ func adviseOnLogin(err error, advice string) error {
 	return Advise(credentialsError{asPrintable(err)}, advice)
 }
 
-// A credentialsError comes from one of the functions in [SASL], and not from the broker.
+// A credentialsError means that coordsvc could not get its credentials from SASL.Credential, Sign or Kerberos. The
+// broker has not rejected anything.
 type credentialsError struct{ error }
 
 func (e credentialsError) Unwrap() error { return e.error }

@@ -28,7 +28,8 @@ func (p *peeker) init(nc net.Conn) {
 	p.raw = raw
 	p.peek = func(fd uintptr) {
 		_, _, err := syscall.Recvfrom(int(fd), p.byte[:], syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
-		// An idle connection has nothing to read. No error means the end of the stream, or a late response.
+		// A healthy idle connection has nothing to read, so the peek should fail with EAGAIN. If it succeeds, the broker
+		// has closed the connection or sent a late response.
 		p.usable = err == syscall.EAGAIN || err == syscall.EINTR
 	}
 }

@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// A user can turn on TLS and SASL either with their own settings, or with a prefix such as SASL_SSL:// in
-// kafka.brokers. This file words the advice to match the way that the user chose.
+// A user can turn on TLS and SASL in two ways: with kafka.tls.* and kafka.sasl.*, or with a prefix such as SASL_SSL://
+// in kafka.brokers. This file words the advice to match the way that the user chose.
 
-// tlsAdvice says how to turn TLS on. coordsvc never advises turning it off, because a failed handshake doesn't prove
-// that a listener is plaintext. A TLS listener that is at a connection limit fails in the same ways.
+// tlsAdvice says how to turn TLS on. There is no advice to turn it off, because a failed handshake doesn't prove that a
+// listener is plaintext: a TLS listener at its connection limit fails in the same ways.
 func (cfg *Config) tlsAdvice() string {
 	if cfg.Protocol == "" {
 		return "set kafka.tls.enabled"

@@ -25,9 +25,9 @@ const (
 	apiDescribeLogDirs   kafkawire.APIKey = 35
 )
 
-// releaseMarkers has one marker for each release, oldest first. It prefers APIs that a broker serves itself, because
-// for an API that a broker forwards, it offers only the versions that the controller supports too. Kafka 3.3 and 3.4
-// offer the same versions, so they share a marker.
+// releaseMarkers has one marker for each release, oldest first. Kafka 3.3 and 3.4 offer the same versions, so they share
+// a marker. The markers mostly avoid APIs that a broker forwards to the controller, because for those the broker offers
+// only the versions that the controller supports too.
 var releaseMarkers = []releaseMarker{
 	{"0.10.0", apiFetch, 2},
 	{"0.10.1", apiFetch, 3},

@@ -42,7 +42,7 @@ func (s *SASL) Validate() error {
 	return m.validate(s)
 }
 
-// Session is a successful authentication (KIP-368).
+// Session describes a connection's successful SASL login, and how long it is valid (KIP-368).
 type Session struct {
 	Mechanism string // empty if the connection has not authenticated
 	Begun     time.Time
@@ -114,7 +114,8 @@ type saslExchange struct {
 	lifetime  time.Duration
 }
 
-// handshake agrees on the mechanism. After SaslHandshake v1, the tokens travel in SaslAuthenticate (KIP-152, Kafka 1.0).
+// handshake sends SaslHandshake, which tells the broker the mechanism. Its version decides how the tokens are sent: in
+// SaslAuthenticate requests after v1 (KIP-152, Kafka 1.0), and without any request header after v0.
 func (s *saslExchange) handshake() error {
 	c := s.c
 	v := c.versions.saslHandshake
@@ -223,8 +224,9 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 	}
 }
 
-// sendBare exchanges a token in the format of Kafka 0.10 and 0.11, which is just a size and the bytes. Such a broker
-// rejects credentials by closing the connection. answered says whether the broker responds to this token.
+// sendBare sends a token in the format of Kafka 0.10 and 0.11, which is just a size and the bytes. If the argument
+// answered is true, it also reads and returns the broker's token. Such a broker rejects credentials by closing the
+// connection.
 func (s *saslExchange) sendBare(token []byte, answered bool) ([]byte, error) {
 	answer, err := s.c.exchangeToken(s.ctx, token, answered)
 	if KindOf(err) == Unreachable {
@@ -242,8 +244,8 @@ func (s *saslExchange) quoteMessage(message string) string {
 	return fmt.Sprintf(": it says %q", Excerpt(redact(s.secret, message)))
 }
 
-// withStatus replaces err with the broker's own explanation, if the broker has rejected an OAUTHBEARER token and given
-// one.
+// withStatus returns an error with the broker's own explanation, if the broker has rejected an OAUTHBEARER token and
+// said why. Otherwise it returns err.
 func (s *saslExchange) withStatus(conv conversation, err error) error {
 	bearer, ok := conv.(*oauthBearer)
 	if !ok || bearer.status == "" || KindOf(err) != SASLFailed {

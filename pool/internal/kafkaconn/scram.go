@@ -15,8 +15,8 @@ const (
 	// broker from tying up our CPU: a million iterations of SHA-512 take about a second.
 	minIterations = 4096
 	maxIterations = 1_000_000
-	// maxConversations is how many conversations share a client before it is replaced. That bounds its memory, because
-	// the client caches a key for each salt, and a broker may send a new salt each time.
+	// maxConversations is the number of logins after which the cached SCRAM client is replaced. That bounds its memory,
+	// because the client caches a key for each salt, and a broker may send a new salt each time.
 	maxConversations = 1000
 )
 
@@ -79,8 +79,9 @@ func (s *scramConversation) next(challenge []byte) ([]byte, bool, error) {
 	return []byte(response), false, nil
 }
 
-// checkServerFirst makes two checks of the broker's first message that the library does not make. The broker's nonce
-// must extend the client's nonce, and the number of iterations must be between minIterations and maxIterations.
+// checkServerFirst checks the broker's first message more strictly than the SCRAM library does. The broker's nonce must
+// begin with the client's nonce and be longer, and the number of iterations must be between minIterations and
+// maxIterations.
 func (s *scramConversation) checkServerFirst(message string) error {
 	fields := strings.Split(message, ",")
 	for _, field := range fields {

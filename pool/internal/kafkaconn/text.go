@@ -27,7 +27,8 @@ func asPrintable(err error) error {
 	return err
 }
 
-// printable cuts a text after shown bytes, and escapes any characters that cannot be printed.
+// printable truncates a text, and escapes any characters that cannot be printed. The argument shown is how many bytes of
+// the text to keep.
 func printable(text string, shown int) string {
 	text = clip(text, shown)
 	if !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {

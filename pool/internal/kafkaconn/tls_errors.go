@@ -26,7 +26,8 @@ type handshake struct {
 	whyNotSent  diagnosis // why we did not send our client certificate
 }
 
-// replacesHost reports whether kafka.tls.server-name has taken the place of the host.
+// replacesHost reports whether the handshake uses the name in kafka.tls.server-name instead of the host in the broker's
+// address.
 func (h *handshake) replacesHost() bool { return !strings.EqualFold(h.serverName, h.host) }
 
 // observeHandshake changes cfg so that the handshake records what happens to the client certificate.
@@ -162,7 +163,8 @@ func sentByBroker(err error) []*x509.Certificate {
 }
 
 // explainValidity diagnoses a certificate that has expired or is not valid yet, and says where to replace it. The
-// argument chain is what the broker sent. Root CAs, and CAs that it did not send, come from kafka.tls.ca-file.
+// argument chain holds the certificates that the broker sent. The broker's own certificate and the intermediate CAs in
+// chain must be replaced on the broker, and any other CA in kafka.tls.ca-file.
 func explainValidity(cert *x509.Certificate, chain []*x509.Certificate) diagnosis {
 	owner, advice := "the broker's certificate", "renew it on the broker"
 	if len(chain) > 0 && !cert.Equal(chain[0]) {
@@ -206,8 +208,8 @@ func (h *handshake) explainName(err x509.HostnameError, addrSetting string) diag
 			"or set kafka.tls.server-name unless " + routesBySNI}
 }
 
-// routesBySNI is a condition in advice about kafka.tls.server-name. If a proxy routes by SNI, one server name for all
-// brokers would send every connection to the same broker.
+// routesBySNI completes advice such as "remove kafka.tls.server-name if ...". That setting gives all brokers the same
+// server name, so a proxy that routes by SNI would send every connection to the same broker.
 const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).
@@ -243,8 +245,8 @@ func (h *handshake) explainAlert(err error) error {
 	errors.As(err, &op)
 	alert := op.Err.Error()
 	aboutCertificate := strings.Contains(alert, "certificate") || strings.Contains(alert, "access denied")
-	// OpenSSL and Java report a missing certificate as a failed handshake. Java 17 encrypts its
-	// alert with keys that are no longer valid, so we see a local error.
+	// An alert about the client certificate doesn't always mention it. OpenSSL and Java send "handshake failure" if the
+	// certificate is missing. Java 17 encrypts its alert with outdated keys, so package tls reports a "local error".
 	aboutRequest := h.requested && (aboutCertificate || op.Op == "local error" || strings.Contains(alert, "handshake failure"))
 
 	switch {

@@ -13,9 +13,9 @@ type Versions struct {
 	APIs []kafkawire.APIVersionRange
 	// FindCoordinator is the highest version that both sides support.
 	FindCoordinator kafkawire.Version
-	// Assumed reports that the broker has no ApiVersions (Kafka before 0.10). It is then assumed to support Metadata
-	// v0, and FindCoordinator v0 for groups only, because such a broker would mistake a transactional id for a group
-	// id.
+	// Assumed reports that the broker has no ApiVersions (Kafka before 0.10). It is then assumed to support only
+	// Metadata v0 and FindCoordinator v0. That allows only lookups of groups, because such a broker would mistake a
+	// transactional id for a group id.
 	Assumed bool
 	// Guessed reports that Assumed is only a guess, based on requests that got no response. The connection must then be
 	// replaced after [GuessedFor].
@@ -47,7 +47,7 @@ var assumedVersions = Versions{
 // many.
 const maxAPIs = 1000
 
-// newVersions takes the versions from the broker's list. The argument answered is the version of the response.
+// newVersions builds the Versions from an ApiVersions response. The argument answered is the version of that response.
 func newVersions(list *kafkawire.APIVersionsResponse, answered kafkawire.Version) *Versions {
 	v := &Versions{APIs: slices.Clone(list.APIs[:min(len(list.APIs), maxAPIs)]), APIVersions: answered}
 	if _, ok := list.Range(kafkawire.APIKeyAPIVersions); !ok {

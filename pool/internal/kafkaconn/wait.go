@@ -28,8 +28,8 @@ func (c *Conn) startWait() {
 	}
 }
 
-// setDeadline sets the deadline of reads and writes. That could undo an interrupt that has just happened, so it returns
-// an error if ctx has ended or Abort has been called.
+// setDeadline sets the deadline of reads and writes, and returns an error if c.ctx has ended or Abort has been called.
+// Both of those interrupt I/O by setting a deadline in the past, which setDeadline may just have overwritten.
 func (c *Conn) setDeadline(t time.Time) error {
 	if err := c.nc.SetDeadline(t); err != nil {
 		return err
@@ -130,8 +130,8 @@ var ErrLoginClosed = errors.New("the broker closed the connection during the aut
 
 var errMayRequireSASL = errors.New("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions")
 
-// requiresSASL reports whether a closed connection probably means that the listener requires SASL: it has responded
-// to ApiVersions, but to no other request.
+// requiresSASL reports whether a closed connection probably means that the listener requires SASL. That is so if the
+// connection has not logged in, and the broker closed it at the first request after ApiVersions.
 func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
 	isFirst := !negotiating && !c.served && !c.versions.Assumed
