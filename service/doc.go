@@ -21,19 +21,22 @@
 //   - To hedge a batch is to send its keys again, to another broker if possible, while the first request is still in flight.
 //   - A suspect is a key whose requests got no valid response twice in a row, so the key itself may be the cause.
 //   - A sample is a few keys of each partition, which the Finder looks up in place of all the keys of a large call.
-//   - Overtime is the time that a verdict may take after the timeout of its call, for computing and for the second look.
+//   - A result is final if the Finder will not retry the key: it has a coordinator, or an error that a retry won't fix.
+//   - A verdict says whether brokers are safe to stop, or whether the cluster is healthy.
+//   - The second look checks the brokers, the controller quorum and the ISRs once more before a safe verdict is returned.
+//   - Overtime is extra time after the timeout of a call, for computing a verdict and for the second look.
 package service
 
 // The files rpc_*.go implement the RPCs, and reasons.go defines their errors. To follow a lookup, start with
-// rpc_lookup.go. The files finder*.go are the Finder, which imports neither gRPC nor protobuf. Inside the Finder, a
+// rpc_lookup.go. The files finder*.go implement the Finder, and import neither gRPC nor protobuf. In those files, a
 // lookup is one attempt to find the coordinator of one key, and a line is a queue of lookups that are waiting for a
 // batch. A key takes this path from Find to its result:
 //
 //  1. Find makes a lookup for each key. If two calls want the same key at the same time, the second call joins the
 //     lookup of the first, unless that lookup was already sent (finder_pending.go).
-//  2. The first pending key starts a batch. If the Finder is busy, the batch lingers.
-//  3. The batch waits for a connection, and only then takes keys. From here on no call can join them, so no result is
-//     older than its call (finder_batch.go).
+//  2. The first pending key starts a batch. If the Finder is busy, the batch waits briefly for more keys.
+//  3. The batch waits for a connection, and only then takes keys. From here on no call can join them, so each call
+//     gets results from requests that were sent after it began (finder_batch.go).
 //  4. The broker answers, and each row of the response is matched to its key (finder_response.go).
 //  5. The batch delivers the final results (finder_batch_finish.go). Every other key becomes pending again, and avoids
 //     the brokers that it has tried. finder_retry.go has the table of which errors are final.

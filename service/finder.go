@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// These errors fail a whole call before it looks up any key.
+// Find returns these errors for a whole call, without any results.
 var (
 	// ErrTooManyWaiting means that the call would exceed FinderConfig.MaxWaitingKeys.
 	ErrTooManyWaiting = errors.New("too many keys are waiting for the brokers")
@@ -33,18 +33,18 @@ type Finder struct {
 
 	// pending holds the keys of each type that no batch has taken yet. The map itself never changes.
 	pending map[kafkawire.KeyType]*pending
-	// byPartition answers a call with many keys from a sample of them.
+	// byPartition saves work for a call with many keys, by looking up only a few keys of each partition.
 	byPartition *byPartition
 	// waiting is the number of keys that all calls together are waiting for.
 	waiting atomic.Int64
 
-	// A batch serves many calls, so it runs under stop instead of a caller's context. Close cancels stop, and waits for
-	// the goroutines in work.
+	// stop is the context of all batches. They can't use a caller's context, because a batch serves many calls. Close
+	// cancels stop, and then waits for the goroutines that work counts.
 	stop   context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup
 
-	// mu guards the fields below, and everything else that calls and batches share. Nobody holds it during I/O.
+	// mu guards the fields below, and everything else that calls and batches share. It is not held during requests.
 	mu         sync.Mutex
 	closed     bool
 	answeredAt time.Time // when a broker last responded to a lookup
@@ -98,7 +98,7 @@ func (f *Finder) Find(ctx context.Context, t kafkawire.KeyType, keys []string) (
 	return results, nil
 }
 
-// findEach hands every key of the call to the batches, and waits for the results.
+// findEach queues all keys of the call c to be sent to a broker, and waits for their results.
 func (f *Finder) findEach(ctx context.Context, p *pending, c *call) ([]Result, error) {
 	c.traced = f.traced(ctx)
 	if !f.begin(p, c) {
@@ -170,7 +170,7 @@ func (f *Finder) shut() {
 	}
 }
 
-// sleep waits for d. It returns early if wake or the Finder is closed. wake may be nil.
+// sleep waits for d. It returns early if the channel wake is closed, or if the Finder is closed. wake may be nil.
 func (f *Finder) sleep(d time.Duration, wake <-chan struct{}) {
 	if d <= 0 {
 		return

@@ -37,8 +37,8 @@ func (b *batch) failUnanswered(err error) {
 	}
 }
 
-// reportFound tells the pool if the batch's broker has found a coordinator. If that key has failed on other brokers
-// before, those brokers are at fault, so reportFound also makes the pool avoid them for a while.
+// reportFound tells the pool if the batch's broker has returned a coordinator for any key. If other brokers had failed
+// to find that key's coordinator, the fault was theirs, so reportFound also makes the pool avoid them for a while.
 func (b *batch) reportFound() {
 	reported := false
 	for i := range b.results {
@@ -87,7 +87,8 @@ func (b *batch) settle(brokers int) {
 	p.dispatch()
 }
 
-// deliver passes the results that have arrived since its last run on to the calls. The caller holds Finder.mu.
+// deliver gives the waiting calls the results that it has not given them yet. An error that will be retried is only
+// noted, in case a call runs out of time. brokers is the number of known brokers. The caller holds Finder.mu.
 func (b *batch) deliver(brokers int) {
 	for ; b.delivered < len(b.results); b.delivered++ {
 		i := b.delivered
@@ -105,13 +106,14 @@ func (b *batch) deliver(brokers int) {
 	}
 }
 
-// decide applies the table in finder_retry.go to the key at index i.
+// decide returns whether to deliver or to retry the result of the key at index i. finder_retry.go has the rules.
 func (b *batch) decide(i, brokers int) decision {
 	l := b.lookups[i]
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// With one key per request, the broker stopped at the first unanswered key, and never read the later ones.
+		// Another key may have caused the failure, unless this key was alone in the request that failed. With one key
+		// per request, that is the first unanswered request, because the broker never read the later ones.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

@@ -27,8 +27,8 @@ func CheckKey(t kafkawire.KeyType, key string) error {
 	return nil
 }
 
-// checkLengths returns an error for the first key that doesn't fit into a request. Such a key would fail the keys of
-// other calls in its batch.
+// checkLengths returns an error for the first key that is too long for a request. Such a key must not get into a batch,
+// because the whole request would fail, including the keys of other calls.
 func checkLengths(keys []string) error {
 	for i, key := range keys {
 		if len(key) > kafkawire.MaxKeyLength {

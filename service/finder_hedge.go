@@ -6,7 +6,8 @@ import "time"
 // just as slow, so the Finder must not give up on the first one either. It therefore hedges: it also sends the keys to
 // another broker, or to the same broker if there is no other, and the first final result of each key counts.
 //
-// A batch is hedged once, at the earlier of two times:
+// A batch of suspects (finder_isolate.go) is not hedged. Any other batch is hedged at most once, at the earlier of two
+// times:
 //
 //   - If there is another broker, and the batch's broker has been silent on all connections: after half of the shortest
 //     timeout among the waiting calls, but after at least 0.25 s and at most 1 s.
@@ -20,12 +21,12 @@ import "time"
 const (
 	minHedge = 250 * time.Millisecond
 	maxHedge = time.Second
-	// minExchange is the time that a broker always gets to respond. Even if the calls have left by then, waiting for the
-	// response lets the pool keep the connection.
+	// minExchange is the minimum timeout of a batch, even if its calls have less time left. Giving up on a response
+	// would cost the pool the connection. Only RequestTimeout and the timeout for suspects can be shorter.
 	minExchange = time.Second
 )
 
-// times is the schedule of a batch.
+// times holds when a batch began, when it is hedged (its keys are also sent to another broker), and when it times out.
 type times struct {
 	began         time.Time
 	hedgeIfSilent time.Time
@@ -33,7 +34,7 @@ type times struct {
 	deadline      time.Time
 }
 
-// timesFor returns the schedule of a batch that begins now. The caller holds Finder.mu.
+// timesFor returns when to hedge a batch that begins now, and when it times out. The caller holds Finder.mu.
 func (p *pending) timesFor(lookups []*lookup) times {
 	now := time.Now()
 	limit := p.f.cfg.RequestTimeout
@@ -47,8 +48,8 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft returns the least and the most time that any of the waiting calls has left. A call without a deadline counts
-// as having limit left.
+// timeLeft returns the least and the most time that any of the waiting calls has left. For a call without a deadline, it
+// uses the argument limit.
 func timeLeft(lookups []*lookup, now time.Time, limit time.Duration) (shortest, longest time.Duration) {
 	shortest = limit
 	for _, l := range lookups {
@@ -64,15 +65,16 @@ func timeLeft(lookups []*lookup, now time.Time, limit time.Duration) (shortest, 
 	return shortest, longest
 }
 
-// armHedge starts the timer that hedges the batch. The caller holds Finder.mu.
+// armHedge starts the timer that sends the batch's keys to another broker if the response is late. The caller holds
+// Finder.mu.
 func (b *batch) armHedge() {
 	if b.lease != nil && len(b.lookups) > 0 {
 		b.hedge = time.AfterFunc(time.Until(b.times.hedgeIfSilent), b.hedgeIfDue)
 	}
 }
 
-// hedgeIfDue hedges the batch when its timer fires. If the broker is answering other requests, it is slow and not
-// frozen, so the hedge is postponed until b.times.hedge.
+// hedgeIfDue runs when the timer b.hedge fires, and queues the unanswered keys for another broker. But if the batch's
+// broker is answering other requests, it is only slow and not frozen, so it gets until b.times.hedge.
 func (b *batch) hedgeIfDue() {
 	f := b.p.f
 	f.mu.Lock()
@@ -92,8 +94,8 @@ func (b *batch) hedgeIfDue() {
 	b.sendElsewhere()
 }
 
-// sendElsewhere queues the unanswered keys for another broker. A call that joins these keys later gets only the result
-// of the new request, because the first request was sent before the call began. The caller holds Finder.mu.
+// sendElsewhere queues copies of the unanswered lookups for another broker. Calls that arrive later can join only the
+// copies, so they don't get the response to a request that was sent before they began. The caller holds Finder.mu.
 func (b *batch) sendElsewhere() {
 	p := b.p
 	brokers := p.f.cluster.Known()

@@ -22,14 +22,15 @@ const (
 	suspectAfter = 2
 	// splitFactor is how many times smaller a suspect's next batch is than the batch that was lost.
 	splitFactor = 8
-	// A batch of suspects waits minSuspectTimeout for a response at first, and then gives way to the other suspects.
-	// Each timeout doubles the wait, up to maxSuspectTimeout, because the brokers may just be slow.
+	// The timeout of a batch of suspects starts at minSuspectTimeout. It is short because the other suspects must wait
+	// for that batch. It doubles each time that it expires, up to maxSuspectTimeout, because the brokers may just be slow.
 	minSuspectTimeout, maxSuspectTimeout = 250 * time.Millisecond, 3 * time.Second
 	// failuresBeforePause is the number of failed batches of suspects in a row after which the next batch must pause.
 	failuresBeforePause = 3
 )
 
-// suspicion is a lookup's history of lost requests.
+// suspicion counts the requests for a key that got no valid response. After suspectAfter of them in a row, the key is a
+// suspect: it may itself be the cause.
 type suspicion struct {
 	lost   int       // how many requests in a row were lost
 	since  time.Time // when the first of those requests was lost
@@ -53,8 +54,8 @@ func (s *suspicion) suspect() bool { return s.lost >= suspectAfter }
 type isolation struct {
 	timeout  time.Duration // how long the next batch waits for a response
 	failures int           // how many batches in a row were lost
-	// lateAt is when a hedged batch last ended without a timeout, which shows that its broker was only slow. lateTook
-	// is how long that batch took.
+	// lateAt is when a batch last turned out to be only slow: it took long enough to be hedged, but did not time out.
+	// lateTook is how long that batch took.
 	lateAt   time.Time
 	lateTook time.Duration
 }
@@ -64,9 +65,9 @@ func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
 
-// timeoutFor returns how long a batch of these suspects waits for a response. The wait is longer if a broker has proved
-// to be slow since their first lost request. Otherwise the timeout would close a working connection, and the pool would
-// avoid a healthy broker.
+// timeoutFor returns how long a batch of these suspects waits for a response. The wait is longer if a slow response has
+// arrived since one of them first lost a request, because the cause may then be a slow broker and not a bad key. A short
+// timeout would close a working connection, and make the pool avoid a healthy broker.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -83,19 +84,19 @@ func (s *isolation) pause() time.Duration {
 	return backoff(min(s.failures-failuresBeforePause, 2))
 }
 
-// isolate gives a batch of suspects its short timeout, and holds back new calls for its keys while it is in flight. The
-// caller holds Finder.mu.
+// isolate prepares a batch of suspects, which are keys that may be breaking their requests. It shortens the batch's
+// timeout, and makes new calls for these keys wait until the batch has ended. The caller holds Finder.mu.
 func (p *pending) isolate(b *batch) {
 	b.times.deadline = b.times.began.Add(min(p.isolation.timeoutFor(b.lookups), b.times.deadline.Sub(b.times.began)))
 	for _, l := range b.lookups {
 		l.held = true
-		// New calls join this placeholder, which is not queued, so no batch takes it.
+		// New calls for the key wait on this placeholder lookup. It is in no queue, so no batch sends it.
 		p.suspects.keys[l.key] = &lookup{key: l.key, long: l.long, suspicion: l.suspicion}
 	}
 }
 
-// mergeHeldCalls makes the calls that were held back while the suspect l was in flight join l. The caller holds
-// Finder.mu.
+// mergeHeldCalls adds to l the calls that asked for its key while the key was in flight as a suspect. Until now, those
+// calls have waited on a placeholder (see isolate). The caller holds Finder.mu.
 func (p *pending) mergeHeldCalls(l *lookup) {
 	if !l.held {
 		return
@@ -107,8 +108,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding queues the calls that were held back while l was in flight, under a new lookup that is not a suspect. The
-// caller holds Finder.mu.
+// stopHolding is for a lookup that was sent as a suspect, but won't be retried as one. Calls that asked for its key in
+// the meantime are waiting on a placeholder (see isolate), so stopHolding queues an ordinary lookup for them. The caller
+// holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -116,9 +118,9 @@ func (p *pending) stopHolding(l *lookup) {
 	}
 }
 
-// clearSuspect ends the suspicion against a key that a broker has answered after its batch was hedged. The hedge
-// counted the request as lost, so the key may be a suspect by now. If it stayed one, new calls for it would wait behind
-// other suspects and get their short timeout. The caller holds Finder.mu.
+// clearSuspect turns a suspect back into an ordinary key, because a broker has answered for it after all. The response
+// was so late that hedgeIfDue had already counted the request as lost. If the key stayed a suspect, new calls for it
+// would wait behind other suspects and get their short timeout. The caller holds Finder.mu.
 func (p *pending) clearSuspect(key string) {
 	suspect := p.suspects.keys[key]
 	if suspect == nil {
@@ -131,8 +133,8 @@ func (p *pending) clearSuspect(key string) {
 	p.dispatch()
 }
 
-// updateSuspicions clears the keys of a finished batch that got a response, and counts a lost request against the keys
-// that got none. The caller holds Finder.mu.
+// updateSuspicions updates each key's count of lost requests after the batch has finished. It resets the count of the
+// keys that got a response, and raises it for the keys whose request was lost. The caller holds Finder.mu.
 func (b *batch) updateSuspicions() {
 	if b.lease == nil {
 		return
@@ -152,8 +154,9 @@ func (b *batch) updateSuspicions() {
 	b.p.isolation.adapt(b, loss, now)
 }
 
-// countLostRequest counts a lost request against its keys, and returns their lookups. If each key had its own request,
-// only the first unanswered key counts, because the broker never got to the later requests.
+// countLostRequest adds one to the count of lost requests of each unanswered key, and returns the lookups that it has
+// counted. If each key had its own request, it counts only the first one, because the broker never got to the later
+// requests.
 func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup {
 	if b.single {
 		unanswered = unanswered[:min(1, len(unanswered))]
@@ -164,8 +167,8 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame adds a note to the error of a suspect if its request was lost although it carried no other key, and the brokers
-// are answering for other keys.
+// blame adds "this happens only for this key" to a key's error, if the key is evidently the cause. That is so if its
+// requests keep getting lost, it was alone in the last one, and brokers have answered for other keys in the meantime.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)

@@ -2,9 +2,9 @@ package service
 
 import "slices"
 
-// A line holds the lookups of one key type that are waiting for a batch. It has one queue for short calls and one for
-// long calls (see longCall). The queues take turns, so that a single key never waits behind 10,000 keys of another
-// call. Finder.mu guards all fields.
+// A line holds the lookups of one key type that are waiting for a batch. It has two queues: the long queue for calls
+// with more than longCall keys, and the short queue for the others. Batches take from the queues in turn, so that a
+// single key doesn't wait behind 10,000 keys of another call. Finder.mu guards all fields.
 type line struct {
 	keys map[string]*lookup // the lookups that a new call can join
 	// queues holds the lookups in the order of their arrival. Deleting an entry from the middle would be slow, so a
@@ -17,7 +17,7 @@ type line struct {
 const (
 	shortQueue = 0
 	longQueue  = 1
-	// longCall is the number of keys above which a call is long.
+	// longCall is the number of keys above which a call's lookups go into the long queue.
 	longCall = 100
 )
 
@@ -42,7 +42,8 @@ func (n *line) enqueue(l *lookup) {
 	n.queues[l.queue()] = append(n.queues[l.queue()], l)
 }
 
-// moveToShortQueue moves a lookup to the short queue, because a short call has joined it.
+// moveToShortQueue moves a lookup out of the long queue, because a call with few keys now waits for it too. The old
+// entry stays behind, and is skipped (see waitsIn).
 func (n *line) moveToShortQueue(l *lookup) {
 	l.long = false
 	if l.queued {
@@ -63,8 +64,8 @@ func (n *line) remove(l *lookup) {
 	}
 }
 
-// leave removes the lookups that only a departed call was waiting for. results are that call's results, which name its
-// keys.
+// leave is called when a call stops waiting, and removes the queued lookups that no other call needs. The argument
+// results holds that call's results, which name its keys.
 func (n *line) leave(results []Result) {
 	for i := range results {
 		if results[i].final {
@@ -97,8 +98,9 @@ func (n *line) first() *lookup {
 	return nil
 }
 
-// take removes and returns up to limit lookups from the queue whose turn it is. It stops after maxBatchBytes, and skips
-// the lookups that have already tried the broker or need a smaller batch.
+// take removes and returns up to limit lookups from the queue whose turn it is. It stops once the keys add up to
+// maxBatchBytes. It skips lookups that have already tried this broker, and suspects that must be sent in a smaller batch
+// (see suspicion.atMost).
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil
@@ -133,8 +135,8 @@ func (n *line) take(limit int, broker string) []*lookup {
 	return taken
 }
 
-// replaceFront replaces the first count entries of a queue with the kept ones. It works in place, because copying a
-// queue of 100,000 keys would cost more than sending the batch.
+// replaceFront replaces queue[:count] with the entries in kept. It works in place, because copying a queue of 100,000
+// keys would cost more than sending the batch.
 func replaceFront(queue []*lookup, count int, kept []*lookup) []*lookup {
 	clear(queue[:count]) // the array must not keep these lookups in memory
 	queue = queue[count-len(kept):]

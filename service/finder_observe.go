@@ -89,8 +89,8 @@ func (f *Finder) tracedCalls(lookups []*lookup) []context.Context {
 	return traced
 }
 
-// acquire waits for a connection that supports at least this FindCoordinator version. It takes one of the brokers in
-// avoid only if there is no other.
+// acquire waits for a connection that supports at least this FindCoordinator version. It uses a broker from the list
+// avoid only if there is no other broker.
 func (f *Finder) acquire(version kafkawire.Version, avoid []string) (*pool.Lease, error) {
 	start := time.Now()
 	lease, err := f.cluster.AcquireBut(f.stop, version, avoid...)

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// findOnce looks up the keys on one connection. Unlike Find, it does not retry an error, because
-// explain needs the error as a symptom. It implements [inspect.LookUp].
+// findOnce looks up the keys on one connection. Unlike Find, it does not retry errors, because its callers use the
+// errors to diagnose the cluster. It implements [inspect.LookUp].
 func (f *Finder) findOnce(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]inspect.Found, error) {
 	perRequest := f.cfg.ChunkKeys
 	if takesOneKey(lease) {
@@ -30,7 +30,8 @@ func (f *Finder) findOnce(ctx context.Context, lease *pool.Lease, t kafkawire.Ke
 	return found, nil
 }
 
-// splitKeys divides the keys into requests. Like a batch, a request ends after perRequest keys or maxBatchBytes.
+// splitKeys divides the keys into requests. A request is full when it has perRequest keys, or when its keys add up to
+// maxBatchBytes.
 func splitKeys(keys []string, perRequest int) (requests [][]string) {
 	start, bytes := 0, 0
 	for i, key := range keys {

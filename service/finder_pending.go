@@ -9,15 +9,16 @@ import (
 
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
-// Only one batch at a time waits for a connection, and it takes its keys only once it has one. So while all
-// connections are busy, the keys gather into a larger batch, and the pool's own queue stays short.
+// Only one batch at a time waits for a connection (plus one for the suspects), and it takes its keys only once it has
+// the connection. So while all connections are busy, the keys gather into a larger batch, and the pool's own queue stays
+// short.
 type pending struct {
 	f          *Finder
 	keyType    kafkawire.KeyType
 	minVersion kafkawire.Version // the first FindCoordinator version that supports keyType
 
 	// Finder.mu guards the fields below.
-	fresh     line
+	fresh     line // the keys that are not suspects
 	suspects  line // the keys that may have broken a request; see finder_isolate.go
 	isolation isolation
 	taking    bool          // a batch has started, and has yet to take its keys from p.fresh
@@ -52,8 +53,8 @@ func newPending(f *Finder, t kafkawire.KeyType) *pending {
 	}
 }
 
-// add adds the keys of a call. The call joins an existing lookup only if no batch has taken that lookup yet, because
-// the response to an earlier request could be older than the call. The caller holds Finder.mu.
+// add queues the keys of a call. If a key is already queued, the call shares that lookup. It never shares a lookup that
+// a batch has taken, because the response could be older than the call. The caller holds Finder.mu.
 func (p *pending) add(c *call) {
 	spare := make([]lookup, len(c.results)) // one allocation for all keys, although some may not need theirs
 	long := len(c.results) > longCall
@@ -76,7 +77,8 @@ func (p *pending) add(c *call) {
 	p.dispatch()
 }
 
-// joinable returns the lookup of a key that a new call can join, or nil, and the line in which the key belongs.
+// joinable returns the unsent lookup of a key, which a new call can share, or nil if there is none. It also returns
+// where the key belongs: in p.suspects or in p.fresh.
 func (p *pending) joinable(key string) (*lookup, *line) {
 	if suspect := p.suspects.keys[key]; suspect != nil {
 		return suspect, &p.suspects
@@ -112,8 +114,8 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues retries after a pause. New calls don't join these retries during the pause, so they aren't delayed by
-// it.
+// addLater queues retries after a pause. A new call for one of these keys gets its own lookup in the meantime, so the
+// pause doesn't delay it.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -126,7 +128,8 @@ func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	})
 }
 
-// dispatch starts a batch for each line that has keys and no batch of its own yet. The caller holds Finder.mu.
+// dispatch starts batches for the queued keys. It starts one for p.fresh unless a batch is already about to take those
+// keys, and one for p.suspects unless a batch of suspects is under way. The caller holds Finder.mu.
 func (p *pending) dispatch() {
 	if p.f.closed {
 		return
@@ -149,8 +152,9 @@ func (p *pending) startBatch(from *line) {
 	p.f.work.Go(func() { p.send(from) })
 }
 
-// gather delays a new batch before it asks for a connection: a batch of suspects may have to pause, and any other batch
-// may linger. It returns the brokers that the batch's first key has already tried, which the batch should avoid.
+// gather may delay a new batch before it asks for a connection. A batch of suspects pauses after repeated failures, and
+// any other batch waits briefly for more keys if the Finder is busy. gather returns the brokers that the first queued
+// key has already tried, which the batch should avoid.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
@@ -183,7 +187,8 @@ func (p *pending) shouldLinger() bool {
 	return busy && hasRoom
 }
 
-// activeBatches returns the number of batches that are not hedged. The broker of a hedged batch may never respond.
+// activeBatches returns the number of batches that are likely to finish soon. It leaves out the hedged batches, whose
+// broker is late and may never respond.
 func (p *pending) activeBatches() int { return p.batches - p.hedged }
 
 func (p *pending) endLinger() {
@@ -207,11 +212,11 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	return min(p.f.cfg.PipelineWindow, max(minKeys, evenShare))
 }
 
-// keysToSpread returns the number of keys that capacity divides among the connections. The caller holds Finder.mu.
+// keysToSpread returns how many keys [pending.capacity] divides among the connections. The caller holds Finder.mu.
 //
-// If only the queued keys count, each batch is smaller than the one before, and the last keys go to whichever
-// connection is free first. That keeps them away from a slow broker, but it costs extra round trips. So the keys in
-// flight count too, unless this connection's broker is slower than the others, or a round trip costs next to nothing.
+// Normally that is the queued keys plus the keys in flight, which gives batches of equal size and few round trips. It is
+// only the queued keys if this broker is slower than the others, or if round trips are very fast. Each batch is then
+// smaller than the one before, and the last keys go to whichever connection is free first, so a slow broker gets fewer.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 	if lease.Latency() < fastLink || lease.IsSlower() {

@@ -16,7 +16,8 @@ import (
 type lookupExchange struct {
 	lease   *pool.Lease
 	keyType kafkawire.KeyType
-	// received gets the results of each response as soon as it is decoded, because the next one may take long.
+	// received is called with the results of each response as soon as it is decoded, so that they don't have to wait for
+	// a later response.
 	received func([]Result)
 
 	requests  []kafkawire.Request
@@ -56,8 +57,8 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	}
 
 	results := make([]Result, len(keys))
-	// misplaced maps each key whose row is not at the expected position to the key's index. Indexing the rows instead
-	// would let a broker decide how much memory the map takes.
+	// misplaced maps each key whose row is out of order or missing to its position in keys. It is built from our keys,
+	// not from the broker's rows, so an oversized response can't make it grow.
 	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {
@@ -113,8 +114,9 @@ func brokerText(s string) string {
 	return fmt.Sprintf("the broker says %q", pool.Excerpt(s))
 }
 
-// oneKeyMayHaveFailedAll reports whether all results have an error that Kafka returns for a whole request if one key is
-// bad. That is INVALID_REQUEST, or UNKNOWN_SERVER_ERROR for a malformed share partition on Kafka 4.0.0.
+// oneKeyMayHaveFailedAll reports whether a single bad key may have made the broker fail all keys of a request. The sign
+// is that all keys got INVALID_REQUEST, or that all got UNKNOWN_SERVER_ERROR, which Kafka 4.0.0 returns for a malformed
+// share partition.
 func oneKeyMayHaveFailedAll(results []Result) bool {
 	if len(results) < 2 {
 		return false

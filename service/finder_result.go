@@ -65,7 +65,8 @@ func kafkaFailure(code kafkawire.ErrorCode) *LookupError {
 	return &LookupError{Contract: ContractOfCode(code)}
 }
 
-// timeoutFailure returns DEADLINE_EXCEEDED. If err names a quota, the quota replaces the detail and the general advice.
+// timeoutFailure returns a DEADLINE_EXCEEDED error. If err says that a Kafka quota is throttling coordsvc, the error
+// describes that quota and what to do about it, instead of the given detail and the general advice.
 func timeoutFailure(err error, detail string) *LookupError {
 	e := failure(ReasonDeadlineExceeded, detail)
 	if quota, ok := errors.AsType[*pool.QuotaError](err); ok {

@@ -23,10 +23,10 @@ import (
 //	UNKNOWN_SERVER_ERROR, and there are other brokers   retry once
 //	any other, such as GROUP_AUTHORIZATION_FAILED       deliver it
 //
-// A retry goes to another broker if there is one. The first retry is immediate if
-// another broker or a new connection may help. Later retries wait 0.1 to 1 s.
+// A retry goes to another broker if there is one. The first retry is immediate if another broker or a new connection may
+// help. Later retries wait 0.1 to 1 s, except for suspects, which have their own pauses (finder_isolate.go).
 
-// A decision is what happens to a key.
+// A decision says whether a key's result is delivered or the key is retried.
 type decision uint8
 
 const (
@@ -46,7 +46,7 @@ type attempt struct {
 	failed    int  // how many brokers have given a protocol, TLS or SASL error for the key, including this attempt
 }
 
-// decide implements the table above.
+// decide returns whether to deliver a key's result or to retry the key. The table at the top of this file has the rules.
 func decide(e *LookupError, a attempt) decision {
 	switch {
 	case e == nil, e.Reason == ReasonShuttingDown, e.Reason == ReasonInternal:
@@ -82,8 +82,8 @@ func brokerFailed(e *LookupError) bool {
 	return e.Reason == ReasonNotAKafkaBroker || e.Reason == ReasonTLSFailed || e.Reason == ReasonSASLFailed
 }
 
-// maxRechecks returns how many times to ask again after a final error, in case the broker or the connection caused the
-// error instead of the key.
+// maxRechecks returns how many times to ask again after an error that is not retriable. A few such errors may come from
+// the broker or the connection and not from the key, so another attempt may still succeed.
 func maxRechecks(e *LookupError, brokers int) int {
 	unknownError := e.Kafka && e.Code == kafkawire.ErrUnknownServerError
 	switch {
@@ -112,8 +112,8 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	return next
 }
 
-// again returns a copy of the lookup for another batch, with the calls that are still waiting. The copy avoids the
-// broker at addr, and also the brokers that were tried before it, as long as that leaves a broker to ask.
+// again returns a copy of the lookup for another batch, with the calls that are still waiting. It adds addr to the
+// brokers that the copy avoids. If that would exclude all known brokers, the copy avoids only addr.
 func (l *lookup) again(addr string, brokers int) *lookup {
 	next := *l
 	next.slots = nil

@@ -19,8 +19,8 @@ type sample struct {
 // brokers that assign keys to partitions differently than coordsvc does.
 const maxChance = 1e-9
 
-// newSample chooses enough keys for the sample to be conclusive (see proves). It returns nil if that takes more than
-// half of the keys, or is not possible at all.
+// newSample chooses enough keys to confirm that the brokers assign keys to partitions as coordsvc does (see proves). It
+// returns nil if that takes more than half of the keys, or is not possible at all.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {
@@ -39,8 +39,9 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 	return nil
 }
 
-// choose takes up to perPartition distinct keys from each partition. It prefers keys that would be in different
-// partitions if the topic had twice as many. Such keys reveal a broker that is already using a higher partition count.
+// choose puts up to perPartition distinct keys of each partition into the sample. It prefers keys that would be in
+// different partitions if the topic had twice as many partitions. If partitions have just been added, such keys are
+// likely to get different coordinators, which shows that s.topic is out of date.
 func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
 	s.chosen = nil
@@ -62,10 +63,11 @@ func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	}
 }
 
-// proves reports whether these keys, if each has the expected coordinator, show that the brokers assign keys to
-// partitions as coordsvc does. With any other assignment, a key would get the expected broker only by chance, with a
-// probability equal to that broker's share of the partitions. So a broker that leads few partitions is strong evidence,
-// and a broker that leads all of them is none.
+// proves reports whether enough keys have their expected coordinator to rule out a coincidence, and so to show that the
+// brokers assign keys to partitions as coordsvc does. The argument confirmed holds the indexes of those keys.
+//
+// If the brokers used another assignment, a key could still get the expected broker by chance. The probability is the
+// fraction of the partitions that this broker leads. The product over all keys must not exceed maxChance.
 func (s *sample) proves(confirmed []int) bool {
 	led := map[int32]int{}
 	for i := range s.topic {

@@ -5,9 +5,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// doubtRefusals marks the denials near the end of a SASL session as doubtful, and retires the connection. Amazon MSK
-// with IAM denies every key once it considers the session expired, so only a retry on a new connection can show whether
-// the key itself is denied.
+// doubtRefusals handles authorization errors that arrive shortly before the SASL session expires. It marks them for a
+// retry, and makes the pool stop using the connection. Amazon MSK with IAM denies every key once it considers the
+// session expired, so only a new connection can show whether the key itself is denied.
 func doubtRefusals(lease *pool.Lease, results []Result) {
 	if !lease.SessionWaning() {
 		return

@@ -31,15 +31,15 @@ const (
 	ReasonInternal           Reason = "INTERNAL"
 )
 
-// Contract describes one reason: its Kafka error code, its gRPC and HTTP statuses, and its text for people. Together,
-// these rows form the error contract that clients can rely on.
+// Contract describes one reason why a lookup can fail: its Kafka error code, its gRPC and HTTP statuses, and its
+// message. Each Contract is one row of the error contract, the table of errors that clients can rely on.
 type Contract struct {
 	Reason Reason
 	// Kafka is true if the row stands for a Kafka error code, which is then in Code.
 	Kafka bool
 	Code  kafkawire.ErrorCode
-	// Retriable means that the same lookup may succeed later without any change. The Finder retries such an error
-	// itself until the caller's timeout.
+	// Retriable means that the same lookup may succeed later without any change. The Finder itself retries such an error
+	// until the caller's timeout, except for SHUTTING_DOWN.
 	Retriable bool
 	// GRPC and HTTP are the statuses of a GetCoordinator call that fails with this reason.
 	GRPC codes.Code
@@ -175,8 +175,8 @@ func meaning(code kafkawire.ErrorCode) string {
 	return ", which coordsvc does not know"
 }
 
-// contractOf returns the row for an error from the pool. If the error already names its cause and says what to do,
-// Happened and Do are empty, because the general texts would only distract.
+// contractOf returns the Contract for an error from the pool. If the error already names its cause and says what to do,
+// the fields Happened and Do are empty, because their general texts would only distract.
 func contractOf(e *pool.Error) Contract {
 	c := generalContractOf(e)
 	c.Do = pool.WithSettingNames(e, c.Do)
@@ -202,8 +202,8 @@ func generalContractOf(e *pool.Error) Contract {
 	return ContractOfReason(ReasonUnsupportedKeyType) // the common version is too old for this key type
 }
 
-// noCommonVersion returns the UNSUPPORTED_VERSION row for a server that has no FindCoordinator version in common with
-// coordsvc. The row has no Kafka code, because no broker has returned one.
+// noCommonVersion returns the Contract for a server that has no FindCoordinator version in common with coordsvc. Its
+// reason is UNSUPPORTED_VERSION, but it has no Kafka error code, because no broker has returned one.
 func noCommonVersion() Contract {
 	c := ContractOfCode(kafkawire.ErrUnsupportedVersion)
 	c.Kafka, c.Code = false, kafkawire.ErrNone

@@ -8,21 +8,22 @@ type (
 	clusterFilterKey struct{}
 )
 
-// WithKeyFilter returns a context for a caller who may see only some keys of the key type that it asks about. A
-// response then mentions a key that maySee rejects only if the request itself names that key.
+// WithKeyFilter returns a context for a caller who may see only the keys for which maySee returns true. Responses leave
+// out all other keys, unless the request itself names them. maySee applies to the key type of the request.
 func WithKeyFilter(ctx context.Context, maySee func(key string) bool) context.Context {
 	return context.WithValue(ctx, keyFilterKey{}, maySee)
 }
 
-// keyFilter returns nil if the caller may see every key.
+// keyFilter returns the function from [WithKeyFilter], or nil if the caller may see every key.
 func keyFilter(ctx context.Context) func(key string) bool {
 	maySee, _ := ctx.Value(keyFilterKey{}).(func(string) bool)
 	return maySee
 }
 
-// WithCallerID returns a context that identifies the caller. For a key that doesn't exist, explain suggests a similar
-// name, and calls with the same id may reuse each other's suggestions. Callers with different key filters therefore
-// need different ids. Without an id, each call that has a key filter lists all keys again to make its suggestions.
+// WithCallerID returns a context that identifies the caller. The id is used for caching: when a lookup with explain
+// finds that a key doesn't exist, it suggests a similar key, and calls with the same id share these suggestions. Callers
+// with different key filters must therefore have different ids. If a call has a key filter but no id, its suggestions
+// are not cached, so the next such call lists all keys again.
 func WithCallerID(ctx context.Context, id string) context.Context {
 	return context.WithValue(ctx, callerIDKey{}, id)
 }
@@ -38,7 +39,7 @@ func WithClusterFilter(ctx context.Context, maySee func(cluster string) bool) co
 	return context.WithValue(ctx, clusterFilterKey{}, maySee)
 }
 
-// clusterFilter returns nil if the caller may see every cluster.
+// clusterFilter returns the function from [WithClusterFilter], or nil if the caller may see every cluster.
 func clusterFilter(ctx context.Context) func(cluster string) bool {
 	maySee, _ := ctx.Value(clusterFilterKey{}).(func(string) bool)
 	return maySee

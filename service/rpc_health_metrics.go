@@ -57,7 +57,8 @@ const (
 	watchTimeout = 10 * time.Second
 )
 
-// WatchKeyPartitions reads the health of the cluster at an interval, until ctx ends. It lists no keys and creates no topic.
+// WatchKeyPartitions periodically reads the health of the cluster, for [CoordinatorService.KeyPartitions] and
+// [CoordinatorService.ClusterHealth], until ctx ends. It lists no keys and creates no topic.
 func (s *CoordinatorService) WatchKeyPartitions(ctx context.Context, interval time.Duration) {
 	watch := s.inspector.NewWatch(max(retryDeniedAfter, 10*interval))
 	for {
@@ -107,8 +108,9 @@ func (s *CoordinatorService) readHealth(ctx context.Context, watch *inspect.Watc
 	return w
 }
 
-// wouldShowOutage reports whether the view would reveal an outage of the controller quorum or ZooKeeper. With
-// ZooKeeper, that is so only if the topic configs were read, because no other request here needs ZooKeeper.
+// wouldShowOutage reports whether enough was read from Kafka to notice an outage of the controller quorum or ZooKeeper.
+// With KRaft, the quorum's voters must be known. With ZooKeeper, the topic configs must have been read, because none of
+// the other requests needs ZooKeeper.
 func wouldShowOutage(view *inspect.View) bool {
 	q := view.Quorum
 	if q != nil && q.ZooKeeper {

@@ -39,7 +39,8 @@ func IsLookup(req any) bool {
 	}
 }
 
-// IsList reports whether a request only lists or counts. Such calls are less urgent than verdicts and explanations.
+// IsList reports whether a request is for ListKeys or ListPartitions. Such calls are less urgent than OkToStop, IsWhole
+// and lookups with explain.
 func IsList(req any) bool {
 	switch req.(type) {
 	case *coordsvcv1.ListKeysRequest, *coordsvcv1.ListPartitionsRequest:
@@ -62,14 +63,14 @@ func PageSize(req *coordsvcv1.ListKeysRequest) int {
 	return int(min(max(cmp.Or(req.GetPageSize(), defaultPageSize), 1), maxPageSize))
 }
 
-// A Reserve reserves memory that stays in use after a call has returned. It returns a function that releases the
-// memory, or nil if not enough memory is free.
+// A Reserve reserves memory for data that stays in use after a call has returned. Its result is a function that releases
+// the memory, or nil if not enough memory is free.
 type Reserve func(bytes int64) (release func())
 
 type reserveKey struct{}
 
-// WithReserve returns a context in which ListKeys keeps a list for its later pages only if reserve grants the memory.
-// Without a Reserve, the service keeps up to 16 lists of any size.
+// WithReserve returns a context that limits the memory of the key lists that ListKeys keeps for later pages: a list is
+// kept only if reserve grants the memory. Without a Reserve, the service keeps up to 16 lists of any size.
 func WithReserve(ctx context.Context, reserve Reserve) context.Context {
 	return context.WithValue(ctx, reserveKey{}, reserve)
 }

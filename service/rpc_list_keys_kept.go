@@ -15,11 +15,13 @@ const (
 	maxKeptListings = 16
 )
 
-// keptListings keeps listings for the later pages of ListKeys (docs/adr/0001-no-cache.md).
+// keptListings keeps the key lists that ListKeys has read from Kafka, to serve their later pages
+// (docs/adr/0001-no-cache.md).
 //
-// A slot holds the newest listing of one selection (see keyQuery.selection), so that concurrent callers share its
-// memory. A slot's id is random, and gets into a page token only when that token's own call has asked Kafka. So a token
-// never leads to a listing that is older than its first page.
+// Each listing is in a slot. Callers that ask for the same key type, brokers and partitions (the same selection) share a
+// slot, which holds the newest of their listings. A page token names the slots that it may use, by their random ids.
+// ListKeys adds an id to a token only after it has read the keys from Kafka for that very token. So a later page never
+// comes from a listing that is older than the first page.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first
@@ -33,7 +35,8 @@ type listingSlot struct {
 	expiry    *time.Timer
 }
 
-// find returns the listing of the selection if it is in a slot with one of these ids, and nil otherwise.
+// find returns the kept listing for a selection (see keyQuery.selection), or nil. It looks only in the slots with the
+// given ids, which come from the page token.
 func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -45,9 +48,12 @@ func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	return nil
 }
 
-// keep stores the listing unless a newer one of the same selection is already there, and returns the id of the slot. It
-// drops the oldest listings to make room, and kept is false if there is still not enough memory. An incomplete listing
-// never replaces a complete one, because one caller's short timeout must not truncate the lists of other callers.
+// keep stores a listing for later pages, and returns the id of its slot. If a newer listing of the same selection is
+// already there, that one stays. keep drops the oldest listings to make room, and returns false if there is still not
+// enough memory.
+//
+// Complete and incomplete listings get separate slots, so that one caller's short timeout doesn't truncate the lists of
+// other callers.
 func (k *keptListings) keep(selection string, listing *inspect.Listing, reserve Reserve) (id uint64, kept bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -24,7 +24,8 @@ type errorWriter struct {
 	short     map[errorOrigin]string
 }
 
-// An errorOrigin holds all that a short message depends on, so keys with the same origin can share the message.
+// An errorOrigin is the reason of an error, and the broker that returned it. Keys with the same errorOrigin share one
+// shortened message.
 type errorOrigin struct {
 	reason     Reason
 	answeredBy string

@@ -20,9 +20,10 @@ type query struct {
 	readOnly bool
 	began    time.Time
 	deadline time.Time
-	// staleSource is the address of a cut-off broker that returned one of the final results, or "". It is stored
-	// instead of computed for the warning, because the pool may learn at any moment that a broker is cut off, and a
-	// lookup should get the warning only if asking again hasn't helped.
+	// staleSource is the address of a broker that returned one of the results although it is cut off from the
+	// controllers, or "". The response then gets a warning. It is set right after the lookup and not when the response
+	// is built, so that a broker that is found to be cut off in between causes no warning without a retry (see
+	// replaceIfStale).
 	staleSource string
 }
 
@@ -34,7 +35,7 @@ type lookupRequest interface {
 }
 
 // newQuery validates a request. field is the name of the request field that holds the keys. The error is a gRPC status
-// that lists every invalid field.
+// that lists the invalid fields.
 //
 // The Finder sends the keys of many callers in one request, so a key that Kafka can't accept must never reach the
 // Finder.

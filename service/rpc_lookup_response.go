@@ -4,7 +4,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// respond builds the response of every kind of lookup, with its warnings.
+// respond builds the response to a lookup from its results, and adds any warnings.
 func (s *CoordinatorService) respond(q *query, results []Result) *coordsvcv1.FindCoordinatorsResponse {
 	resp := resultsToProto(results, s.errorWriter(q))
 	resp.Warning = s.warning(q)

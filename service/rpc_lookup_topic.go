@@ -8,9 +8,10 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// guardInternalTopic deals with the one side effect of a lookup: if the internal topic for the key type doesn't exist
-// yet, the broker creates it. It returns nil if the lookup may go ahead. Otherwise it returns a failed result for each
-// key, and the caller must not send the lookup.
+// guardInternalTopic decides whether a lookup may be sent, given that it makes the broker create the key type's internal
+// topic if that doesn't exist yet. A read-only lookup must not cause this, and no lookup should wait on a creation that
+// hangs. It returns nil if the lookup may go ahead. Otherwise it returns a failed result for each key, and the caller
+// must not send the lookup.
 func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) ([]Result, error) {
 	switch {
 	case q.readOnly:
@@ -58,8 +59,8 @@ func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query
 	return s.refuse(q, hanging, nil), nil
 }
 
-// refuse returns a result with the error e for each key, except that a key in denied gets the error code with which
-// Kafka denied it. The keys count in the metrics as if the Finder had looked them up.
+// refuse fails all keys of a query with the error e. A key in the map denied gets its Kafka error code from that map
+// instead. The keys count in the metrics as if the Finder had looked them up.
 func (s *CoordinatorService) refuse(q *query, e *LookupError, denied map[string]kafkawire.ErrorCode) []Result {
 	results := make([]Result, len(q.keys))
 	for i, key := range q.keys {

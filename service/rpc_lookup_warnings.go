@@ -9,9 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// The warnings of lookups come from what the pool already knows, so they cost no request.
+// This file adds warnings to the responses of lookups. It uses only what the pool already knows, and sends no request.
 
-// warning returns a problem that puts all results in doubt, or nil.
+// warning returns the warning for the whole response, or nil. There is one if the bootstrap addresses lead to different
+// clusters, or if results come from a broker with stale metadata.
 func (s *CoordinatorService) warning(q *query) *string {
 	if mixed := s.inspector.Mixed(); mixed != nil {
 		return new(english.Capitalized(mixed.Error()))
@@ -23,7 +24,8 @@ func (s *CoordinatorService) warning(q *query) *string {
 	return nil
 }
 
-// cutOffSource returns the address of a broker that is cut off and has returned one of the results, or "".
+// cutOffSource returns the address of a broker that has returned one of the results although it is cut off from the
+// controllers, or "" if there is no such broker.
 func (s *CoordinatorService) cutOffSource(results []Result) string {
 	for _, addr := range s.cluster.CutOff() {
 		if slices.ContainsFunc(results, func(r Result) bool { return r.AnsweredBy == addr }) {

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// LimitResponses limits the total memory of the Kafka responses that lists, verdicts and explanations read. All the
-// given services share the limit. Call it before the first call arrives.
+// LimitResponses limits the total memory of the Kafka responses that are read for lists, health checks such as OkToStop,
+// and lookups with explain. All the given services share the limit. Call it before the first call arrives.
 func LimitResponses(bytes int64, services ...*CoordinatorService) {
 	memory := reads.NewMemory(bytes)
 	for _, s := range services {
@@ -28,9 +28,9 @@ func (s *CoordinatorService) readWithin(memory *reads.Memory) {
 	s.roster = inspect.NewRoster(s.cluster, memory)
 }
 
-// Call runs an RPC of s. Unless the RPC is a plain lookup, its requests to Kafka yield to lookups, and it fails if
-// their responses exceed the limit of [LimitResponses]. [Clusters] runs every RPC through Call, except ListBrokers and
-// ListClusters.
+// Call runs method, which is an RPC of s. A lookup without explain runs unchanged. For any other RPC, the requests to
+// Kafka get a lower priority than lookups, and the call fails if their responses exceed the limit of [LimitResponses].
+// [Clusters] runs every RPC through Call, except ListBrokers and ListClusters.
 func Call[Request, Response any](
 	ctx context.Context, s *CoordinatorService, req Request, method func(*CoordinatorService, context.Context, Request) (*Response, error),
 ) (resp *Response, err error) {
@@ -53,7 +53,8 @@ func Call[Request, Response any](
 	return resp, withLongestWait(err, waits.Of(ctx).Longest())
 }
 
-// withLongestWait adds what a call waited for the longest to its status, if the call has run out of time.
+// withLongestWait adds a call's longest wait to the message of a DEADLINE_EXCEEDED status, to show where the time went.
+// It returns any other error unchanged.
 func withLongestWait(err error, longest waits.Wait) error {
 	if status.Code(err) != codes.DeadlineExceeded || longest.Took == 0 {
 		return err

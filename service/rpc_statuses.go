@@ -65,8 +65,8 @@ func keyFailure(r *Result, message string) error {
 	return errorStatus(r.Err, message, map[string]string{"answered_by": r.AnsweredBy})
 }
 
-// wholeFailure returns the status of a FindCoordinators call if no broker has answered for any of its keys, and nil
-// otherwise.
+// wholeFailure returns a gRPC status if a FindCoordinators call should fail as a whole, and nil otherwise. The call
+// fails if no broker has answered for any key, and every key's error is in wholeReasons.
 func wholeFailure(results []Result) error {
 	worst := results[0].Err
 	for i := range results {
