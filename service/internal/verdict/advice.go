@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A choice is advice with two options: remove a risk with the remedy, or accept it by adding the flags. flags is empty if
-// the risk should not be accepted, for example because stopping fewer nodes avoids it.
+// A choice is advice with two options: remove a risk by following remedy, or accept it by adding flags to the command.
+// flags is empty if the risk should not be accepted, for example because stopping fewer nodes avoids it.
 type choice struct{ cause, remedy, flags string }
 
 var (
@@ -39,8 +39,9 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the steps of r's advice. If several reasons have the same remedy, it combines their flags, so that
-// the remedy appears only once. It offers no flags if any reason says that too many nodes would stop.
+// stepsAmong returns the steps of r's advice, adjusted to the other reasons in the same report. Reasons with the same
+// remedy get one identical step that has all their --ignore flags, so the remedy is printed only once. If any reason
+// advises stopping fewer nodes, no flags are offered.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
@@ -66,7 +67,8 @@ func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 	return s.reasonFor(&t, failing.String()+" "+predicate, filter(failing, Partition.lacksListener).brokers(func(p Partition) []int32 { return p.ToStart() }))
 }
 
-// topicFailure is like failure, but takes the partitions from a tally.
+// topicFailure returns the reason for the failing partitions that t has counted, or nil if there are none. predicate is
+// the end of the message, such as "would go offline".
 func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	if t.partitions == 0 {
 		return nil
@@ -74,8 +76,8 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	return s.reasonFor(t, t.String()+" "+predicate, distinct(t.noListener))
 }
 
-// reasonFor returns a reason with the message, and with the advice that suits the partitions of a tally. leaders are the
-// brokers that would have to lead these partitions, but lack the listener that coordsvc uses.
+// reasonFor returns a reason with the given message, and picks the advice that suits the partitions counted in t. leaders
+// are the brokers that would have to lead these partitions, but lack the listener that coordsvc uses.
 func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 	switch {
 	case t.obstacle == tooFewReplicas && s.whole: // writes already fail, and more replicas may need new brokers
@@ -95,7 +97,8 @@ func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 	}
 }
 
-// choice returns the advice for a tally that has an obstacle.
+// choice returns the advice for partitions that waiting won't make safe. It addresses t.obstacle, such as a replication
+// factor that is too low.
 func (t *tally) choice() choice {
 	if t.obstacle == tooManyStop {
 		return stopFewerBrokers
@@ -129,7 +132,7 @@ func isInvalidName(topic string) bool {
 	return CheckPattern(topic) != nil || strings.ContainsAny(topic, "*?")
 }
 
-// waitForReplicas returns a reason that goes away once all replicas are running and in sync.
+// waitForReplicas returns a reason whose advice is to wait until the replicas are running and in sync.
 func (s *Stop) waitForReplicas(message string) *Reason {
 	r := &Reason{Message: message, Brokers: distinct(slices.Concat(s.lagging, s.down)), WaitingHelps: true}
 	r.cause = "an election or a reassignment has not finished"
@@ -155,7 +158,8 @@ func (s *Stop) waitForReplicas(message string) *Reason {
 	return r
 }
 
-// blameDown makes the given brokers, which are down, the cause of the reason. It does nothing if nodes is nil.
+// blameDown changes r's cause to say that the given brokers are down, and r's action to bringing them back. It does
+// nothing if nodes is nil.
 func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	if nodes == nil {
 		return
@@ -168,7 +172,8 @@ func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	}
 }
 
-// blameCutOff makes the given brokers, which are cut off, the cause of the reason. It does nothing if nodes is nil.
+// blameCutOff changes r's cause to say that the given brokers are cut off from the controllers. It sets r's action to
+// match, unless s.outage already has that advice. It does nothing if nodes is nil.
 func (s *Stop) blameCutOff(r *Reason, nodes []int32) {
 	if nodes == nil {
 		return

@@ -15,15 +15,16 @@ type damage struct {
 	failures // of user topics
 
 	noListener, lagging tally
-	// These partitions of internal topics and of user topics are stuck on a failed broker. Metadata doesn't show that
-	// yet, and never will while the controller quorum is down.
+	// internal and user count the partitions of internal topics and of user topics whose leader or in-sync follower has
+	// failed. Metadata doesn't show that failure yet, and won't while the controller quorum is down.
 	internal, user stuckPartitions
 	// coordinators holds the failures of each internal topic, by key type.
 	coordinators [kafkawire.KeyTypeShare + 1]failures
 }
 
-// failures counts the partitions that, according to Metadata, have no leader (onlyReplica and leaderless) or too few
-// in-sync replicas for a write (refusing).
+// failures counts the partitions that Metadata shows as failing. onlyReplica counts those whose single replica is
+// offline, and leaderless counts the others without a leader. refusing counts those with too few in-sync replicas for a
+// write.
 type failures struct {
 	onlyReplica, leaderless, refusing tally
 }
@@ -47,8 +48,8 @@ func (d *damage) fails() bool {
 	return d.hasLeaderless() || slices.ContainsFunc(failing, func(t tally) bool { return t.partitions > 0 })
 }
 
-// IsOutage reports whether a partition is known to fail, or the quorum is known to be lost. What the --ignore flags have
-// excluded doesn't count.
+// IsOutage reports whether a partition is known to be failing, or the controller quorum or ZooKeeper is known to be down.
+// Failures that an --ignore flag has excluded don't count.
 func (r *Report) IsOutage() bool {
 	if r.Verdict == Safe || r.facts.Mixed != nil {
 		return false
@@ -63,7 +64,8 @@ type stuckPartitions struct {
 	byLeader, byFollower tally
 }
 
-// noteStuck counts a partition if it is stuck on a failed leader or follower, and reports whether it did.
+// noteStuck records a partition in s.damage if it is blocked by a failed leader or in-sync follower that Kafka still
+// lists. It reports whether it recorded the partition.
 func (s *Stop) noteStuck(topic string, p *placement) bool {
 	if p.leaderless() || !slices.ContainsFunc(p.InSync, s.failingBrokers.Has) {
 		return false
@@ -83,7 +85,8 @@ func (s *Stop) noteStuck(topic string, p *placement) bool {
 	return true
 }
 
-// noteDamage counts a partition whose effect is Lagging or AlreadyFailing.
+// noteDamage records a partition that is already under-replicated or failing in s.damage, under the symptom that its
+// clients see.
 func (s *Stop) noteDamage(topic string, p *placement) {
 	inSync := 0
 	for _, node := range p.InSync {
@@ -118,7 +121,8 @@ func (s *Stop) noteDamage(topic string, p *placement) {
 	}
 }
 
-// damageClauses returns one clause for each kind of damage, worst first.
+// damageClauses describes the partitions that are already failing or under-replicated. It returns one clause for each
+// kind of problem, worst first.
 func (s *Stop) damageClauses() (list []string) {
 	d := s.damage
 	when := " already "
@@ -178,7 +182,8 @@ var coordinatorWords = map[kafkawire.KeyType]struct{ users, withoutLeader, witho
 	kafkawire.KeyTypeShare:       {"share partitions", "their consumers are stalled", "can't store acknowledgments"},
 }
 
-// coordinatorClauses describes the failures of an internal topic by what its users notice.
+// coordinatorClauses describes the failing partitions of an internal topic in terms of their clients, such as groups that
+// can't commit. The argument when is " already " or " ", and goes before the verb.
 func (f *failures) coordinatorClauses(topic *inspect.Topic, when string) (list []string) {
 	words := coordinatorWords[topic.KeyType]
 	subject := func(count int) string {

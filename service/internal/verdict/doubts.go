@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A doubt is a gap (a fact that coordsvc could not check) that could change the verdict, such as a hidden topic or an
-// unreadable quorum. If a doubt doesn't make the verdict Unknown, the verdict's message mentions it as not checked.
+// A doubt is a fact that coordsvc could not check and that could change the verdict, such as a hidden topic or an
+// unreadable quorum. A doubt either makes the verdict Unknown, or is mentioned in the verdict's message as not checked.
 type doubt struct {
 	inspect.Gap
 
@@ -35,9 +35,9 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether the verdict needs topic configs that coordsvc could not read for the given cause. Stopping
-// a broker always depends on them. The health of a cluster rarely does, so is-whole tolerates a missing permission or a
-// lack of time.
+// needsConfigs reports whether it matters to the verdict that topic configs could not be read. The argument why is the
+// cause of that failure. It always matters for stopping a broker. It rarely matters for the cluster's health, so is-whole
+// tolerates a missing permission or a lack of time.
 func (s *Stop) needsConfigs(why inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil
@@ -46,8 +46,8 @@ func (s *Stop) needsConfigs(why inspect.Cause) bool {
 	return why.Failed && !why.OutOfTime() && !why.ZooKeeper && s.facts.HealthNeedsConfigs()
 }
 
-// unreadDoubts returns doubts for the facts that individual brokers did not return. Brokers share a doubt if both the
-// fact and the cause are the same.
+// unreadDoubts returns a [doubt] for each needed fact that a broker did not return. If several brokers failed to return
+// the same fact for the same cause, one doubt names all of them.
 func (s *Stop) unreadDoubts() (doubts []doubt) {
 	for _, gap := range filter(s.facts.Unread, s.needsFact) {
 		n := slices.IndexFunc(doubts, func(d doubt) bool { return d.Fact == gap.Fact && d.Cause == gap.Cause })
@@ -66,9 +66,9 @@ func (s *Stop) unreadDoubts() (doubts []doubt) {
 	return doubts
 }
 
-// needsFact reports whether a gap in [inspect.Facts.Unread] makes the verdict Unknown. A broker that doesn't respond at
-// all is left to the rule brokerSilent, and a slow broker doesn't count if it shares no partition with the stopping
-// brokers.
+// needsFact reports whether the verdict must be Unknown because one broker did not return a fact. gap is from
+// [inspect.Facts.Unread]. The result is false if the broker doesn't respond at all, because the rule brokerSilent reports
+// that. It is also false if the broker was merely slow, and the stop doesn't depend on it.
 func (s *Stop) needsFact(gap inspect.Gap) bool {
 	node := gap.Brokers[0]
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)
@@ -93,7 +93,8 @@ func (s *Stop) concernedBrokers() []int32 {
 	return s.Brokers
 }
 
-// hiddenTopics returns the topics on the concerned brokers that ACLs hide from coordsvc.
+// hiddenTopics returns the topics that ACLs hide from coordsvc, and that are on a stopping broker (for is-whole, on any
+// broker).
 func (s *Stop) hiddenTopics() (topics []string) {
 	for _, node := range s.concernedBrokers() {
 		topics = append(topics, s.facts.Visibility[node].Hidden...)
@@ -101,8 +102,8 @@ func (s *Stop) hiddenTopics() (topics []string) {
 	return distinct(topics)
 }
 
-// topicDoubts returns the doubts about user topics and their configs. A failed request makes the verdict Unknown, whereas
-// a missing permission does so only with --strict.
+// topicDoubts returns what coordsvc could not check about user topics and their configs. In general, a failed request
+// makes the verdict Unknown, whereas a missing permission does so only with --strict.
 func (s *Stop) topicDoubts() (doubts []doubt) {
 	add := func(kind inspect.GapKind, fact string, cause inspect.Cause, decides bool) {
 		cause = cause.For(s.IAM)
@@ -128,7 +129,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	switch {
 	case noList && !s.Ignored.everyTopic:
 		add(inspect.GapTopics, "the user topics", s.facts.TopicsNotSeen, true)
-	case noList && !s.ignored[remoteLogMetadata]: // most clusters don't have this topic, so the doubt decides only with --strict
+	case noList && !s.ignored[remoteLogMetadata]: // most clusters don't have this topic, so the verdict is Unknown only with --strict
 		add(inspect.GapTopics, "whether topic "+remoteLogMetadata+" exists", s.facts.TopicsNotSeen, s.Strict)
 	case slices.Equal(hidden, []string{remoteLogMetadata}):
 		add(inspect.GapTopics, "topic "+remoteLogMetadata, inspect.DescribeTopics, s.Strict)
@@ -232,7 +233,7 @@ func notCheckedClause(gaps []inspect.Gap) string {
 	return "coordsvc could not check " + english.And(facts)
 }
 
-// gaps returns all facts that coordsvc could not check, whether or not they affect the verdict.
+// gaps returns the facts that coordsvc could not check, including those that don't affect the verdict.
 func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	gaps := slices.Clone(s.facts.Gaps)
 	for n := range gaps {
@@ -264,7 +265,7 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 		})
 	}
 
-	if s.whole || s.Brokers == nil { // the remaining gaps are about moving keys, which only a broker's stop reports
+	if s.whole || s.Brokers == nil { // the remaining gaps are about coordinators that move, so they matter only if a broker stops
 		return gaps
 	}
 
@@ -279,9 +280,9 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	return gaps
 }
 
-// topicsWithGap returns the names of the internal topics that have a gap of the given kind and are not ignored, and
-// advice that explains the causes. It skips gaps that a ZooKeeper outage has caused, because the rule zooKeeperSilent
-// reports those.
+// topicsWithGap returns the internal topics for which coordsvc could not check the given kind of fact, and advice on what
+// to do. It skips ignored topics. It also skips failures that a ZooKeeper outage has caused, because the rule
+// zooKeeperSilent reports those.
 func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string, waitingHelps bool) {
 	var causes []string
 	waitingHelps = true

@@ -22,8 +22,8 @@ const (
 	effects // the number of effects
 )
 
-// A placement is a partition of any topic, together with the topic configs and the reassignment that its effect depends
-// on.
+// A placement holds what is needed to predict how a stop affects one partition of any topic: the partition's replicas,
+// the topic's configs, and any reassignment in progress.
 type placement struct {
 	partitions.Partition
 
@@ -32,7 +32,8 @@ type placement struct {
 	move      kafkawire.Reassignment // zero if the partition is not being reassigned
 }
 
-// leaderless reports whether Metadata names no leader. That includes a leader that lacks the listener that coordsvc uses.
+// leaderless reports whether Metadata names no leader. That is also the case if the partition has a leader that doesn't
+// advertise the listener that coordsvc uses.
 func (p placement) leaderless() bool { return p.Leader == kafkawire.NoNode }
 
 // reallyLeaderless reports whether the partition has no leader at all, as opposed to a leader that lacks coordsvc's
@@ -46,7 +47,8 @@ func (p placement) neverWorks() bool { return p.Hidden || len(p.Replicas) < p.ne
 // needed returns how many in-sync replicas the partition needs for a write.
 func (p placement) needed() int { return max(1, p.Required(p.minInSync)) }
 
-// effectOn returns the effect on a partition that the stop concerns. The first case that applies decides.
+// effectOn returns what the stop would do to the partition, or what is already wrong with it. The first case that applies
+// decides.
 func (s *Stop) effectOn(p *placement) Effect {
 	touched, left := s.removesInSync(p), 0
 	for _, node := range p.InSync {
@@ -90,9 +92,9 @@ func (s *Stop) removesInSync(p *placement) bool {
 	return slices.ContainsFunc(p.InSync, func(node int32) bool { return s.stops(node) && !slices.Contains(p.OnFailedDisk, node) })
 }
 
-// inSync reports whether a node's replica is really in sync. With ZooKeeper, a dead broker stays in the ISR for a moment,
-// so Metadata must also list the node as a broker. With KRaft, an in-sync replica that is missing from the broker list is
-// alive, and only lacks the listener that coordsvc uses.
+// inSync reports whether a node is in the partition's ISR and is alive. With ZooKeeper, a dead broker stays in the ISR
+// for a moment, so the node must also be in Metadata's broker list. KRaft needs no such check: an ISR member that is
+// missing from the list is alive, and only lacks the listener that coordsvc uses.
 func (s *Stop) inSync(p *placement, node int32) bool {
 	justDied := s.facts.Quorum.ZooKeeper && !s.runs(node)
 	return slices.Contains(p.InSync, node) && !justDied
@@ -107,8 +109,8 @@ func (s *Stop) behind(p *placement) []int32 {
 	return filter(p.Replicas, func(node int32) bool { return !s.inSync(p, node) && !slices.Contains(s.IgnoreBrokers, node) })
 }
 
-// awaited returns the replicas that must catch up before the stop. It leaves out a replica that a reassignment is still
-// copying, because the copy may take hours.
+// awaited returns the out-of-sync replicas that must catch up before the stop. It leaves out the stopping brokers. It
+// also leaves out replicas that a reassignment is still copying, because a copy may take hours.
 func (s *Stop) awaited(p *placement) []int32 {
 	return filter(s.behind(p), func(node int32) bool {
 		isCopying := slices.Contains(p.move.Adding, node) && !s.blocksMove(node)
@@ -116,8 +118,8 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether is-whole must wait for a broker to which a reassignment adds replicas, because the broker is
-// not running.
+// blocksMove reports whether the node holds up a reassignment because it is not running. The node must be a target of
+// that reassignment. Only is-whole cares, so the result is false for ok-to-stop.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
@@ -138,11 +140,12 @@ func (s *Stop) isGivenUp(p *placement) bool {
 	return left < len(p.Replicas) && left < p.needed()
 }
 
-// repairs reports whether the partition has a replica on a failed disk of a stopping broker. The stop is then part of the
-// repair, and can't make the partition worse.
+// repairs reports whether the partition has a replica on a failed disk of a stopping broker. Repairing the disk needs a
+// restart, so the partition's current failure must not block the stop.
 func (s *Stop) repairs(p *placement) bool { return slices.ContainsFunc(p.OnFailedDisk, s.stops) }
 
-// An obstacle is the reason why a stop would harm a partition even with all replicas in sync.
+// An obstacle is a lasting problem that makes a stop harm a partition even with all replicas in sync, such as a
+// replication factor of 1. Waiting doesn't remove it.
 type obstacle int
 
 // If partitions have different obstacles, the advice addresses the obstacle with the greatest value.

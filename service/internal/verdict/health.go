@@ -39,9 +39,9 @@ func (s *Stop) repairDisks(message string) *Reason {
 	}
 }
 
-// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It leaves out
-// stopping brokers, because the stop is part of their repair. It also leaves out ignored brokers, unless is-whole is
-// waiting for the partition to get a leader.
+// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It normally
+// leaves out ignored brokers, and also stopping brokers, because a disk repair needs a restart anyway. It leaves out none
+// if is-whole is waiting for the partition to get a leader.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk
@@ -71,7 +71,8 @@ func notServed(s *Stop) *Reason {
 	return r
 }
 
-// cutOff returns the brokers that are cut off and matter for the verdict.
+// cutOff returns the brokers that are cut off from the controllers and that the verdict depends on, except for stopping
+// brokers.
 func (s *Stop) cutOff() []int32 {
 	matters := partitions.NodesOf(s.involved, s.lagging, s.withoutLeader, s.expected)
 	return s.remaining(s.in(partitions.BrokerCutOff).Where(matters.Has))

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ignorableBrokers returns the brokers that are down, provided that --ignore-broker would remove every reason that they
-// cause. Otherwise it returns nil. To find out, it applies the rules again as if the flag were set.
+// ignorableBrokers returns the stopped brokers for which the advice can suggest --ignore-broker. It applies the rules
+// again as if the flag were set, and returns nil if any problem that these brokers cause would remain.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	var stopped partitions.Nodes
 	var caused []string
@@ -37,8 +37,8 @@ func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	return stopped
 }
 
-// goOnWithout returns the advice to proceed with --ignore-broker, or "" if that flag would not help. who is how the
-// sentence refers to the brokers, such as "broker 3" or "them".
+// goOnWithout returns the advice to proceed with --ignore-broker, or "" if that flag would not help. The argument who
+// names the brokers in the sentence, such as "broker 3" or "them".
 func (r *Report) goOnWithout(who string) string {
 	if r.ignorable == nil {
 		return ""
@@ -55,8 +55,8 @@ func (r *Report) goOnWithout(who string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), who, state)
 }
 
-// awaitsLeader reports whether is-whole must wait for a leaderless partition. --ignore-broker excuses such a partition
-// only if all of its replicas are on ignored brokers.
+// awaitsLeader reports whether p has no leader, and is-whole must report that as a problem. It need not if all replicas
+// of p are on brokers in --ignore-broker, and none of them works.
 func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
@@ -68,8 +68,8 @@ func (s *Stop) noteIndispensable(p *placement) {
 	}
 }
 
-// abandoned returns the ignored brokers, except for the indispensable ones. The advice never asks the operator to bring
-// an abandoned broker back.
+// abandoned returns the brokers that the operator has given up, so that the advice doesn't say to start them. These are
+// the brokers in --ignore-broker, except for those that some partition needs to get a leader.
 func (s *Stop) abandoned() partitions.Nodes {
 	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
 }

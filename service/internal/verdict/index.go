@@ -32,17 +32,17 @@ func (j *Judge) IndexByBroker() {
 	}
 }
 
-// resilientTopics adds up one broker's resilient topics, which are the topics that can lose any single broker without
-// harm. In a healthy cluster nearly all topics are resilient, so these totals save the rules from checking each partition
-// once per replica.
+// resilientTopics counts the resilient topics on one broker. A topic is resilient if it can lose any single broker
+// without harm. In a healthy cluster nearly all topics are, so a verdict uses these totals instead of checking their
+// partitions one by one.
 type resilientTopics struct {
 	topics, partitions int
 	last               *inspect.UserTopic
-	reliesOn           []bool // whether a stop of this broker relies on each broker of facts.Brokers
+	reliesOn           []bool // reliesOn[i] is true if facts.Brokers[i] must be working for this broker to stop
 }
 
-// addIfResilient adds a topic to j.resilient if all its partitions are resilient, and reports whether it did. The rules
-// must check any other topic partition by partition.
+// addIfResilient checks whether every partition of a topic can lose any single broker without harm. If so, it adds the
+// topic to the totals in j.resilient, and returns true. Otherwise the rules must check the topic partition by partition.
 func (j *Judge) addIfResilient(topic *inspect.UserTopic) bool {
 	if topic.MinInSync == 0 || j.ignored[topic.Name] {
 		return false
@@ -87,7 +87,8 @@ func (j *Judge) isResilient(p *partitions.Partition, minInSync int32) bool {
 	return hasSpare && p.Leader >= 0 && len(p.Offline) == 0
 }
 
-// count adds one partition. The caller must add the partitions of a topic consecutively.
+// count counts one partition of the topic. The caller must count the partitions of a topic consecutively. brokers is the
+// number of brokers in the cluster.
 func (s *resilientTopics) count(topic *inspect.UserTopic, brokers int) {
 	if s.reliesOn == nil {
 		s.reliesOn = make([]bool, brokers)
@@ -101,7 +102,8 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, brokers int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addResilientTopics adds the totals of the stopping broker's resilient topics, which concernedTopics leaves out.
+// addResilientTopics counts the topics that can safely lose the stopping broker as checked, using the totals from
+// [Judge.IndexByBroker]. If that index is used, concernedTopics doesn't yield these topics.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return
@@ -117,9 +119,9 @@ func (s *Stop) addResilientTopics() {
 	}
 }
 
-// concernedTopics yields the topics that have a replica on a stopping broker, or all topics for is-whole. With each topic
-// come the positions of at least those partitions that the stop concerns. That slice is valid only until the next
-// iteration.
+// concernedTopics yields the user topics to check: those with a replica on a stopping broker, or all of them for
+// is-whole. It skips the topics that addResilientTopics counts. Each topic comes with a slice of partitions to check,
+// which may include partitions on other brokers. The slice is valid only until the next iteration.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

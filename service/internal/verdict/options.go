@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Options are the parameters of ok-to-stop and is-whole, apart from the nodes. The API documents them at OkToStopRequest.
+// Options are the parameters of ok-to-stop and is-whole, apart from the nodes. OkToStopRequest in the API documents them.
 type Options struct {
 	// Cluster is the cluster's name in coordsvc's settings, or "" if it has no name.
 	Cluster       string
@@ -28,7 +28,7 @@ type Options struct {
 	MaySee func(topic string) bool
 }
 
-// A Judge gives verdicts on one set of facts.
+// A Judge decides whether nodes may stop, or whether the cluster is healthy, from one snapshot of the cluster's state.
 type Judge struct {
 	Options
 
@@ -43,8 +43,9 @@ type Judge struct {
 	resilient      []resilientTopics             // in the order of facts.Brokers; these topics are not in byBroker
 }
 
-// NewJudge returns a Judge. The facts must be complete for every broker that the Judge will be asked about. Matching
-// patterns against topics can take long, so NewJudge calls interrupted regularly, and gives up if that returns an error.
+// NewJudge returns a Judge. facts must have been completed by [inspect.Inspector.Complete] for every broker that the
+// Judge will be asked about. Matching patterns against topics can take long, so NewJudge regularly calls the function
+// interrupted, and gives up if that returns an error.
 func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (*Judge, error) {
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
 	j.failingBrokers = facts.Evidence.In(partitions.BrokerDown, partitions.BrokerSilent).Where(facts.Brokers.Has)
@@ -98,8 +99,8 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 		}
 	}
 
-	// Only a pattern that begins with __ can match Kafka's own topics, so that "*" doesn't accept an outage of consumer
-	// groups or of tiered storage by accident.
+	// Kafka's own topics are ignored only by a pattern that begins with __. Otherwise "*" would accidentally accept an
+	// outage of consumer groups or of tiered storage.
 	j.ignoreMatches(distinct(own), filter(j.IgnoreTopics, func(pattern string) bool { return strings.HasPrefix(pattern, "__") }))
 	for topics := range slices.Chunk(visible, maxMatcherNames) {
 		if err := interrupted(); err != nil {
@@ -113,11 +114,12 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 // everyTopic is the pattern for all user topics, even those that coordsvc cannot see.
 const everyTopic = "*"
 
-// remoteLogMetadata is the topic in which tiered storage tracks its segments. Kafka doesn't mark it as internal, and it
-// stores no keys, so the facts list it among the user topics.
+// remoteLogMetadata is the topic in which tiered storage tracks its segments. Kafka doesn't mark it as internal, and no
+// coordinator uses it, so [inspect.Facts] lists it among the user topics.
 const remoteLogMetadata = "__remote_log_metadata"
 
-// isKafkasOwn reports whether Kafka itself writes a topic. The prefix __ doesn't show that, because users may use it too.
+// isKafkasOwn reports whether Kafka itself writes a topic. Checking for the prefix __ would be wrong, because user topics
+// may have it too.
 func isKafkasOwn(topic string) bool { return inspect.IsInternal(topic) || topic == remoteLogMetadata }
 
 func (j *Judge) ignore(topic, pattern string) {

@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// An Outcome groups the partitions of internal topics that have the same fate and, if they move, the same next leader.
+// An Outcome is a group of partitions of internal topics on which the stop has the same result (Fate). Partitions that
+// move are also grouped by their next leader.
 type Outcome struct {
 	Fate partitions.Fate
 	// NextLeader is the broker that takes over, if the fate is Moves.

@@ -18,9 +18,10 @@ type Partition struct {
 	// NextLeader is the leader after the stop, or [kafkawire.NoNode].
 	NextLeader int32
 	Fate       partitions.Fate
-	// Keys is the number of groups or transactional ids in the partition. It is 0 if the stop changes nothing for them.
+	// Keys is the number of groups or transactional ids in the partition. They are not counted if Fate is Stays, so Keys
+	// is then 0.
 	Keys uint32
-	// Counted reports that Keys is complete.
+	// Counted reports that coordsvc has counted all keys of the partition. Otherwise Keys may be too low.
 	Counted bool
 }
 
@@ -37,7 +38,7 @@ func (list Partitions) WithFate(fates ...partitions.Fate) Partitions {
 	return filter(list, func(p Partition) bool { return slices.Contains(fates, p.Fate) })
 }
 
-// hasLeaderless reports whether any partition in the list has no leader at all.
+// hasLeaderless reports whether any partition in the list has no leader.
 func (list Partitions) hasLeaderless() bool {
 	return slices.ContainsFunc(list, func(p Partition) bool { return p.reallyLeaderless() })
 }
@@ -52,7 +53,8 @@ func (list Partitions) Keys(t kafkawire.KeyType) (n uint32) {
 	return n
 }
 
-// NotCounted returns the key types that were not counted completely, so that Keys may be too low for them.
+// NotCounted returns the key types for which coordsvc could not count all keys. [Partitions.Keys] may be too low for
+// these types.
 func (list Partitions) NotCounted() (types []kafkawire.KeyType) {
 	for _, p := range list {
 		if !p.Counted && inspect.Listable(p.Topic.KeyType) {

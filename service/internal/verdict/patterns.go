@@ -23,7 +23,7 @@ func CheckPattern(pattern string) error {
 		keytext.Quote(keytext.Shorten(pattern, shownBytes)))
 }
 
-// A nameSet is a set of a matcher's names. Bit n stands for the name at index n.
+// A nameSet is a bit set over the topic names that were passed to newMatcher. Bit n stands for the name at index n.
 type nameSet uint64
 
 const maxMatcherNames = 64
@@ -103,8 +103,8 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	return found
 }
 
-// stretch handles a star in the pattern. A star can stand for any number of characters, so a name that is in matching[n]
-// is added to all later elements.
+// stretch updates matching (see matcher.matching) for a star in the pattern. A star can stand for any number of
+// characters, so each name in matching[n] is also added to all later elements.
 func stretch(matching []nameSet) {
 	var earlier nameSet
 	for n, names := range matching {
@@ -113,7 +113,9 @@ func stretch(matching []nameSet) {
 	}
 }
 
-// narrow keeps the names that have the next character of the pattern. It reports whether any remain.
+// narrow updates matching (see matcher.matching) for a pattern character other than a star. It keeps a name in
+// matching[n] only if the name is also in having[n], which means that it has that character. It reports whether any name
+// remains.
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 	for n, names := range having[:len(matching)] {

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// LaggingVoters returns the voters that are down or behind their leader.
+// LaggingVoters returns the voters that are down or lag behind the quorum leader.
 func (j *Judge) LaggingVoters() []int32 {
 	q := j.facts.Quorum
 	return filter(q.Voters, func(node int32) bool {
@@ -33,8 +33,9 @@ func (s *Stop) votersLeft() int {
 	return len(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.Nodes).Without(s.LaggingVoters()))
 }
 
-// skipsQuorum reports whether --ignore-quorum applies. The flag accepts a quorum that is too small or that coordsvc can't
-// read. But while the quorum is down, no broker can take over from another.
+// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag accepts a quorum that is too small or
+// that coordsvc can't read. It has no effect on a verdict about brokers while the quorum is down, because Kafka then
+// can't move any leader.
 func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
 
 func (s *Stop) maySkipQuorum() bool {
@@ -43,8 +44,8 @@ func (s *Stop) maySkipQuorum() bool {
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority returns the reason that applies in spite of --ignore-quorum: the quorum's leader still responds, but has
-// lost its majority. It returns nil if that is not the case.
+// lostMajority checks for a problem that --ignore-quorum can't override: the quorum's leader still responds, but has lost
+// its majority. It returns the reason, or nil. Call it only if the flag is set.
 func (s *Stop) lostMajority() *Reason {
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
@@ -54,8 +55,8 @@ func (s *Stop) lostMajority() *Reason {
 	return r
 }
 
-// noMajority objects if fewer than a majority of the voters would be up to date during the stop. It does so even if no
-// voter stops, because Kafka can't move any leader without a majority.
+// noMajority returns a reason if fewer than a majority of the voters would be up to date during the stop. It does so even
+// if no voter stops, because Kafka can't move any leader without a majority.
 func noMajority(s *Stop) *Reason {
 	if s.IgnoreQuorum {
 		return s.lostMajority()
@@ -91,13 +92,13 @@ func noMajority(s *Stop) *Reason {
 	}
 }
 
-// awaitedVoters returns the lagging voters that may catch up and do not stop.
+// awaitedVoters returns the lagging voters that are worth waiting for, because they are neither stopping nor ignored.
 func (s *Stop) awaitedVoters() []int32 {
 	return filter(s.remaining(s.LaggingVoters()), func(node int32) bool { return !slices.Contains(s.IgnoreBrokers, node) })
 }
 
-// waitForVoters returns a reason that goes away once the awaited voters have caught up. A voter that was reformatted
-// never will, so the reason then advises a repair.
+// waitForVoters returns a reason whose advice is to wait until the lagging voters have caught up. If one of them was
+// reformatted, it will never catch up, so the advice is to repair the quorum instead.
 func (s *Stop) waitForVoters(message string) *Reason {
 	nodes := s.awaitedVoters()
 	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })
@@ -144,8 +145,9 @@ func votersLagging(s *Stop) *Reason {
 	return r
 }
 
-// rackMayHaveVoter objects to stopping a rack while a voter is missing and the quorum can't afford to lose another. Kafka
-// doesn't report racks for controllers, so a controller could go down with the rack although the call doesn't name it.
+// rackMayHaveVoter returns a reason if the caller wants to stop a rack while a voter is missing and the quorum can't
+// afford to lose another. Kafka doesn't report racks for controllers, so a controller could go down with the rack
+// unnoticed.
 func rackMayHaveVoter(s *Stop) *Reason {
 	voters, lagging := s.facts.Quorum.Voters, s.LaggingVoters()
 	current := filter(s.remaining(voters), func(node int32) bool { return !slices.Contains(lagging, node) })

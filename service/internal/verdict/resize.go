@@ -9,8 +9,8 @@ import (
 )
 
 // resizes returns the results of checking the internal topics for a changed partition count, or nil if the verdict
-// doesn't depend on them. It includes ignored topics, because the operator has accepted only that such a topic fails for
-// a while, not that it loses its keys.
+// doesn't depend on them. It includes topics in --ignore-topic, because that flag accepts a temporary outage, but not the
+// loss of offsets or transaction state.
 func (s *Stop) resizes() []inspect.Resize {
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil
@@ -52,13 +52,14 @@ func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 	return gaps
 }
 
-// isDoubt reports whether the operator can close a gap from resizeGaps, by trying again or by granting an ACL. Other gaps
-// don't count as doubts, because they would appear in the message of every verdict.
+// isDoubt reports whether the verdict's message should mention a gap from resizeGaps. It should only if the operator can
+// fix the gap, by trying again or by granting an ACL. Any other gap is permanent, and would clutter every message.
 func isDoubt(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }
 
-// resizeDoubts returns the doubts about partition counts. Only a failed request makes the verdict Unknown.
+// resizeDoubts returns a [doubt] for each partition count that coordsvc could not check because of a failed request or a
+// missing ACL. Only a failed request makes the verdict Unknown.
 func (s *Stop) resizeDoubts() (doubts []doubt) {
 	for _, gap := range filter(s.resizeGaps(), isDoubt) {
 		doubts = append(doubts, doubt{gap, gap.Cause.Failed})

@@ -10,17 +10,19 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Summary presents a report in the order in which an operator needs it. The API's message Summary documents the fields.
+// A Summary is the short form of a report: a headline, the harm, and what to do next. The protobuf message Summary in the
+// API documents the fields.
 type Summary struct {
 	Headline, Cause string
 	Effects         []string
 	Action          string
 	// IfLost and Repair say what to do as a last resort. IfLost is the condition, such as "If broker 3 is permanently
-	// lost", and Repair is the advice. Both are empty if no broker is down.
+	// lost", and Repair is the advice. Both are empty unless the verdict depends on a broker that has stopped.
 	IfLost, Repair string
 }
 
-// maxHeadline limits a headline that includes the cause, in bytes, so that an operator can read it at a glance.
+// maxHeadline is the maximum length in bytes of a headline that includes the cause. It keeps the headline readable at a
+// glance.
 const maxHeadline = 120
 
 // Summary condenses the report into a headline with the cause, a list of effects, and one action.
@@ -54,7 +56,7 @@ func (r *Report) Summary() Summary {
 		s = r.headline(", because ", lead.cause)
 	}
 
-	// A lost voter has done no harm yet, so its effects are listed after those on partitions.
+	// Losing a quorum voter doesn't hurt clients by itself, so list it after the harm to partitions.
 	isVoter := func(reason Reason) bool { return reason.Name == votersLaggingName }
 	others := filter(r.Reasons, func(reason Reason) bool { return !isVoter(reason) })
 	for _, reason := range slices.Concat(others, filter(r.Reasons, isVoter)) {
@@ -78,8 +80,8 @@ func (r *Report) Summary() Summary {
 	return s
 }
 
-// frozenHeadline returns the headline for a cluster that has lost its controller quorum or ZooKeeper. It names that loss
-// before the brokers that are down, because they can't start until it is repaired.
+// frozenHeadline returns the headline for a cluster whose controller quorum or ZooKeeper is down. The headline names that
+// outage first, because the brokers that are down can't start until it is over.
 func (r *Report) frozenHeadline(lead Reason) Summary {
 	frozen := r.facts.Evidence.FrozenClause()
 	both := r.headline(", because ", frozen+", and "+lead.cause)
@@ -92,8 +94,8 @@ func (r *Report) frozenHeadline(lead Reason) Summary {
 	return s
 }
 
-// goodSummary returns the summary of a Safe verdict. If the things that were not checked or were ignored don't fit into
-// the headline, each gets its own line.
+// goodSummary returns the summary of a Safe verdict. The verdict may have caveats, namely facts that were not checked or
+// were ignored. If these don't fit into the headline, they are listed in Effects.
 func (r *Report) goodSummary() Summary {
 	s := r.headline(r.separator(), r.Cause)
 	if s.Cause != "" || r.limits() == "" {
@@ -117,15 +119,15 @@ func (s *Summary) addNotChecked(gaps []inspect.Gap) {
 	}
 }
 
-// headline returns a summary that has only the answer and its cause. If both do not fit into one line, the cause
-// becomes the first effect.
+// headline returns a summary whose headline consists of the answer (see [Report.answer]), the separator and the cause. If
+// that would exceed maxHeadline, the cause goes into Effects instead.
 func (r *Report) headline(separator, cause string) Summary {
 	answer := r.answer(r.clusterName())
 	if cause == "" {
 		return Summary{Headline: answer + "."}
 	}
 	answers := []string{answer}
-	if r.Verdict != Safe && r.Cluster == "" { // nobody stops a broker on this answer, so the cluster id may give way to the cause
+	if r.Verdict != Safe && r.Cluster == "" { // only a Safe answer must name the cluster, so drop its id if the cause needs the room
 		answers = append(answers, r.answer(""))
 	}
 	for _, answer := range answers {
@@ -136,7 +138,7 @@ func (r *Report) headline(separator, cause string) Summary {
 	return Summary{Headline: answer + ".", Effects: []string{sentence(cause)}}
 }
 
-// answer returns the headline without its cause and its period.
+// answer returns the verdict in words, such as "It is safe to stop broker 3", without a cause or a period.
 func (r *Report) answer(cluster string) string {
 	knowsFault := slices.ContainsFunc(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if r.whole {
@@ -185,7 +187,7 @@ func (s *Summary) addEffects(clauses []string, except ...string) {
 	}
 }
 
-// lead returns the reason whose cause goes into the headline, which is the most urgent of the leading reasons.
+// lead returns the reason whose cause goes into the headline. It is the most urgent reason from [Report.leading].
 func (r *Report) lead() Reason {
 	return slices.MinFunc(r.leading(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
 }
@@ -198,7 +200,7 @@ const (
 // urgency returns a lower number for a reason that the operator must deal with earlier.
 func (r Reason) urgency() int {
 	switch {
-	case r.Name == partitionsChangedName: // any other action may restart a broker
+	case r.Name == partitionsChangedName: // this goes first, because any other action may restart a broker and lose offsets
 		return 0
 	case r.stopsTooMany(), r.toStart != nil:
 		return urgencyOfStart
@@ -209,7 +211,8 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the operator's next step. It never advises just waiting if waiting can't resolve all reasons.
+// action returns the operator's next step, which is normally the action of lead. If lead would go away by waiting but
+// another reason would not, it prefers the action of that other reason, unless brokers must be started first.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {

@@ -6,8 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// markGapsInSummary sets InSummary on the gaps that the summary's action deals with. The gaps of other reasons stay
-// unmarked, because the summary names their facts, but doesn't say what to do about them.
+// markGapsInSummary sets InSummary on each gap (a fact that coordsvc could not check) for which the summary already says
+// what to do. The summary has only one action, so only the reasons with that action can mark their gaps.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
 		if reason.covers == nil || reason.action != r.Summary().Action {

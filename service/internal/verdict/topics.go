@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	// maxListed is the most topics that a report lists, and maxNamed is the most that a sentence names.
+	// maxListed limits the number of topics in a report's lists, and maxNamed limits the number of names in one sentence.
 	maxListed = 20
 	maxNamed  = 3
 )
 
-// A TopicList counts topics, and keeps the first names that the caller may see.
+// A TopicList counts topics, and keeps up to maxListed of their names. It omits names that coordsvc's policy hides from
+// the caller.
 type TopicList struct {
 	Count int
 	Names []string
@@ -49,11 +50,11 @@ func (l TopicList) String() string {
 	return english.Form(l.Count, "topic ", "topics ") + english.Some(names, maxNamed, l.Count)
 }
 
-// A tally adds up the partitions with one effect.
+// A tally counts partitions that have the same kind of problem, and collects what the advice needs to know about them.
 type tally struct {
 	partitions   int
 	topics       TopicList
-	withObstacle TopicList // the topics that have an obstacle, so that waiting won't help
+	withObstacle TopicList // the topics that waiting won't help; see the type obstacle
 	obstacle     obstacle
 	awaited      []int32
 	noListener   []int32 // leaders, now or after the stop, that lack the listener that coordsvc uses
@@ -65,7 +66,7 @@ func (t *tally) String() string {
 	return english.Count(t.partitions, "partition") + " of " + t.topics.String()
 }
 
-// addTo counts a partition and its topic in a tally. Unlike count, it records nothing about replicas or obstacles.
+// addTo counts one partition of the topic in t. It only updates the counts and the topic names; see also [Stop.count].
 func (s *Stop) addTo(t *tally, topic string) {
 	t.partitions++
 	if topic != t.topics.last {
@@ -73,8 +74,8 @@ func (s *Stop) addTo(t *tally, topic string) {
 	}
 }
 
-// count adds a partition to a tally, with its awaited replicas, failed disks and obstacle. It reports whether waiting
-// would help the partition.
+// count counts a partition in t. It also records what keeps the partition from being safe: lagging replicas, a failed
+// disk, or a permanent [obstacle]. It reports whether waiting would help the partition.
 func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
 	s.addTo(t, topic)
 	t.awaited = union(t.awaited, s.awaited(p))
@@ -98,7 +99,8 @@ func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waiti
 type UserTopics struct {
 	// Checked and CheckedPartitions count the topics and partitions that have a replica on a stopping broker.
 	Checked, CheckedPartitions int
-	// Affected counts the topics with any effect, and AtRisk counts the topics that the stop would make fail.
+	// Affected counts the topics with an [Effect] other than NoEffect. AtRisk counts the topics that the stop would make
+	// fail.
 	Affected, AtRisk int
 	// Worst lists up to maxListed affected topics whose names the caller may see, worst first.
 	Worst []AffectedTopic
@@ -111,14 +113,15 @@ func (t *UserTopics) Total(e Effect) (topics, partitions int) {
 	return t.tallies[e].topics.Count, t.tallies[e].partitions
 }
 
-// An AffectedTopic describes the worst effect on one topic.
+// An AffectedTopic is a user topic that is in trouble, or that the stop would harm. Effect is the worst effect on any of
+// its partitions.
 type AffectedTopic struct {
 	Name   string
 	Effect Effect
 	// Partitions is the number of partitions that have this effect, and Example is the first such partition.
 	Partitions int
 	Example    partitions.Partition
-	// Needed is the number of in-sync replicas that Example needs, or 0 if it is not known.
+	// Needed is the number of in-sync replicas that the partition Example needs for a write, or 0 if it is not known.
 	Needed       int
 	WaitingHelps bool
 }

@@ -3,15 +3,14 @@
 //
 // The package uses these terms:
 //
-//   - A verdict is the answer to either question: safe, wait, unknown or not safe.
-//   - A rule is a function that checks the facts for one kind of problem.
-//   - A reason is the problem that a rule has found. The worst reason decides the verdict.
-//   - An effect is the harm that a stop would do to one partition, or that the partition already suffers. In a
-//     [Summary], the effects are the sentences that describe such harm.
-//   - An obstacle makes a stop harmful even with all replicas in sync, so waiting can't help. A single replica is an
-//     example.
-//   - A doubt is a gap (a fact that coordsvc could not check) that could change the verdict. It either makes the
-//     verdict unknown, or is listed as not checked.
+//   - A stop is the set of nodes that the operator wants to stop together.
+//   - A verdict is the answer: safe, wait, unknown or not safe.
+//   - A rule is a function that checks for one kind of problem.
+//   - A reason is a problem that a rule has found. The worst reason decides the verdict.
+//   - An effect is the harm to one partition, such as going offline.
+//   - An obstacle is a problem that waiting can't fix, such as a replication factor of 1.
+//   - A gap is a fact that coordsvc could not check.
+//   - A doubt is a gap that could change the verdict.
 //
 // Each file has one subject:
 //
@@ -46,13 +45,13 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Verdict says whether brokers may stop. A greater value is worse.
+// A Verdict says whether brokers may stop, or whether the cluster is healthy. A greater value is worse.
 type Verdict int
 
 const (
-	// Safe means that no rule objects.
+	// Safe means that no rule has found a problem.
 	Safe Verdict = iota + 1
-	// Wait means that nothing would fail, but the cluster has not settled.
+	// Wait means that the stop itself would break nothing, but the cluster has another problem, such as lagging replicas.
 	Wait
 	// Unknown means that coordsvc could not check a fact on which the verdict depends.
 	Unknown
@@ -62,7 +61,7 @@ const (
 
 // A Reason is the problem that one rule has found.
 type Reason struct {
-	// Name and Verdict are copied from the rule.
+	// Name and Verdict are copied from the rule that found the problem.
 	Name    string
 	Verdict Verdict
 
@@ -73,21 +72,22 @@ type Reason struct {
 	WaitingHelps bool
 
 	// isFault reports that the reason describes a real problem in Kafka, and not just a fact that coordsvc could not
-	// check. Only rules with the verdict Unknown need to set it, because complete sets it for all other rules.
+	// check. [Reason.complete] sets it for every verdict except Unknown, so only a rule with that verdict sets it itself.
 	isFault bool
-	// covers reports whether this reason's action fully explains a gap, so that the gap need not be shown next to the
-	// summary. It may be nil.
+	// covers reports whether this reason's action already tells the operator what to do about a gap (a fact that coordsvc
+	// could not check). Such a gap need not be shown separately. covers may be nil.
 	covers func(inspect.Gap) bool
 	choice choice // the parts of Advice, if it offers a choice
 
-	// outageFirst reports that the advice for the outage (Stop.outage) goes before the rule's own advice, which may be
-	// empty.
+	// outageFirst reports that Advice must begin with Stop.outage, the advice for bringing back failed nodes. The rule's
+	// own advice, if any, follows.
 	outageFirst bool
-	steps       []string // the rule's own advice, split up so that a step of several reasons appears only once
-	explained   []int32  // brokers that could not be checked, and for which the effects already say why
+	steps       []string // the rule's own advice, split into steps so that the report can drop duplicates
+	explained   []int32  // unchecked brokers for which the field effects already gives the cause
 
-	// The remaining fields are for the Summary. cause is a short clause, effects are clauses, and action is a single
-	// step. cause and effects default to Message, and action defaults to Advice.
+	// The remaining fields are used to build the [Summary]. cause is a short clause for the headline, and defaults to
+	// Message. effects are clauses that describe the harm, and default to Message too. action is the operator's next
+	// step, and defaults to Advice.
 	cause, action string
 	effects       []string
 	toStart       []int32 // the brokers that are down, if they are the cause
@@ -99,7 +99,7 @@ func (r *Reason) complete(from rule, s *Stop) {
 	r.Name, r.Verdict = from.name, from.verdict
 	r.isFault = r.isFault || r.Verdict != Unknown
 	r.action = cmp.Or(r.action, r.Advice)
-	if !r.stopsTooMany() { // otherwise the headline needs no cause, because it says "together"
+	if !r.stopsTooMany() { // if too many nodes would stop, the word "together" in the headline is cause enough
 		r.cause = cmp.Or(r.cause, r.Message)
 	}
 	if r.effects == nil {
@@ -121,13 +121,13 @@ type Report struct {
 	Verdict Verdict
 	// Reasons is sorted with the worst reason first. It is empty if the verdict is Safe.
 	Reasons []Reason
-	// Cause is the clause that follows the verdict in Message.
+	// Message is one sentence with the verdict and its cause. Cause is only the part of Message that gives the cause.
 	Message, Cause, Advice string
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists every fact that coordsvc could not check. NotChecked lists only the gaps that could change the verdict,
-	// but did not make it Unknown.
+	// Gaps lists the facts that coordsvc could not check. NotChecked lists only those gaps that could hide a problem, but
+	// did not make the verdict Unknown.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
@@ -144,8 +144,8 @@ func (j *Judge) Stop(nodes []int32) *Report {
 	return j.newStop(nodes, false).report(stopRules)
 }
 
-// Whole says whether the cluster is healthy. Its verdict is never NotSafe. The caller expects the given nodes to be
-// running. absentHosts are expected hosts that match no running node.
+// Whole reports on the cluster's health, for is-whole. Its verdict is never NotSafe. nodes are the nodes that the caller
+// expects to be running. absentHosts are hosts that the caller expects, but that match no running node.
 func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 	s := j.newStop(nil, true)
 	s.expected, s.absentHosts = distinct(nodes), absentHosts
@@ -157,7 +157,8 @@ func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 
 func (j *Judge) clusterName() string { return cmp.Or(j.Cluster, j.facts.ClusterID) }
 
-// report applies the rules. The worst reason decides the verdict.
+// report applies the rules, and builds the report from the problems that they find. The worst problem decides the
+// verdict.
 func (s *Stop) report(rules []rule) *Report {
 	r := &Report{Stop: s, Verdict: Safe, NotChecked: s.notChecked()}
 	for _, rule := range rules {
@@ -190,7 +191,7 @@ func (s *Stop) report(rules []rule) *Report {
 // check.
 func (r Reason) IsKnown() bool { return r.isFault }
 
-// decide derives the verdict, the cause and the advice from the reasons, which must be sorted.
+// decide sets the verdict, the cause and the advice from r.Reasons, which must be sorted with the worst reason first.
 func (r *Report) decide() {
 	r.Verdict = r.Reasons[0].Verdict
 	deciding := filter(r.Reasons, func(reason Reason) bool { return reason.Verdict == r.Verdict })
@@ -220,8 +221,9 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons from which the cause is taken. These are the worst of the known faults, because a known
-// fault tells the operator more than a fact that could not be checked. If no fault is known, it returns all reasons.
+// leading returns the reasons that the report gives as its cause. It prefers real problems in Kafka to facts that could
+// not be checked, because they tell the operator more. So it returns the real problems with the worst verdict, or all
+// reasons if there is no real problem.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {
@@ -241,7 +243,7 @@ func join(reasons []Reason, separator string, textOf func(Reason) string) string
 	return strings.Join(texts, separator)
 }
 
-// separator returns the text between the answer and its cause.
+// separator returns the text that goes between the answer, such as "It is safe to stop broker 3", and its cause.
 func (r *Report) separator() string {
 	switch {
 	case r.Verdict == Unknown:
@@ -255,7 +257,8 @@ func (r *Report) separator() string {
 	}
 }
 
-// limits returns a clause that says what a Safe verdict did not check or has ignored, or "" if it covers everything.
+// limits returns the caveats of a Safe verdict as a clause: what coordsvc could not check, and what the --ignore flags
+// have excluded. It returns "" if there are none.
 func (r *Report) limits() string {
 	var clauses []string
 	if r.NotChecked != nil {

@@ -46,14 +46,15 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 	return list
 }
 
-// withoutListener returns the brokers that work, although Metadata for coordsvc's listener omits them.
+// withoutListener returns the brokers that have in-sync replicas, but are missing from Metadata's broker list because
+// they don't advertise the listener that coordsvc uses.
 func (s *Stop) withoutListener() partitions.Nodes {
 	return s.in(partitions.BrokerNotChecked).Without(s.facts.Brokers)
 }
 
-// assumedControllers warns about nodes that the caller has named, and that coordsvc takes for controllers only because
-// they are observers of the quorum. A new broker is an observer too until it has registered, and nothing in the brokers'
-// responses tells the two apart.
+// assumedControllers warns if coordsvc treats a node from the caller's arguments as a controller only because the node is
+// an observer of the quorum. That may be wrong: a new broker is also an observer until it has registered, and Kafka's
+// responses don't tell the two apart.
 func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	named := partitions.NodesOf(s.expected).Without(s.IgnoreBrokers)
 	if verdict == Safe { // only a Safe verdict depends on the stopping nodes being controllers
@@ -69,7 +70,7 @@ func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	return list
 }
 
-// failuresElsewhere warns about coordinator partitions that are already failing, but have no replica on a stopping
+// failuresElsewhere warns about partitions of internal topics that are already failing, but have no replica on a stopping
 // broker.
 func (s *Stop) failuresElsewhere() (list []string) {
 	for t := range s.facts.Topics {
@@ -90,7 +91,7 @@ func (s *Stop) failuresElsewhere() (list []string) {
 	return list
 }
 
-// failureWords describes each health in which the keys of a partition don't work.
+// failureWords lists the health values of a failing partition, each with the words that failuresElsewhere uses for it.
 var failureWords = []struct {
 	health    partitions.Health
 	predicate string
