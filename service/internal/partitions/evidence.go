@@ -9,15 +9,15 @@ import (
 // Evidence is what one call has observed of the brokers and controllers. It is kept apart from Metadata, which can be out
 // of date. Its methods are safe for concurrent use.
 type Evidence struct {
-	// Current are the nodes that keep up with the controller quorum, and Behind are the nodes that don't. Nothing is
-	// known about a node that is in neither set.
+	// Current are the nodes that keep up with the controller quorum's metadata log, and Behind are the nodes that don't.
+	// For a node in neither set, coordsvc doesn't know.
 	Current, Behind Nodes
 	// Voters are the voters of the controller quorum. While the quorum is down, they are the voters that coordsvc saw
 	// last, or nil.
 	Voters Nodes
 	// Frozen reports that the controller quorum or ZooKeeper is down, so that no leader and no ISR can change.
 	Frozen bool
-	// ZooKeeperDown reports that ZooKeeper is the cause of Frozen.
+	// ZooKeeperDown reports that Frozen is set because ZooKeeper is down, rather than a KRaft quorum.
 	ZooKeeperDown bool
 
 	mu      sync.Mutex

@@ -7,13 +7,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// LostLeaders maps each running follower to the leaders of the partitions in which it is out of sync. If several
-// followers lag behind the same leader and no other, the fault is more likely with that leader than with all the
-// followers.
+// LostLeaders maps each running follower to the leaders that it has fallen behind. It helps to find the broker at fault:
+// if several followers lag behind the same leader and no other, that leader is the likely cause.
 type LostLeaders map[int32]Nodes
 
-// Add records the running followers that have left the ISR of a partition. It skips the replicas in adding, which a
-// reassignment is still copying, because they have never been in the ISR.
+// Add records the running followers that have left the ISR of a partition. The argument adding lists the replicas that a
+// reassignment is still copying. Add skips these, because they have never been in the ISR.
 func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	if p.Leader < 0 || len(p.InSync) == len(p.Replicas) {
 		return

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Health says whether the keys of a partition work right now. All commands and metrics take it from [Partition.Health].
-// The values match KeyPartition.health in the API, which documents them.
+// Health says whether the groups or other keys in a partition of an internal topic work right now. [Partition.Health]
+// computes it. The values match KeyPartition.health in the API, which documents them.
 type Health string
 
 // If several of these values apply to a partition, the first in this list is its health.
@@ -24,7 +24,7 @@ const (
 	Healthy         Health = "HEALTHY"
 )
 
-// A Response is what the leader of a partition said when coordsvc asked it for a key of the partition.
+// A Response is how the leader of a partition answered when coordsvc sent it a request about a key in that partition.
 type Response int
 
 // These are the possible responses.
@@ -66,8 +66,8 @@ func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health
 	}
 }
 
-// LacksLeader reports whether no broker serves the partition, because it has no leader or its leader is down or silent. A
-// leader counts as serving if it is only slow, or only lacks the listener that coordsvc uses.
+// LacksLeader reports whether the partition has no leader, or a leader that is down or not responding. It is false if the
+// leader is merely slow, or merely lacks the listener that coordsvc uses.
 func (p *Partition) LacksLeader(e *Evidence) bool {
 	if p.Leader == kafkawire.NoNode {
 		return !p.Hidden
@@ -76,15 +76,17 @@ func (p *Partition) LacksLeader(e *Evidence) bool {
 	return leader.Fails() && leader.Remedy != TryLonger
 }
 
-// SilentFollowers returns the in-sync followers that show no sign of life, neither to coordsvc nor to the quorum.
+// SilentFollowers returns the in-sync followers that don't respond to coordsvc, and are not known to keep up with the
+// controller quorum either.
 func (p *Partition) SilentFollowers(e *Evidence) Nodes {
 	return NodesOf(p.InSync).Where(func(node int32) bool {
 		return node != p.Leader && !slices.Contains(p.Offline, node) && e.Broker(node).Fails() && !e.Current.Has(node)
 	})
 }
 
-// Blocking returns the silent followers that block commits, because a commit waits for every in-sync replica. A silent
-// follower counts only if it also lags behind the controller quorum, or if the cluster is frozen.
+// Blocking returns the unresponsive in-sync followers that block commits, because a commit waits for every in-sync
+// replica. A follower from SilentFollowers counts only if it is known to lag behind the controller quorum, or if the
+// quorum or ZooKeeper is down.
 func (p *Partition) Blocking(e *Evidence) Nodes {
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }
@@ -112,7 +114,8 @@ func DiskAdvice(nodes []int32) string {
 		". If any partition is offline, don't wipe the disk, because it may hold that partition's only complete copy."
 }
 
-// NotServedProblem returns a clause about leaders that refuse the keys of the named partitions.
+// NotServedProblem returns a clause that says that the leaders are rejecting requests for some partitions. names is the
+// text that names those partitions.
 func NotServedProblem(leaders []int32, names string) string {
 	return english.Brokers(leaders) + english.Form(len(leaders), " is rejecting requests for ", " are rejecting requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
 }

@@ -8,24 +8,27 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// A Remedy is what the operator should do about a broker that is down or silent. Different failures can look the same to
-// coordsvc, so a remedy must be harmless in all of them.
+// A Remedy is what the operator should do about a broker that is down or not responding. Different failures can look the
+// same to coordsvc, so a remedy must be harmless whichever of them has happened.
 type Remedy int
 
-// The remedies for BrokerDown come first, and then those for BrokerSilent.
+// remedyTexts has the wording of these remedies, except for Start.
 const (
+	// These remedies are for a broker in the state BrokerDown.
 	Start Remedy = iota + 1
 	StartOrAwait
 	StartOrRestart
 	StartAwaitOrRestart
 	AwaitStart
+
+	// These remedies are for a broker in the state BrokerSilent.
 	TryLonger
 	CheckProcess
 	CheckHandlers
 )
 
-// remedyTexts holds the advice for each remedy, worded for one broker and for several. A text that begins with "If" comes
-// after a sentence such as "Start broker 3."
+// remedyTexts holds the advice for each remedy, worded for one broker and for several. The texts that begin with "If" are
+// printed after a sentence such as "Start broker 3."
 var remedyTexts = []struct {
 	remedy       Remedy
 	one, several string
@@ -63,8 +66,8 @@ type Outage struct {
 	evidence    *Evidence
 }
 
-// Outage returns the nodes that are failing. It leaves out the ignored nodes, unless they are silent, because the
-// operator knows that they are lost and should not be told to start them.
+// Outage returns the nodes that are failing. It leaves out the nodes in ignored, because the operator knows that they are
+// lost, and should not be told to start them. An ignored broker in the state BrokerSilent is still included.
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 	return Outage{
@@ -76,11 +79,11 @@ func (e *Evidence) Outage(ignored []int32) Outage {
 	}
 }
 
-// Advice returns the steps that end the outage, in the order in which they work, or "" if nothing fails. Every answer
-// takes its steps from here, so that all commands agree.
+// Advice returns the steps that end the outage, in the order in which to take them, or "" if nothing fails. The commands
+// share this text, so that their advice agrees.
 //
-// The quorum or ZooKeeper comes first, because a broker can't start without it. A restart comes last, because the
-// cluster may be unable to spare another node.
+// The quorum or ZooKeeper comes first, because a broker can't start without it. A restart comes last, because the cluster
+// may be unable to spare another node.
 func (o Outage) Advice() string {
 	switch {
 	case o.evidence.ZooKeeperDown:
@@ -100,7 +103,8 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether Advice also has the steps for the lost controllers and for the brokers that are cut off.
+// CoversAll reports whether the text from Advice also says what to do about controllers that are down, and about brokers
+// that are cut off from the controllers. Advice includes those steps only before it advises a restart.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. It begins with the controllers,
@@ -121,7 +125,8 @@ func (o Outage) adviceWithoutQuorum() string {
 	return sequence(first, "Once the quorum is back,", o.repairs(failing.Without(voters)))
 }
 
-// repairs returns the advice for the remedies of the given brokers. Starting a broker comes before restarting one.
+// repairs returns the sentences that tell the operator what to do about each of the given brokers. Starting a broker
+// comes before restarting one.
 func (o Outage) repairs(brokers Nodes) string {
 	var steps []string
 	if stopped := o.evidence.Stopped(brokers.Where(o.Down.Has)); stopped != nil {
@@ -148,8 +153,8 @@ func sequence(first, link, second string) string {
 	return first + " " + link + " " + strings.ToLower(second[:1]) + second[1:]
 }
 
-// Stopped returns the brokers in down, except for those that are starting. Advice to start or replace a broker makes
-// sense only for the stopped brokers.
+// Stopped takes brokers that are down, and returns those that are not already starting. Advice to start or replace a
+// broker makes sense only for these.
 func (e *Evidence) Stopped(down []int32) Nodes {
 	return NodesOf(down).Where(func(node int32) bool { return !e.Broker(node).IsStarting() })
 }
@@ -167,13 +172,13 @@ func (e *Evidence) DownClause(down []int32) string {
 	return strings.Join(clauses, ", and ")
 }
 
-// HasStarting reports whether one of the brokers is starting.
+// HasStarting reports whether one of the brokers is starting or shutting down. See [Broker.IsStarting].
 func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether all the given brokers keep up with the controller quorum. If other brokers don't list such a
-// broker, they probably haven't learned yet that it was unfenced.
+// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. If such a broker is
+// missing from Metadata, the other brokers probably just haven't learned yet that it was unfenced.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".
@@ -193,8 +198,8 @@ func (e *Evidence) CutOffAdvice(nodes []int32) string {
 	return "Check " + network
 }
 
-// FrozenClause returns a clause that says whether ZooKeeper or the controller quorum is down. Use it only if e.Frozen is
-// set.
+// FrozenClause returns a clause that names what is down, either ZooKeeper or the controller quorum. Use it only if
+// e.Frozen is set.
 func (e *Evidence) FrozenClause() string {
 	if e.ZooKeeperDown {
 		return "ZooKeeper is probably down"

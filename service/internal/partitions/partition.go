@@ -1,4 +1,4 @@
-// Package partitions knows the internal topics in which Kafka stores groups,
+// Package partitions models the internal topics in which Kafka stores groups,
 // transactional ids and share partitions. Every key lives in one partition of such
 // a topic, and the leader of this partition coordinates the key.
 //
@@ -9,7 +9,8 @@
 //   - The health of a partition says whether its keys work right now.
 //   - The fate of a partition is what would happen to it if certain brokers stopped.
 //   - A remedy is what the operator should do about a failing broker, such as starting or restarting it.
-//   - A broker fails if it is known to be down or silent. A silent broker doesn't respond, although Kafka lists it.
+//   - A silent broker doesn't respond, although Kafka still lists it.
+//   - A failing broker is known to be down or silent.
 //   - A cluster is frozen while its controller quorum or ZooKeeper is down, because no leader or ISR can change then.
 //   - The quorum hears a broker as long as the broker keeps up with the quorum's metadata log.
 package partitions
@@ -24,7 +25,7 @@ import (
 // A Partition is one partition of a topic, as a broker describes it.
 type Partition struct {
 	Index int32
-	// Leader is [kafkawire.NoNode] if no leader is visible.
+	// Leader is [kafkawire.NoNode] if Metadata names no leader.
 	Leader int32
 	// Hidden reports that the partition has a leader, but that Metadata doesn't name it, because the leader lacks the
 	// listener that coordsvc uses.
@@ -42,7 +43,7 @@ type Partition struct {
 	release Release
 }
 
-// A Release holds the differences between Kafka versions that matter for interpreting a partition.
+// A Release describes the behavior of the cluster's Kafka version, as far as it affects how to interpret a partition.
 type Release struct {
 	// Metadata is the API version of the Metadata response.
 	Metadata kafkawire.Version
@@ -83,8 +84,8 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
-		// Kafka 2.0 to 2.6 returns this code for a dead leader too. Those brokers support only Metadata versions below
-		// 10, so in these versions the leader counts as hidden only if an in-sync replica is online.
+		// This code means that the leader lacks our listener, but Kafka 2.0 to 2.6 also returns it for a dead leader.
+		// Those brokers use Metadata versions below 10, so there we trust the code only if an in-sync replica is online.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
@@ -127,13 +128,13 @@ const (
 	NoCoordinator
 )
 
-// IfStopped returns the leader of the partition and its fate after the given brokers
-// have stopped together. The leader is [kafkawire.NoNode] if there is none or if it is
-// not known. minInSync is the topic's min.insync.replicas, or 0 if it is not known.
+// IfStopped returns the leader of the partition and its fate after the given brokers have stopped together. The leader is
+// [kafkawire.NoNode] if there is none or if it is not known. minInSync is the topic's min.insync.replicas, or 0 if it is
+// not known.
 //
 // The result is exact for the state that Metadata shows, provided that the cluster has a controller and
-// [Partition.OrderUnknown] is false. It assumes that no unclean election happens. What coordsvc shows to users comes from
-// [Partition.IfStoppedNow], which is also right without a controller.
+// [Partition.OrderUnknown] is false. It assumes that no unclean election happens. If the cluster may have no controller,
+// use [Partition.IfStoppedNow].
 func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, fate Fate) {
 	if p.Leader == kafkawire.NoNode {
 		return kafkawire.NoNode, NoCoordinator
@@ -155,8 +156,8 @@ func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, 
 	return leader, fate
 }
 
-// IfStoppedNow is like IfStopped, but also handles a frozen cluster (see [Evidence.Frozen]), in which no leader moves and
-// no ISR shrinks.
+// IfStoppedNow is like IfStopped, but is also correct while the controller quorum or ZooKeeper is down (see
+// [Evidence.Frozen]). No leader moves and no ISR shrinks then.
 func (p *Partition) IfStoppedNow(stopping []int32, minInSync int32, e *Evidence) (leader int32, fate Fate) {
 	switch {
 	case !e.Frozen:
@@ -185,7 +186,7 @@ func (p *Partition) Lagging() []int32 { return without(p.Replicas, p.InSync) }
 
 // ToStart returns the brokers to start so that a leaderless partition gets a leader again. Normally these are the in-sync
 // replicas that are offline. From Kafka 4.1 on, the ISR is empty after its last replica has stopped. ToStart then returns
-// all offline replicas, although only some of them may have all records.
+// all offline replicas, although some of them may lack records. If no replica is offline, it returns all replicas.
 func (p *Partition) ToStart() []int32 {
 	if offline := both(p.InSync, p.Offline); len(offline) > 0 {
 		return offline

@@ -8,13 +8,14 @@ const (
 	quorumPage  = repairs + "#restore-the-quorum-first"
 	replacePage = repairs + "#replace-a-permanently-lost-broker"
 	diskPage    = repairs + "#if-the-disk-is-dead"
-	// ResizePage describes the repair after partitions were added to an internal topic.
+	// ResizePage is the URL of the repair steps for an internal topic to which partitions were added.
 	ResizePage = repairs + "#partitions-were-added-to-an-internal-topic"
 	// OneReplicaAdvice points to the repair for a partition of an internal topic that has one replica.
 	OneReplicaAdvice = "To add replicas, see " + repairs + "#add-replicas-to-an-internal-topic."
 )
 
-// SeveralBrokers reports whether a cluster has more than one broker. A stopped broker counts if it has a replica in the list.
+// SeveralBrokers reports whether a cluster has more than one broker. Besides the running brokers, it counts stopped
+// brokers that have a replica of a partition in list.
 func SeveralBrokers(running []int32, list []Partition) bool {
 	several := len(running) > 1
 	for i := range list {
@@ -23,17 +24,18 @@ func SeveralBrokers(running []int32, list []Partition) bool {
 	return several
 }
 
-// A Loss describes brokers that the operator may be unable to bring back with their data.
+// A Loss describes brokers that may be permanently lost, or whose data may be. It words the last-resort advice for that
+// case.
 type Loss struct {
 	Brokers []int32
 	// OnlyDisks reports that the brokers are running, and that each has a failed log directory.
 	OnlyDisks bool
-	// Leaderless reports that a partition has no leader. An empty broker with the same id could then become its
-	// leader, and erase the other replicas.
+	// Leaderless reports that a partition has no leader. Replacing a broker is then dangerous: an empty broker with the
+	// same id could become the leader, and make the other replicas erase their data.
 	Leaderless bool
 }
 
-// Condition returns the clause that says when the repair applies.
+// Condition returns the clause that introduces the advice from Repair, such as "If broker 3 is permanently lost".
 func (l Loss) Condition() string {
 	if l.OnlyDisks {
 		return "If the " + l.form("disk", "disks") + " of " + english.Brokers(l.Brokers) + " cannot be repaired"

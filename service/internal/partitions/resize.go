@@ -5,8 +5,8 @@ import "github.com/coordsvc/coordsvc/kafkawire"
 // This file has the messages about an internal topic whose partition count changed while the brokers were running.
 // Explanations and verdicts share them, so that both say the same.
 
-// RestartCost returns a clause that says what a broker restart does to the keys of an internal topic whose partition
-// count has changed.
+// RestartCost returns a clause that says what a broker restart would break, now that the partition count of the internal
+// topic for t has changed.
 func RestartCost(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
@@ -32,7 +32,8 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 	}
 }
 
-// These sentences follow ResizeAdvice. ResizeManual links to the repair, and ResizeDoubt explains a possible false alarm.
+// These sentences end the advice about a changed partition count. ResizeManual links to the repair steps, and ResizeDoubt
+// explains a possible false alarm.
 const (
 	ResizeManual = "The steps of the repair are at " + ResizePage + "."
 	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids can also make it look as if partitions were added. If you use such a proxy and nobody has added partitions, there is nothing to fix."
