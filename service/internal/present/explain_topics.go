@@ -42,8 +42,8 @@ func leaderlessProblem(d *inspect.Description) keyProblem {
 	}
 }
 
-// unownedProblem describes partitions that are assigned to no member. Its text must also be true of a healthy group,
-// which looks the same while a member is slow to give up its partitions.
+// unownedProblem describes partitions that are assigned to no member. Its text must allow for the group being healthy,
+// because partitions are also unassigned for a while during a cooperative rebalance.
 func unownedProblem(u inspect.Unowned) keyProblem {
 	const (
 		ownGroups = "give each service a group id of its own, because some assignors can't handle different subscriptions in one group."
