@@ -17,7 +17,7 @@ type call struct {
 	refusal *MemoryError
 }
 
-// A use is one call's reference to the result of a shared read. leave gives it up.
+// A use is one call's reference to the result of a shared read. Calling leave drops the reference.
 type use struct {
 	*Account
 	leave func()
@@ -28,9 +28,9 @@ type (
 	optionalKey struct{}
 )
 
-// BeginCall returns the context for one call. The call's requests give way to lookups, and their responses count against
-// the limit until the caller calls end. If a response does not fit, the context is canceled and end returns the error.
-// The caller must then discard the call's result.
+// BeginCall returns the context for one API call. Kafka requests with this context have a lower priority than coordinator
+// lookups. Their responses count against the memory limit until end is called. If a response does not fit, the context is
+// canceled and end returns the error. The caller must then discard the call's result.
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
 	c := &call{Account: Account{memory: m}, held: map[any]use{}}
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
@@ -60,8 +60,9 @@ func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// hold keeps the result of a shared read until the call ends, and releases any earlier result that the call holds for the
-// same read. It returns false if c is nil or has ended, and the caller must then release the result itself.
+// hold keeps u, a reference to the result of a shared read, until the call ends. The argument read identifies what was
+// read, and any earlier reference under the same key is dropped. hold returns false if c is nil or has ended, and the
+// caller must then drop u itself.
 func (c *call) hold(read any, u use) bool {
 	if c == nil {
 		return false
@@ -92,8 +93,7 @@ func Reserve(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// refuse cancels the call because the memory that it needs is not available. It does nothing if the request of ctx is
-// optional or has already been canceled.
+// refuse cancels the call for lack of memory. It does nothing if ctx is marked [Optional] or is already canceled.
 func (c *call) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
 	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // such as the slower of two hedged requests
@@ -112,8 +112,9 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// Add what the call already holds to its need only if no other call holds memory. Concurrent calls change the order
-	// of this call's reads, and thus its peak, so the sum would be misleading.
+	// Report the call's total need, including the memory that it already holds, only if no other call holds memory.
+	// Otherwise the total would mislead, because concurrent calls change the order of this call's reads, and thus its
+	// peak usage.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

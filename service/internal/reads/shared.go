@@ -10,12 +10,13 @@ import (
 )
 
 // Shared lets concurrent calls share a read. That is worthwhile because listing the groups of a busy broker, or the
-// topics of a large cluster, returns megabytes and takes seconds. Only one read runs at a time for each ID. A call never
-// gets a result that was requested before the call began.
+// topics of a large cluster, returns megabytes and takes seconds. The reads for one ID run one after another, apart from
+// those in bypass. A call never gets a result that was requested before the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass serves the other calls while list calls (see ForList) are holding large results. If one broker hangs, a list
-	// call holds the results of the other brokers until it times out, and a verdict must not wait that long.
+	// bypass is a second Shared, which other calls use while a list call (see [ForList]) is holding a large result for
+	// the same ID. If one broker hangs, a list call holds the results of the other brokers until it times out. A call
+	// such as ok-to-stop must not wait that long for a slot.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -28,7 +29,7 @@ type Shared[ID comparable, T any] struct {
 
 type sharedRead[T any] struct {
 	requested time.Time     // guarded by Shared.mu
-	read      Reader[T]     // from the call that joined last, whose information is the most recent
+	read      Reader[T]     // the Reader of the call that joined last, because it has the newest information
 	done      chan struct{} // closed when the result is set
 	value     T
 	err       error
@@ -61,16 +62,17 @@ func newShared[ID comparable, T any](m *Memory) *Shared[ID, T] {
 const Timeout = 30 * time.Second
 
 const (
-	// linger is how long a read waits for more calls to join before it starts. Ten commands that a script starts together
-	// arrive within this time.
+	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
+	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is how long a finished result stays available. It serves calls that began before the read started, but were
-	// still busy reading the partitions.
+	// keepFor is the longest time for which a finished result stays available. A call that began before the read started
+	// may still use the result, even if it asks late because it was busy reading the partitions.
 	keepFor = 5 * time.Second
 
-	// Calls that begin at different times need separate results for the same ID. If a silent broker delays these calls,
-	// their results pile up in memory. So a new read waits while maxLargeResults large results for its ID are in use, or
-	// just one if memory is tight. All calls that arrive in the meantime share that read.
+	// maxLargeResults limits how many results larger than largeResult are in use for one ID. If memory is tight, the
+	// limit is one. At the limit, the next read waits, and all calls that arrive meanwhile share it. Without a limit,
+	// results would pile up while a hung broker delays the calls, because calls that begin at different times need
+	// separate results.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
@@ -81,21 +83,20 @@ type Reader[T any] func(ctx context.Context, a *Account) (T, error)
 
 type noLingerKey struct{}
 
-// WithoutLinger returns a context in which a shared read starts at once, instead of waiting briefly for more calls to
-// join.
+// WithoutLinger returns a context in which a shared read skips its brief wait for more calls to join.
 func WithoutLinger(ctx context.Context) context.Context {
 	return context.WithValue(ctx, noLingerKey{}, true)
 }
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to a list call, which is a call that only lists or counts. Other calls never wait for a
-// list call to free its large results.
+// ForList marks ctx as belonging to a list call, which is a call that only lists or counts. If a list call is holding a
+// large result, other kinds of calls start a separate read instead of waiting for that result to be freed.
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
-// Get returns a result for id that was requested after began, the time at which the call began. If there is no such
-// result yet, it joins or starts a read that uses the function read. Several calls may get the same value, so they must
-// not modify it.
+// Get returns a result for id that was requested from Kafka after the calling RPC began. The argument began is that time.
+// If there is no such result yet, Get joins or starts a shared read, which runs the function read. Several calls may get
+// the same value, so they must not modify it.
 func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
 		of *Shared[ID, T]
@@ -131,8 +132,8 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 	return value, err
 }
 
-// noteWait records how long a call has waited for the read. If the read spent at least half of that time waiting for one
-// thing, that thing is recorded as the cause. Otherwise the cause is the shared read itself.
+// noteWait records how long a call has waited for the read, and why. If the read itself spent at least half of that time
+// in one wait, such as for memory, that wait is the recorded cause. Otherwise the cause is [waits.SharedRead].
 func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
@@ -143,8 +144,9 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	waits.Of(ctx).Add(w)
 }
 
-// leave ends one use of a result. After the last use, it frees the result's memory, and no further call can get the
-// result. A result that is charged no memory stays available until forget drops it.
+// leave drops one reference to a result. When the last reference is gone, it frees the result's memory, and no further
+// call can get the result. A result that is too small to be charged any memory stays available until [Shared.forget]
+// drops it.
 func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -184,8 +186,8 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
-// join adds a call to a read that satisfies it: the latest read if that started after began, or else the pending read,
-// which join creates if there is none.
+// join returns the read that a call should use, and counts the call as a user. If the latest read started after the time
+// began, the call uses that read. Otherwise it uses the pending read, which join creates if there is none.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -257,8 +259,8 @@ func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, slots chan struct{}) {
 	}
 }
 
-// freeSlotIfSmall frees the slot of a finished read, unless its result is large. A large result keeps its slot until its
-// last user leaves.
+// freeSlotIfSmall releases the semaphore slot (see Shared.slots) of a finished read, unless its result is large. A large
+// result keeps its slot until the last call has stopped using it.
 func (s *Shared[ID, T]) freeSlotIfSmall(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -271,7 +273,8 @@ func (s *Shared[ID, T]) freeSlotIfSmall(id ID, r *sharedRead[T]) {
 	}
 }
 
-// keepRunning reports whether a read is pending. If none is, it unregisters the goroutine in run, which must then return.
+// keepRunning reports whether a read is pending for id, so that the goroutine in [Shared.run] should go on. If not, it
+// removes id from s.running, and that goroutine must return.
 func (s *Shared[ID, T]) keepRunning(id ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -292,7 +295,8 @@ func (s *Shared[ID, T]) startPending(id ID) *sharedRead[T] {
 	return r
 }
 
-// forget drops the latest result for id, unless a newer read has replaced the read that started at the given time.
+// forget drops the result of the read for id that started at the time requested. It does nothing if a newer read has
+// replaced that one.
 func (s *Shared[ID, T]) forget(id ID, requested time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
