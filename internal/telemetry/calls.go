@@ -18,8 +18,8 @@ const (
 	REST = "REST"
 )
 
-// durationBuckets are the histogram buckets for durations, in seconds. They range from a lookup within one rack (0.25 ms)
-// to the longest call.
+// durationBuckets are the histogram buckets for durations, in seconds. The smallest, 0.25 ms, suits a lookup on a broker
+// in the same rack.
 var durationBuckets = []float64{.00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 
 // grpcCodes is the number of gRPC status codes, which are numbered from 0 (OK).
@@ -115,7 +115,7 @@ func (c *Calls) End(answer codes.Code, took time.Duration) {
 	c.Count(answer)
 }
 
-// Count counts a finished call without its duration.
+// Count counts a finished call, but doesn't record its duration.
 func (c *Calls) Count(answer codes.Code) {
 	if answer >= grpcCodes { // gRPC lets a handler return any number as its code
 		answer = codes.Unknown

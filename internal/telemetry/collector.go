@@ -23,7 +23,7 @@ type Sources struct {
 	Problems      func() []pool.AddressProblem
 }
 
-// Collect adds the metrics whose values come from the sources.
+// Collect registers the metrics whose values each scrape reads from s.
 func (m *ClusterMetrics) Collect(s Sources) { m.registry.MustRegister(collector{s}) }
 
 // maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. The brokers with the

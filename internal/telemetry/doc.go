@@ -3,9 +3,9 @@
 // which each scrape reads.
 //
 // The number of series is bounded, no matter what callers and brokers send. Label values come from tables in this
-// program, and any other value becomes "other". Keys, addresses and user agents are never labels. The only label value
-// from outside is a broker's node id, for at most 100 brokers and for any further broker with a failed disk.
+// program, and any other value becomes "other". Keys, addresses and user agents are never labels. Node ids are the
+// exception: up to 100 brokers get their own series, and so does any further broker with a failed disk.
 //
-// To add a metric, declare it in the file of its subject (calls.go, lookups.go or
-// collector.go), and run make generate to update docs/metrics.md.
+// To add a metric, declare it in the file of its subject (such as calls.go, lookups.go or collector.go),
+// and run make generate to update docs/metrics.md.
 package telemetry

@@ -9,10 +9,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// namespace is the prefix of every coordsvc metric.
+// namespace is the prefix of coordsvc's own metrics.
 const namespace = "coordsvc"
 
-// other is the label value for everything that has no label value of its own.
+// other is the catch-all label value, which keeps the number of series bounded.
 const other = "other"
 
 // Metrics holds the metrics of one instance of coordsvc.

@@ -22,8 +22,9 @@ func (t *Tracing) Traced(ctx context.Context) bool {
 	return trace.SpanContextFromContext(ctx).IsSampled()
 }
 
-// Batch implements service.Tracer. A batch can serve calls from many traces, but a span has only one parent. So the
-// batch's span is a child of the first call's span, and is linked in both directions with the spans of all its calls.
+// Batch implements service.Tracer. One batch of lookups can serve calls from many traces, but a span has only one parent.
+// So the batch's span is a child of the first call's span, and is linked in both directions with the spans of all its
+// calls.
 func (t *Tracing) Batch(ctx context.Context, calls []context.Context, keyType kafkawire.KeyType, keys int) (batch context.Context, done func([]service.Result)) {
 	links := make([]trace.Link, len(calls))
 	for i, call := range calls {

@@ -36,15 +36,15 @@ type TracingConfig struct {
 	SampleRatio float64
 	// Version is shown as service.version.
 	Version string
-	// Logger receives export errors, and everything that the OpenTelemetry library logs in this process. If it is nil,
-	// nothing is logged.
+	// Logger receives export errors, and the messages of the OpenTelemetry library in this process. If it is nil, nothing
+	// is logged.
 	Logger *slog.Logger
 	// Exporter receives the spans instead of the collector. It is for tests.
 	Exporter sdktrace.SpanExporter
 }
 
-// Tracing creates a span for every traced call, for each batch that carries its keys, and for each exchange of a batch
-// with a broker. It implements service.Tracer.
+// Tracing creates three kinds of spans: one for each traced call, one for each batch of lookups that includes the call's
+// keys, and one for each attempt to send that batch to a broker. It implements service.Tracer.
 //
 // Spans never contain a key, because keys often include customer names, and more people can see traces than logs.
 type Tracing struct {
@@ -58,7 +58,7 @@ type Tracing struct {
 // are dropped if it is full. Calls never wait for the collector.
 const deliveryTimeout = 5 * time.Second
 
-// NewTracing starts tracing. It connects to the collector when the first span is complete.
+// NewTracing starts tracing. It doesn't connect to the collector until there are spans to send.
 func NewTracing(cfg TracingConfig) (*Tracing, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -153,8 +153,8 @@ func (c carrier) Keys() []string {
 	return names
 }
 
-// Call starts the span of a call, in the caller's trace if there is one. It returns a context
-// with the span. The caller must end the span.
+// Call starts the span of a call, in the caller's trace if there is one, and returns a context with the span. If the call
+// is not sampled, the span does nothing. The caller must end the span.
 func (t *Tracing) Call(ctx context.Context, fullMethod, protocol, requestID string) (context.Context, CallSpan) {
 	if given := metadata.ValueFromIncomingContext(ctx, "traceparent"); len(given) > 0 {
 		md, _ := metadata.FromIncomingContext(ctx)
@@ -175,14 +175,14 @@ func (t *Tracing) Call(ctx context.Context, fullMethod, protocol, requestID stri
 }
 
 // OpenTelemetry has renamed these attributes, but dashboards still search for the old names, so spans carry both.
-// rpc.method exists only in its new form, which includes the service, because its name has not changed.
+// rpc.method is not listed, because it kept its name. It has only its new value, which includes the service name.
 const (
 	oldRPCSystem     = "rpc.system"
 	oldRPCService    = "rpc.service"
 	oldRPCStatusCode = "rpc.grpc.status_code"
 )
 
-// statusName returns the name of a gRPC code as in responses and logs.
+// statusName returns the name of a gRPC code as it is spelled in responses and logs, such as NOT_FOUND.
 func statusName(c codes.Code) string { return code.Code(c).String() }
 
 var untraced = trace.SpanFromContext(context.Background())

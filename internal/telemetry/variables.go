@@ -31,7 +31,8 @@ var ignoredVariables = []struct{ name, instead string }{
 	{"OTEL_LOGS_EXPORTER", "collect standard error, and see log.format"},
 }
 
-// LogIgnoredVariables names the ignored variables that are set, in one line. It omits their values, which may be secret.
+// LogIgnoredVariables logs one warning that names the OpenTelemetry variables that are set, but that coordsvc ignores. It
+// omits their values, which may be secret.
 func LogIgnoredVariables(logger *slog.Logger) {
 	var found []any
 	for _, variable := range ignoredVariables {
