@@ -46,13 +46,14 @@ func (d *Direct) Close() {
 // until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout is how many dial timeouts must fit into a command's timeout. A Kafka 0.9.0 broker answers only the
-// third request that coordsvc tries, so connecting can take three. The fourth leaves time to report a broker that never
-// answers.
+// dialsWithinTimeout is how many dial timeouts must fit into a command's timeout. Connecting to a Kafka 0.9.0 broker can
+// take three of them, because it answers only the third kind of request that coordsvc tries. The fourth leaves time to
+// report a broker that never answers.
 const dialsWithinTimeout = 4
 
-// FitTimeouts adjusts the other timeouts to lookup.default-timeout, which is a CLI command's timeout. Call it before
-// Connect. A command has only one caller and no service to protect, so its timeout may exceed lookup.max-timeout.
+// FitTimeouts adjusts the other timeouts to a CLI command's timeout, which is lookup.default-timeout. Call it before
+// Connect. It raises lookup.max-timeout if necessary, because that limit protects a shared server, and a command has only
+// one user.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
 	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)

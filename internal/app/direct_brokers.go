@@ -62,7 +62,8 @@ func (d *Direct) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersReq
 // brokerPoll is the interval between checks in tryBrokers.
 const brokerPoll = 20 * time.Millisecond
 
-// tryBrokers returns the brokers after the pool has tried each one, or at the deadline.
+// tryBrokers waits until the pool has tried to connect to each broker, or until the deadline, and then returns the
+// brokers.
 func (d *Direct) tryBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest, deadline time.Time) (*coordsvcv1.ListBrokersResponse, error) {
 	for {
 		list, err := d.instance.ListBrokers(ctx, req)
@@ -95,7 +96,7 @@ func isUntried(b *coordsvcv1.Broker) bool {
 	return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED
 }
 
-// isUntriedAddress reports whether b is an untried address from kafka.brokers.
+// isUntriedAddress reports whether b is a bootstrap address from kafka.brokers that the pool has not tried to connect to.
 func isUntriedAddress(b *coordsvcv1.Broker) bool { return isUntried(b) && !hasNodeID(b) }
 
 func untriedAddresses(list *coordsvcv1.ListBrokersResponse) []string {

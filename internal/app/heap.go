@@ -9,11 +9,12 @@ import (
 )
 
 const (
-	// heapRoom is the minimum allocation between two garbage collections, in bytes. Go collects
-	// when the heap has doubled. The live heap of coordsvc is a few MiB, so Go would collect
-	// hundreds of times per second under load.
+	// heapRoom is how many bytes the program may allocate between two garbage collections, at least. By default, Go
+	// collects when the heap has doubled. The live heap of coordsvc is only a few MiB, so that would mean hundreds of
+	// collections per second under load.
 	heapRoom = 16 << 20
-	// maxGCPercent is the GC percentage at which Go's minimum heap size, which is 4 MiB at 100 percent, equals heapRoom.
+	// maxGCPercent caps the GC percentage. Go's minimum heap size is 4 MiB at 100 percent and grows with the percentage,
+	// so at this value it equals heapRoom.
 	maxGCPercent = 100 * heapRoom / (4 << 20)
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// An instance is the service for one Kafka cluster, without ports. The commands serve and demo use it, and so do the CLI
-// commands.
+// An instance holds the connection pool and the RPC handlers for one Kafka cluster. It opens no ports, so both the server
+// and the CLI commands can use it.
 type instance struct {
 	*service.CoordinatorService
 

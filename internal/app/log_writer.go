@@ -17,8 +17,8 @@ const (
 	logStuckAfter = time.Second
 )
 
-// A pacedWriter writes the first line immediately, and then pauses: it buffers further lines for logPace, or until they
-// reach maxBuffered bytes. Without this, the system call for its log line would be a sixth of the cost of a small call.
+// A pacedWriter batches log lines, because one system call per line would be a sixth of the cost of a small API call. It
+// writes the first line immediately, and then buffers further lines for logPace, or until they reach maxBuffered bytes.
 //
 // If a write blocks for logStuckAfter, the writer drops all lines until that write returns, and then logs their number.
 // Otherwise a log collector that has stopped reading would block every call, and the exit too.

@@ -17,8 +17,8 @@ import (
 )
 
 // newLogin describes how coordsvc logs in to Kafka, including the principal that a broker with default configs would
-// assign to it. For OAUTHBEARER and GSSAPI, it wraps a function in sasl, so call it before passing sasl to the pool. Both
-// arguments may be nil.
+// assign to it. For OAUTHBEARER and GSSAPI, it modifies the argument sasl to observe each login, so call it before
+// passing sasl to the pool. Both arguments may be nil.
 func newLogin(secure func() *tls.Config, sasl *pool.SASL) service.Login {
 	login := service.Login{Secured: secure != nil || sasl != nil}
 	switch {
@@ -36,8 +36,8 @@ func newLogin(secure func() *tls.Config, sasl *pool.SASL) service.Login {
 	return login
 }
 
-// plainAttributes are the OIDs of CN, C, L, ST, STREET, O and OU. Java and Go format all other attributes of a
-// certificate's subject differently, so coordsvc can't predict a principal that contains one.
+// plainAttributes are the OIDs of CN, C, L, ST, STREET, O and OU, which Java and Go format alike in a certificate's
+// subject. If a subject has any other attribute, coordsvc can't predict the principal.
 var plainAttributes = []string{"2.5.4.3", "2.5.4.6", "2.5.4.7", "2.5.4.8", "2.5.4.9", "2.5.4.10", "2.5.4.11"}
 
 // principalOfCertificate returns the principal that a broker derives from coordsvc's client certificate, or "" if it

@@ -14,8 +14,8 @@ import (
 // as kernel stacks, socket buffers and the program's code.
 const heapShare = 0.9
 
-// outsideHeap is the memory to leave outside Go's limit in a small container, in bytes. A fraction alone would be too
-// little there, because the program's code has a fixed size.
+// outsideHeap is how many bytes of a small container's memory to keep out of Go's memory limit. The margin that heapShare
+// leaves would be too little there, because the program's code has a fixed size.
 const outsideHeap = 32 << 20
 
 // heapLimit returns the GOMEMLIMIT for a container with the given memory limit. Both are in bytes.
@@ -67,9 +67,9 @@ func containerLimit(root fs.FS) int64 {
 	return least
 }
 
-// lowestLimit returns the lowest limit in the files with the given name, searching from the cgroup's directory up to
-// mount. Inside a container, group may be a path on the host, which doesn't exist there. The container's own cgroup is
-// then the mount point itself.
+// lowestLimit returns the lowest memory limit of a cgroup and its ancestors. It reads the file with the given name in
+// each directory from mount/group up to mount. Missing files are skipped, because inside a container, group may be a path
+// that exists only on the host. The container's own limit is then in mount itself.
 func lowestLimit(root fs.FS, mount, group, name string) int64 {
 	least := int64(math.MaxInt64)
 	for group = path.Clean("/" + group); ; group = path.Dir(group) {

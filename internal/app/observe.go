@@ -41,8 +41,8 @@ func newMonitoring(settings *config.Settings, build Build, byCluster bool, logge
 	return o, logger, nil
 }
 
-// watchFinder connects the Finder of a cluster to the metrics and traces. It returns the metrics
-// of the cluster.
+// watchFinder sets up cfg so that the cluster's Finder, which looks up coordinators, reports metrics and traces. It
+// returns the metrics of the cluster, or nil if o is nil.
 func (o *monitoring) watchFinder(cfg *service.FinderConfig, cluster string) *telemetry.ClusterMetrics {
 	if o == nil {
 		return nil

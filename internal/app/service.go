@@ -34,7 +34,8 @@ func (n Network) lookup() dns.LookupFunc {
 	return n.LookupHost
 }
 
-// A Service holds the server and all Kafka clusters of coordsvc serve. It answers calls while Run is running.
+// A Service is what the command "coordsvc serve" runs: the server, and the connections to all Kafka clusters. It answers
+// calls while Run is running.
 type Service struct {
 	*server.Server
 	Clusters *service.Clusters
