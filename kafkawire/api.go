@@ -51,7 +51,7 @@ func (r VersionRange) String() string {
 // noVersions is the empty range, for an API that this package or the broker doesn't support.
 var noVersions = VersionRange{Min: 0, Max: -1}
 
-// neverFlexible takes the place of the first flexible version for an API that has none.
+// neverFlexible is the value of api.flexible for an API that has no flexible versions (KIP-482).
 const neverFlexible Version = 1<<15 - 1
 
 // An api is one row of the table apis.
@@ -62,17 +62,18 @@ type api struct {
 	flexible Version      // the first flexible version (KIP-482)
 }
 
-// apis lists every supported API with its versions. No other table of versions exists in this package.
+// apis lists every API that the package supports, with its versions. Some ranges differ from Kafka's on purpose.
 //
-// Apache Kafka 4.4 has a newer version of Metadata: v13 adds a top-level error code to the response, for clients that
-// expect REBOOTSTRAP_REQUIRED there. SaslHandshake will never get a version above v1 (KAFKA-9577).
+// Metadata stops at v12, although Apache Kafka 4.4 has v13. That version only adds a top-level error code to the
+// response, for clients that expect REBOOTSTRAP_REQUIRED there. SaslHandshake will never get a version above v1
+// (KAFKA-9577).
 //
-// OffsetFetch starts at v2, the first version that returns an error code without a topic. Newer versions of OffsetFetch,
-// ListTransactions and DescribeConfigs only add fields that we don't need, and brokers still support the versions listed
-// here.
+// OffsetFetch starts at v2, the first version with an error code for the whole group, so that a request needs no topic.
+// For OffsetFetch, ListTransactions and DescribeConfigs, any newer versions only add fields that we don't need, and
+// brokers still support the versions listed here.
 //
-// ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We don't send v0, because Kafka 4.1 would log an
-// error for each partition that it has loaded since its metadata last changed.
+// ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We don't send v0, because it makes a Kafka 4.1
+// broker log errors: one for each partition that the broker has loaded since its last metadata change.
 var apis = [...]api{
 	{APIKeyMetadata, "Metadata", VersionRange{0, 12}, 9},
 	{APIKeyOffsetFetch, "OffsetFetch", VersionRange{2, 8}, 6},

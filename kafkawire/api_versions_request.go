@@ -2,9 +2,9 @@ package kafkawire
 
 import "fmt"
 
-// An APIVersionsRequest (key 18, v0 to v5) asks which APIs and versions a broker supports. It is the first request on a
-// connection, and the only request that is safe to send in a version that the broker doesn't know. From Kafka 0.10 on,
-// the broker then responds with UNSUPPORTED_VERSION. Older brokers close the connection, or never respond.
+// An APIVersionsRequest (API key 18, v0 to v5) asks which APIs and versions a broker supports. It is the first request
+// on a connection, and the only request that is safe to send in a version that the broker doesn't know. From Kafka 0.10
+// on, the broker then responds with UNSUPPORTED_VERSION. Older brokers close the connection, or never respond.
 //
 //	ClientSoftwareName     string           v3 and later
 //	ClientSoftwareVersion  string           v3 and later

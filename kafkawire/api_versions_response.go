@@ -1,6 +1,6 @@
 package kafkawire
 
-// An APIVersionsResponse (key 18, v0 to v5) lists the APIs that a broker speaks.
+// An APIVersionsResponse (API key 18, v0 to v5) lists the APIs that a broker speaks.
 //
 //	ErrorCode       int16
 //	ApiKeys         []ApiVersion
@@ -13,27 +13,27 @@ package kafkawire
 //
 // The response always uses header v0.
 //
-// A response with UNSUPPORTED_VERSION always has the layout of v0. It lists no API (Kafka up to 2.3), only ApiVersions
-// itself (2.4 and later, KIP-511), or all APIs (Redpanda). If the bytes after that error code are malformed, as with
-// librdkafka's mock broker, Decode returns an empty list of APIs. Decode also accepts v1 and v2 without the throttle
-// time, because some brokers leave it out.
+// A response with the error UNSUPPORTED_VERSION is always in the v0 format. What it lists depends on the broker: no APIs
+// (Kafka up to 2.3), only ApiVersions itself (2.4 and later, KIP-511), or all APIs (Redpanda). If the bytes after that
+// error code are malformed, as with librdkafka's mock broker, Decode returns an empty list of APIs. Decode also accepts
+// v1 and v2 without the throttle time, because some brokers leave it out.
 //
 // Source: ApiVersionsResponse.json; KIP-35 (v0), KIP-511 (v3), KAFKA-17011 (v4),
 // KIP-1242 (v5).
 type APIVersionsResponse struct {
 	ErrorCode ErrorCode
 	APIs      []APIVersionRange
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 }
 
-// An APIVersionRange is the versions of one API that a broker speaks.
+// An APIVersionRange is the range of versions that a broker supports for one API.
 type APIVersionRange struct {
 	Key      APIKey
 	Min, Max Version
 }
 
-// minAPIVersionRange is the smallest size of an element of ApiKeys, in bytes.
+// minAPIVersionRange is the smallest wire size of an element of ApiKeys, in bytes.
 const minAPIVersionRange = 2 + 2 + 2
 
 // Range returns the versions that the broker supports for an API. ok is false if the response doesn't list the API.
@@ -80,7 +80,7 @@ func (m *APIVersionsResponse) Decode(src []byte, v Version) error {
 	d.fields(&c)
 	err := c.end()
 	if err != nil && d.ErrorCode == ErrUnsupportedVersion {
-		// The error code alone tells the client to try v0.
+		// Ignore the malformed rest of the response. The error code is enough to make the client retry with v0.
 		return decoded(m, APIVersionsResponse{ErrorCode: ErrUnsupportedVersion}, nil)
 	}
 	return decoded(m, d, err)

@@ -1,15 +1,15 @@
 package kafkawire
 
-// A codec either encodes or decodes one message. Each message lists its fields once, in the order of Kafka's
-// schema, in a method named fields. That method serves both directions, so they cannot disagree.
+// A codec either encodes or decodes one message. A message that uses it lists its fields once, in the order of Kafka's
+// schema, in a method named fields. Encode and Decode both call that method, so they cannot disagree.
 //
-// A codec that decodes (a decoder) walks over the fields once. A codec that encodes (an encoder) walks over them twice:
-// first to check them, so that an invalid message writes nothing, and then to write them. Several goroutines may encode
-// the same message, so a fields method may change the message only if c.decoding is true.
+// A codec that decodes (a decoder) makes one pass over the fields. A codec that encodes (an encoder) makes two: first to
+// validate them, so that an invalid message writes nothing, and then to write them. Several goroutines may encode the
+// same message, so a fields method may change the message only if c.decoding is true.
 type codec struct {
 	version  Version
 	decoding bool
-	writing  bool // true during an encoder's second walk, which writes the bytes
+	writing  bool // true during an encoder's second pass, which writes the bytes
 
 	r     reader
 	check checker
@@ -28,8 +28,8 @@ func decoder(src []byte, message string, key APIKey, v Version) codec {
 	return c
 }
 
-// encode calls fields twice: once to check the message, and once to write it. Like all callbacks of the codec, fields
-// must capture the codec, because passing the codec as an argument would move it to the heap.
+// encode calls the function fields twice: once to validate the message, and once to write it. That function takes no
+// codec argument, and must capture the codec instead. Passing the codec to a callback would make it escape to the heap.
 func (c *codec) encode(fields func()) ([]byte, error) {
 	fields()
 	if c.check.err != nil {
@@ -48,7 +48,8 @@ func (c *codec) end() error {
 	return c.r.end()
 }
 
-// checking reports whether an encoder is in its first walk, in which it only validates the fields.
+// checking reports whether an encoder is in the first of its two passes, in which it validates the fields but writes
+// nothing.
 func (c *codec) checking() bool { return !c.decoding && !c.writing }
 
 // fallBackToV0 switches the rest of the message to the layout of v0. Use it only for an API whose v0 is not flexible.
@@ -61,7 +62,8 @@ func (c *codec) fallBackToV0() {
 // refuse makes encoding fail with err. It has no effect on decoding.
 func (c *codec) refuse(field string, err error) { c.check.refuse(field, err) }
 
-// nullableStruct encodes or decodes a struct that may be null. An encoder writes the struct if it is present.
+// nullableStruct encodes or decodes a struct that may be null. When encoding, it writes null if the argument present is
+// false.
 func (c *codec) nullableStruct(field string, present bool, fields func()) {
 	marker := int8(null)
 	if present {

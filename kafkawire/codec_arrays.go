@@ -18,8 +18,8 @@ func (c *codec) length(field string, size, n int) int {
 	return n
 }
 
-// structs encodes or decodes an array of structs. For each struct, it calls fields and then takes care of the tagged
-// fields.
+// structs encodes or decodes an array of structs. For each struct, it calls the function fields, and then reads or
+// writes the struct's tagged fields.
 func structs[T any](c *codec, field string, size int, list *[]T, fields func(*T)) {
 	n := c.length(field, size, len(*list))
 	if c.decoding && n > 0 {
@@ -28,7 +28,8 @@ func structs[T any](c *codec, field string, size int, list *[]T, fields func(*T)
 	elements(c, field, *list, fields)
 }
 
-// sharedStructs is like structs, but lets the many short arrays of one message share their allocations.
+// sharedStructs is like structs, but takes the decoded slice from the allocator shared, so that a message with many
+// short arrays needs few allocations.
 func sharedStructs[T any](c *codec, field string, size int, list *[]T, shared *blocks[T], fields func(*T)) {
 	if c.decoding {
 		*list = shared.array(&c.r, field, size)
@@ -48,8 +49,9 @@ func elements[T any](c *codec, field string, list []T, fields func(*T)) {
 	c.r.leave()
 }
 
-// summedStructs encodes or decodes an array of structs that the Go message doesn't keep as a list, but at most as
-// totals. A decoder calls fields for each struct that it finds, and an encoder calls fields n times.
+// summedStructs encodes or decodes an array of structs without storing them in a slice. It is for arrays that the Go
+// message only summarizes or discards. A decoder calls the function fields once for each struct on the wire, and an
+// encoder calls it n times.
 func (c *codec) summedStructs(field string, size, n int, fields func()) {
 	for left := c.length(field, size, n); left > 0 && c.r.err == nil; left-- {
 		fields()
@@ -71,8 +73,8 @@ func topics[T any](c *codec, list *[]T, fields func(*T)) {
 	structs(c, "Topics", minTopic, list, fields)
 }
 
-// atMost makes a decoder reject the next array if it has more than limit elements. format is the error message, with one
-// verb for the array's length and one for the limit.
+// atMost makes a decoder reject the next array if it has more than limit elements. The argument format is the error
+// message, with a %d for the array's length and another for the limit.
 func (c *codec) atMost(field string, size, limit int, format string) {
 	if !c.decoding {
 		return
@@ -91,7 +93,8 @@ func (c *codec) oneStruct(field string, fields func()) {
 	c.onlyElement(field, fields)
 }
 
-// optionalStruct encodes or decodes an array that has at most one struct. An encoder writes the struct if it is present.
+// optionalStruct encodes or decodes an array that has at most one struct. When encoding, it writes an empty array if the
+// argument present is false.
 func (c *codec) optionalStruct(field string, present bool, fields func()) {
 	start := c.r.off
 	n := c.length(field, 1, oneIf(present))
@@ -117,7 +120,8 @@ func (c *codec) onlyElement(field string, fields func()) {
 	c.r.leave()
 }
 
-// emptyArray encodes or decodes an array that must be empty, because the request selected no element.
+// emptyArray encodes or decodes an array that is always empty in coordsvc's requests and in the responses to them.
+// Decoding fails if the array has elements.
 func (c *codec) emptyArray(field string) {
 	start := c.r.off
 	if n := c.length(field, 1, 0); n > 0 {
@@ -125,7 +129,7 @@ func (c *codec) emptyArray(field string) {
 	}
 }
 
-// nullArray encodes or decodes an array that must be null. In a request, null selects all elements.
+// nullArray encodes or decodes an array that must be null. Requests use a null array to mean "all", as in all topics.
 func (c *codec) nullArray(field string) {
 	if c.decoding {
 		start := c.r.off
@@ -137,8 +141,9 @@ func (c *codec) nullArray(field string) {
 	}
 }
 
-// isNull reports whether the next array is null, and if so, reads or writes the null. A decoder stores the answer in *p,
-// and an encoder takes it from there. If isNull returns false, the caller must encode or decode the array itself.
+// isNull handles the null case of a nullable array. When decoding, it sets *p to whether the next array is null, and if
+// so consumes the null. When encoding, it writes a null if *p is true. It returns *p. If that is false, the caller must
+// encode or decode the array itself.
 func (c *codec) isNull(field string, size int, p *bool) bool {
 	if c.decoding {
 		*p = c.r.peekArray(field, size) == null
@@ -149,6 +154,6 @@ func (c *codec) isNull(field string, size int, p *bool) bool {
 	return *p
 }
 
-// skipNull consumes the next array if it is null, and reports whether it did. An encoder always gets false, so use
-// skipNull for an array that may be null in received messages, but that we never write as null.
+// skipNull consumes the next array if it is null, and reports whether it did. When encoding, it does nothing and returns
+// false. Use it for an array that we accept as null, but never write as null.
 func (c *codec) skipNull(field string, size int) bool { return c.isNull(field, size, new(bool)) }

@@ -2,8 +2,8 @@ package kafkawire
 
 import "encoding/binary"
 
-// int16, int32, int64 and uuid decode the bytes directly instead of calling a method of the reader for that type. This
-// saves a function call for each field of a large response.
+// The methods int16, int32, int64 and uuid convert the bytes themselves, instead of delegating to a method such as
+// reader.int32. This saves a function call for each field, which adds up in a large response.
 
 // bool encodes or decodes a boolean. As in Kafka, any byte other than 0 is true.
 func (c *codec) bool(field string, p *bool) {

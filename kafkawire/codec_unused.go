@@ -1,7 +1,8 @@
 package kafkawire
 
 // The methods in this file are for wire fields that the Go message doesn't keep. A decoder skips the field without
-// allocating. An encoder writes the value parameter or, if the method has none, a zero, empty or null value.
+// allocating. An encoder writes the argument named value. Methods without that argument write zero, an empty array or
+// null.
 
 func (c *codec) unusedBool(field string, value bool)   { c.bool(field, &value) }
 func (c *codec) unusedInt8(field string, value int8)   { c.int8(field, &value) }

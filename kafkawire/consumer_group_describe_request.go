@@ -1,10 +1,10 @@
 package kafkawire
 
-// A ConsumerGroupDescribeRequest (key 69, v0 and v1) asks the coordinator for the state
-// and the members of groups of the type "consumer".
+// A ConsumerGroupDescribeRequest (API key 69, v0 and v1) asks the coordinator for the state and the members of groups of
+// the type "consumer".
 //
 //	GroupIds                     []string
-//	IncludeAuthorizedOperations  bool      written as false, not read
+//	IncludeAuthorizedOperations  bool      encoded as false, skipped when decoding
 //	tagged fields
 //
 // The request always uses header v2.

@@ -1,15 +1,16 @@
 package kafkawire
 
-// A DescribeACLsRequest (key 29, v0 to v3) is sent only to find out whether the broker has an authorizer. Its filter
-// selects the group with an empty name. No ACL can name that group, so the response lists no ACLs.
+// A DescribeACLsRequest (API key 29, v0 to v3) is sent only to find out whether the broker has an authorizer. Its filter
+// asks for the ACLs of the group whose name is "". No ACL can have that name, so the response lists no ACLs, and only
+// its error code matters.
 //
-//	ResourceTypeFilter  int8             written as GROUP, not read
-//	ResourceNameFilter  nullable string  written as "", not read
-//	PatternTypeFilter   int8             v1 and later; written as LITERAL, not read
-//	PrincipalFilter     nullable string  written as null, not read
-//	HostFilter          nullable string  written as null, not read
-//	Operation           int8             written as ANY, not read
-//	PermissionType      int8             written as ANY, not read
+//	ResourceTypeFilter  int8             encoded as GROUP, skipped when decoding
+//	ResourceNameFilter  nullable string  encoded as "", skipped when decoding
+//	PatternTypeFilter   int8             v1 and later; encoded as LITERAL, skipped when decoding
+//	PrincipalFilter     nullable string  encoded as null, skipped when decoding
+//	HostFilter          nullable string  encoded as null, skipped when decoding
+//	Operation           int8             encoded as ANY, skipped when decoding
+//	PermissionType      int8             encoded as ANY, skipped when decoding
 //	tagged fields                        v2 and later
 //
 // The request uses header v1 in versions 0 and 1, and header v2 in versions 2 and 3.

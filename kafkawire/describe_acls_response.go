@@ -1,6 +1,6 @@
 package kafkawire
 
-// A DescribeACLsResponse (key 29, v0 to v3) shows whether the broker has an authorizer.
+// A DescribeACLsResponse (API key 29, v0 to v3) shows whether the broker has an authorizer.
 //
 //	ThrottleTimeMs  int32
 //	ErrorCode       int16
@@ -12,12 +12,12 @@ package kafkawire
 //
 // Source: DescribeAclsResponse.json; KIP-140.
 type DescribeACLsResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	// ErrorCode is SECURITY_DISABLED if the broker has no authorizer. NONE and
 	// CLUSTER_AUTHORIZATION_FAILED both mean that it has one.
 	ErrorCode    ErrorCode
-	ErrorMessage string // null is read as "", and "" is written as null
+	ErrorMessage string // "" stands for null on the wire
 }
 
 // APIKey returns [APIKeyDescribeACLs].

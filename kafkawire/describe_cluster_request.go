@@ -1,11 +1,11 @@
 package kafkawire
 
-// A DescribeClusterRequest (key 60, v0 to v2) lists the brokers of the cluster. Unlike Metadata, v2 can also list fenced
-// brokers, which are registered but not running.
+// A DescribeClusterRequest (API key 60, v0 to v2) lists the brokers of the cluster. Unlike Metadata, v2 can also list
+// fenced brokers, which are registered with the controller but are down or not ready.
 //
-//	IncludeClusterAuthorizedOperations  bool  written as false, not read
-//	EndpointType                        int8  v1 and later; written as brokers, not read
-//	IncludeFencedBrokers                bool  v2; written as true, not read
+//	IncludeClusterAuthorizedOperations  bool  encoded as false, skipped when decoding
+//	EndpointType                        int8  v1 and later; encoded as 1 (brokers), skipped when decoding
+//	IncludeFencedBrokers                bool  v2; encoded as true, skipped when decoding
 //	tagged fields
 //
 // The request always uses header v2.

@@ -1,13 +1,13 @@
 package kafkawire
 
-// A DescribeClusterResponse (key 60, v0 to v2) lists the brokers of the cluster.
+// A DescribeClusterResponse (API key 60, v0 to v2) lists the brokers of the cluster.
 //
 //	ThrottleTimeMs               int32
 //	ErrorCode                    int16
 //	ErrorMessage                 nullable string
-//	EndpointType                 int8             v1 and later; written as brokers, not read
+//	EndpointType                 int8             v1 and later; encoded as 1 (brokers), skipped when decoding
 //	ClusterId                    string
-//	ControllerId                 int32            written as none, not read
+//	ControllerId                 int32            encoded as -1, skipped when decoding
 //	Brokers                      []Broker
 //	  BrokerId                   int32
 //	  Host                       string
@@ -15,17 +15,17 @@ package kafkawire
 //	  Rack                       nullable string
 //	  IsFenced                   bool             v2
 //	  tagged fields
-//	ClusterAuthorizedOperations  int32            written as not asked for, not read
+//	ClusterAuthorizedOperations  int32            encoded as "not requested", skipped when decoding
 //	tagged fields
 //
 // The response always uses header v1.
 //
 // Source: DescribeClusterResponse.json; KIP-700, KIP-919 (v1), KIP-1073 (v2).
 type DescribeClusterResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	ErrorCode      ErrorCode
-	ErrorMessage   string // null is read as "", and "" is written as null
+	ErrorMessage   string // "" stands for null on the wire
 	ClusterID      string
 	Brokers        []ClusterBroker
 }
@@ -33,11 +33,12 @@ type DescribeClusterResponse struct {
 // A ClusterBroker is one broker in a [DescribeClusterResponse].
 type ClusterBroker struct {
 	MetadataBroker
-	// Fenced means that the broker is registered, but not running. Below v2, the response doesn't list fenced brokers.
+	// Fenced means that the broker is registered with the controller, but is down or not ready. Below v2, the response
+	// doesn't list fenced brokers.
 	Fenced bool
 }
 
-// minClusterBroker is the smallest size of a broker in any version, in bytes.
+// minClusterBroker is the smallest wire size of a broker in any version, in bytes.
 const minClusterBroker = 4 + 1 + 4 + 1 + 1
 
 // APIKey returns [APIKeyDescribeCluster].

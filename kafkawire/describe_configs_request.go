@@ -9,15 +9,15 @@ const (
 	ConfigResourceBroker ConfigResourceType = 4
 )
 
-// A DescribeConfigsRequest (key 32, v0 to v4) reads topic configs and broker configs.
+// A DescribeConfigsRequest (API key 32, v0 to v4) reads topic configs and broker configs.
 //
 //	Resources             []Resource
 //	  ResourceType        int8
 //	  ResourceName        string
 //	  ConfigurationKeys   []string    nullable
 //	  tagged fields                   v4 and later
-//	IncludeSynonyms       bool        v1 and later; written as false, not read
-//	IncludeDocumentation  bool        v3 and later; written as false, not read
+//	IncludeSynonyms       bool        v1 and later; encoded as false, skipped when decoding
+//	IncludeDocumentation  bool        v3 and later; encoded as false, skipped when decoding
 //	tagged fields                     v4 and later
 //
 // The request uses header v1 in versions 0 to 3, and header v2 in version 4.
@@ -37,8 +37,8 @@ type ConfigResource struct {
 	Settings []string
 }
 
-// minConfigResource is the smallest size of a resource in any version, in bytes. That is a resource in v4 with an empty
-// name, no config names and no tagged fields.
+// minConfigResource is the smallest wire size of a resource in any version, in bytes. That is a resource in v4 with an
+// empty name, no config names and no tagged fields.
 const minConfigResource = 1 + 1 + 1 + 1
 
 // APIKey returns [APIKeyDescribeConfigs].

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A DescribeConfigsResponse (key 32, v0 to v4) contains the configs of each requested resource.
+// A DescribeConfigsResponse (API key 32, v0 to v4) contains the configs of each requested resource.
 //
 //	ThrottleTimeMs   int32
 //	Results          []Result
@@ -11,13 +11,13 @@ package kafkawire
 //	  Configs        []Config
 //	    Name         string
 //	    Value        nullable string
-//	    ReadOnly     bool             written as false, not read
+//	    ReadOnly     bool             encoded as false, skipped when decoding
 //	    IsDefault    bool             v0
 //	    ConfigSource int8             v1 and later; kept only as ConfigSetting.Inherited
-//	    IsSensitive  bool             written as false, not read
+//	    IsSensitive  bool             encoded as false, skipped when decoding
 //	    Synonyms     []Synonym        v1 and later; must be empty
-//	    ConfigType   int8             v3 and later; written as unknown, not read
-//	    Documentation nullable string v3 and later; written as null, not read
+//	    ConfigType   int8             v3 and later; encoded as 0 (unknown), skipped when decoding
+//	    Documentation nullable string v3 and later; encoded as null, skipped when decoding
 //	    tagged fields                 v4 and later
 //	  tagged fields                   v4 and later
 //	tagged fields                     v4 and later
@@ -26,7 +26,7 @@ package kafkawire
 //
 // Source: DescribeConfigsResponse.json; KIP-133, KIP-226 (v1), KIP-569 (v3).
 type DescribeConfigsResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	Resources      []DescribedConfigs
 }
@@ -35,7 +35,7 @@ type DescribeConfigsResponse struct {
 type DescribedConfigs struct {
 	ErrorCode    ErrorCode
 	Type         ConfigResourceType
-	ErrorMessage string // null is read as "", and "" is written as null
+	ErrorMessage string // "" stands for null on the wire
 	Name         string
 	Settings     []ConfigSetting
 }
@@ -44,20 +44,20 @@ type DescribedConfigs struct {
 type ConfigSetting struct {
 	Name  string
 	Value string // "" if the value is null, as it is for a secret
-	// Inherited reports that the value is a default, which comes from the responding broker or from the cluster. In v0,
-	// newer brokers set it only for Kafka's built-in defaults.
+	// Inherited reports that the value is not set on the topic itself, but comes from the responding broker's config, a
+	// cluster-wide default or Kafka's built-in default. In a v0 response from a newer broker, it is true only for
+	// built-in defaults.
 	Inherited bool
 }
 
-// These are the smallest sizes in any version, in bytes: of a resource without configs, and of a config with an empty
-// name and value.
+// These are the smallest wire sizes, in bytes and in any version, of a resource and of one config.
 const (
 	minDescribedConfigs = 2 + 1 + 1 + 1 + 1 + 1
 	minConfigSetting    = 2 + 2 + 1 + 1 + 1
 )
 
-// These are values of the field ConfigSource. Every source from configSourceBroker to configSourceDefault means that a
-// topic inherits the value instead of setting it itself.
+// These are values of the wire field ConfigSource. The values 2 to 5 are the sources that a topic inherits from: the
+// broker's dynamic config, the cluster-wide default, the broker's static config and Kafka's built-in default.
 const (
 	configSourceUnknown = -1
 	configSourceBroker  = 2

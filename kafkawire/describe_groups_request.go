@@ -1,10 +1,9 @@
 package kafkawire
 
-// A DescribeGroupsRequest (key 15, v0 to v6) asks the coordinator for the state
-// and the members of classic groups.
+// A DescribeGroupsRequest (API key 15, v0 to v6) asks the coordinator for the state and the members of classic groups.
 //
 //	Groups                       []string
-//	IncludeAuthorizedOperations  bool      v3 and later; written as false, not read
+//	IncludeAuthorizedOperations  bool      v3 and later; encoded as false, skipped when decoding
 //	tagged fields                          v5 and later
 //
 // The request uses header v1 in versions 0 to 4, and header v2 in versions 5 and later.

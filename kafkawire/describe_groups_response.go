@@ -1,6 +1,6 @@
 package kafkawire
 
-// A DescribeGroupsResponse (key 15, v0 to v6) describes each requested group.
+// A DescribeGroupsResponse (API key 15, v0 to v6) describes each requested group.
 //
 //	ThrottleTimeMs  int32    v1 and later
 //	Groups          []Group  see the fields method below for the layout
@@ -10,7 +10,7 @@ package kafkawire
 //
 // Source: DescribeGroupsResponse.json; KIP-430 (v3), KIP-345 (v4), KIP-1043 (v6).
 type DescribeGroupsResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	Groups         []DescribedGroup
 }
@@ -53,7 +53,7 @@ func (m *DescribeGroupsResponse) fields(c *codec) {
 }
 
 // Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks, and
-// writes empty values for the wire fields that [DescribedGroup] doesn't keep.
+// writes placeholder values for the wire fields that [DescribedGroup] doesn't keep.
 func (m *DescribeGroupsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "DescribeGroupsResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })

@@ -1,7 +1,7 @@
 package kafkawire
 
-// A DescribeLogDirsRequest (key 35, v0 to v5) lists all partitions that the receiving broker
-// stores. Unlike with Metadata, topic ACLs hide nothing. Kafka 4.0 removed v0.
+// A DescribeLogDirsRequest (API key 35, v0 to v5) lists all partitions that the receiving broker stores. Unlike
+// Metadata, it also lists topics that the caller has no permission to describe. Kafka 4.0 removed v0.
 //
 //	Topics         nullable []Topic  always null, which selects all topics
 //	tagged fields                    v2 and later

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A DescribeLogDirsResponse (key 35, v0 to v5) lists the log directories of one broker, with the partitions in each.
+// A DescribeLogDirsResponse (API key 35, v0 to v5) lists the log directories of one broker, with the partitions in each.
 //
 //	ThrottleTimeMs        int32
 //	ErrorCode             int16        v3 and later
@@ -11,14 +11,14 @@ package kafkawire
 //	    Name              string
 //	    Partitions        []Partition
 //	      PartitionIndex  int32
-//	      PartitionSize   int64        written as 0, not read
-//	      OffsetLag       int64        written as 0, not read
-//	      IsFutureKey     bool         written as false, not read
+//	      PartitionSize   int64        encoded as 0, skipped when decoding
+//	      OffsetLag       int64        encoded as 0, skipped when decoding
+//	      IsFutureKey     bool         encoded as false, skipped when decoding
 //	      tagged fields                v2 and later
 //	    tagged fields                  v2 and later
-//	  TotalBytes          int64        v4 and later; written as unknown, not read
-//	  UsableBytes         int64        v4 and later; written as unknown, not read
-//	  IsCordoned          bool         v5; written as false, not read
+//	  TotalBytes          int64        v4 and later; encoded as -1 (unknown), skipped when decoding
+//	  UsableBytes         int64        v4 and later; encoded as -1 (unknown), skipped when decoding
+//	  IsCordoned          bool         v5; encoded as false, skipped when decoding
 //	  tagged fields                    v2 and later
 //	tagged fields                      v2 and later
 //
@@ -26,7 +26,7 @@ package kafkawire
 //
 // Source: DescribeLogDirsResponse.json; KIP-113, KIP-784 (v3), KIP-827 (v4), KIP-1066 (v5).
 type DescribeLogDirsResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	// ErrorCode is [ErrNone] below v3. In those versions, a caller without permission gets
 	// no directories instead of an error.
@@ -49,13 +49,13 @@ type LogDirTopic struct {
 	Partitions []int32
 }
 
-// These are the smallest sizes of a log directory and of a partition in any version, in bytes.
+// These are the smallest wire sizes of a log directory and of a partition in any version, in bytes.
 const (
 	minLogDir          = 2 + 1 + 1 + 1
 	minLogDirPartition = 4 + 8 + 8 + 1
 )
 
-// volumeSizeUnknown is the default of TotalBytes and UsableBytes.
+// volumeSizeUnknown is the value of the wire fields TotalBytes and UsableBytes that means that the size is unknown.
 const volumeSizeUnknown = -1
 
 // APIKey returns [APIKeyDescribeLogDirs].

@@ -1,12 +1,12 @@
 package kafkawire
 
-// A DescribeQuorumRequest (key 55, v0 to v2) asks for the state of the KRaft controller quorum. A broker forwards the
-// request to the active controller. Brokers that use ZooKeeper don't offer this API.
+// A DescribeQuorumRequest (API key 55, v0 to v2) asks for the state of the KRaft controller quorum. A broker forwards
+// the request to the active controller. Brokers that use ZooKeeper don't offer this API.
 //
 //	Topics              []Topic      exactly one
-//	  TopicName         string       written as __cluster_metadata, not read
+//	  TopicName         string       encoded as __cluster_metadata, skipped when decoding
 //	  Partitions        []Partition  exactly one
-//	    PartitionIndex  int32        written as 0, not read
+//	    PartitionIndex  int32        encoded as 0, skipped when decoding
 //	    tagged fields
 //	  tagged fields
 //	tagged fields

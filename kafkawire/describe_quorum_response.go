@@ -1,14 +1,14 @@
 package kafkawire
 
-// A DescribeQuorumResponse (key 55, v0 to v2) reports the leader of the KRaft controller quorum, and the progress of
+// A DescribeQuorumResponse (API key 55, v0 to v2) reports the leader of the KRaft controller quorum, and the progress of
 // each node that replicates the metadata log.
 //
 //	ErrorCode                    int16
 //	ErrorMessage                 nullable string  v2
 //	Topics                       []Topic          at most one
-//	  TopicName                  string           written as __cluster_metadata, not read
+//	  TopicName                  string           encoded as __cluster_metadata, skipped when decoding
 //	  Partitions                 []Partition      at most one
-//	    PartitionIndex           int32            written as 0, not read
+//	    PartitionIndex           int32            encoded as 0, skipped when decoding
 //	    ErrorCode                int16
 //	    ErrorMessage             nullable string  v2
 //	    LeaderId                 int32
@@ -16,7 +16,7 @@ package kafkawire
 //	    HighWatermark            int64
 //	    CurrentVoters            []ReplicaState
 //	      ReplicaId              int32
-//	      ReplicaDirectoryId     uuid             v2; written as zero, not read
+//	      ReplicaDirectoryId     uuid             v2; encoded as zero, skipped when decoding
 //	      LogEndOffset           int64
 //	      LastFetchTimestamp     int64            v1 and later
 //	      LastCaughtUpTimestamp  int64            v1 and later
@@ -38,9 +38,9 @@ package kafkawire
 //
 // Source: DescribeQuorumResponse.json; KIP-595, KIP-836 (v1), KIP-853 (v2).
 type DescribeQuorumResponse struct {
-	// ErrorCode concerns the whole request. Partition has an error code of its own.
+	// ErrorCode is the top-level error. Also check Partition.ErrorCode.
 	ErrorCode    ErrorCode
-	ErrorMessage string // "" below v2; "" is written as null
+	ErrorMessage string // "" below v2; "" is encoded as null
 	// Partition is nil if the response has no topic or no partition, as after a top-level error.
 	Partition *QuorumPartition
 	// Nodes lists the addresses of the voters. It is nil below v2.
@@ -50,7 +50,7 @@ type DescribeQuorumResponse struct {
 // A QuorumPartition is the state of the metadata log, as its leader sees it.
 type QuorumPartition struct {
 	ErrorCode     ErrorCode
-	ErrorMessage  string // "" below v2; "" is written as null
+	ErrorMessage  string // "" below v2; "" is encoded as null
 	Leader        int32  // a node id; [NoNode] if the leader is unknown
 	LeaderEpoch   int32
 	HighWatermark int64
@@ -60,8 +60,8 @@ type QuorumPartition struct {
 	Observers []QuorumReplica
 }
 
-// A QuorumReplica is the progress of one voter or observer. Its times are Unix milliseconds on the leader's clock. A
-// time is -1 if the leader doesn't know it, and always in v0.
+// A QuorumReplica is the replication progress of one voter or observer. Its times are Unix milliseconds on the leader's
+// clock. A time is -1 if the leader doesn't know it. In v0, both times are always -1.
 type QuorumReplica struct {
 	NodeID       int32
 	LogEndOffset int64 // -1 if unknown
@@ -83,7 +83,7 @@ type QuorumListener struct {
 	Port       uint16
 }
 
-// These are the smallest sizes of a replica, a node and a listener in any version, in bytes.
+// These are the smallest wire sizes of a replica, a node and a listener in any version, in bytes.
 const (
 	minQuorumReplica  = 4 + 8 + 1
 	minQuorumNode     = 4 + 1 + 1
@@ -109,7 +109,7 @@ func (m *DescribeQuorumResponse) fields(c *codec) {
 			m.Partition.fields(c)
 		})
 	})
-	// An encoder checks the strings of the nodes even if the version omits them.
+	// Nodes is on the wire only from v2 on, but an encoder validates the lengths of its strings in every version.
 	if c.version >= 2 || c.checking() {
 		structs(c, "Nodes", minQuorumNode, &m.Nodes, func(n *QuorumNode) { n.fields(c) })
 	}

@@ -1,7 +1,7 @@
 package kafkawire
 
-// A DescribeTransactionsRequest (key 65, v0) asks the coordinator for the state of transactional ids. The response also
-// shows whether the broker is a working coordinator for each id, as [OffsetFetchRequest] does for groups.
+// A DescribeTransactionsRequest (API key 65, v0) asks the coordinator for the state of transactional ids. The error
+// codes in the response also show whether the broker coordinates each id and has loaded its state.
 //
 //	TransactionalIds  []string
 //	tagged fields

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A DescribeTransactionsResponse (key 65, v0) contains the state of each requested transactional id.
+// A DescribeTransactionsResponse (API key 65, v0) contains the state of each requested transactional id.
 //
 //	ThrottleTimeMs            int32
 //	TransactionStates         []Transaction
@@ -9,11 +9,11 @@ package kafkawire
 //	  TransactionState        string
 //	  TransactionTimeoutMs    int32
 //	  TransactionStartTimeMs  int64
-//	  ProducerId              int64    written as 0, not read
-//	  ProducerEpoch           int16    written as 0, not read
+//	  ProducerId              int64    encoded as 0, skipped when decoding
+//	  ProducerEpoch           int16    encoded as 0, skipped when decoding
 //	  Topics                  []Topic
 //	    Topic                 string
-//	    Partitions            []int32  written as empty, not read
+//	    Partitions            []int32  encoded as an empty array, skipped when decoding
 //	    tagged fields
 //	  tagged fields
 //	tagged fields
@@ -22,7 +22,7 @@ package kafkawire
 //
 // Source: DescribeTransactionsResponse.json; KIP-664.
 type DescribeTransactionsResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	Transactions   []DescribedTransaction
 }
@@ -43,7 +43,7 @@ type DescribedTransaction struct {
 	Topics List[string]
 }
 
-// minDescribedTransaction is the smallest size of a transaction, in bytes.
+// minDescribedTransaction is the smallest wire size of a transaction, in bytes.
 const minDescribedTransaction = 2 + 1 + 1 + 4 + 8 + 8 + 2 + 1 + 1
 
 // APIKey returns [APIKeyDescribeTransactions].

@@ -3,8 +3,8 @@ package kafkawire
 // A DescribedGroup is one group in a [DescribeGroupsResponse], [ConsumerGroupDescribeResponse],
 // [ShareGroupDescribeResponse] or [StreamsGroupDescribeResponse].
 type DescribedGroup struct {
-	// ErrorCode is GROUP_ID_NOT_FOUND if the group does not exist or has another type.
-	// DescribeGroups below v6 returns NONE and the state "Dead" instead.
+	// ErrorCode is GROUP_ID_NOT_FOUND if the group does not exist or is not of the type that the API describes, such as
+	// a share group in ConsumerGroupDescribe. DescribeGroups below v6 returns NONE and the state "Dead" instead.
 	ErrorCode ErrorCode
 	ID        string
 	State     string // such as "Stable"
@@ -29,18 +29,19 @@ type GroupMember struct {
 	ClientHost string // such as "/10.0.0.7"
 }
 
-// These are the smallest sizes, in bytes, of a group and of a member in any of the four responses that describe groups.
-// Both occur in DescribeGroups v5.
+// These are the smallest wire sizes, in bytes, of a group and of a member. They are the sizes in DescribeGroups v5. The
+// other versions, and the other three APIs that describe groups, need at least as many bytes.
 const (
 	minDescribedGroup = 2 + 1 + 1 + 1 + 1 + 1 + 4 + 1
 	minGroupMember    = 1 + 1 + 1 + 1 + 1 + 1 + 1
 )
 
-// groups encodes or decodes the array Groups of any of the four responses that describe groups. It calls fields once for
-// each group, and s holds that group's assignment during the call.
+// groups encodes or decodes the array Groups in the response of DescribeGroups, ConsumerGroupDescribe,
+// ShareGroupDescribe or StreamsGroupDescribe. It calls the function fields once for each group, and s holds that group's
+// assignment during the call.
 func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
-	// Copy each string separately, because a copy of the whole message would also keep the members' metadata and
-	// assignments, which can be large.
+	// By default, decoded strings point into one copy of the whole message. Copy each string separately here, so that
+	// the members' metadata and assignments, which can be large, don't stay in memory.
 	c.r.copyEachString = true
 	structs(c, "Groups", minDescribedGroup, list, func(g *DescribedGroup) {
 		if c.checking() {
@@ -71,8 +72,8 @@ func (s *assignmentSums) members(c *codec, g *DescribedGroup, fields func(*Group
 	})
 }
 
-// check rejects a group with a string that is too long. It checks every string, even if the response at hand doesn't
-// write it, so that all four group responses reject the same groups.
+// check makes encoding fail if any string of the group is too long. It also checks strings that this response type
+// doesn't write, so that all responses that describe groups reject the same input.
 func (g *DescribedGroup) check(c *checker) {
 	c.string("GroupId", g.ID)
 	c.string("GroupState", g.State)

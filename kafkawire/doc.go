@@ -11,7 +11,7 @@
 //   - DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe
 //     show the state and the members of a group.
 //   - DescribeCluster, DescribeConfigs and DescribeAcls show whether the cluster can create
-//     a topic, commit offsets, and hide keys.
+//     an internal topic and commit offsets, and whether ACLs may hide keys from coordsvc.
 //   - DescribeQuorum, ListPartitionReassignments and DescribeLogDirs show whether a broker
 //     can stop safely.
 //
@@ -21,8 +21,9 @@
 // (SASL in Kafka frames, re-authentication), KIP-1242 (detection of misrouted connections), KIP-430 (the caller's
 // permissions in Metadata), KIP-664 (lists of transactional ids).
 //
-// The package does no I/O, reads no clock, starts no goroutine and keeps no state. Encoding allocates nothing if the
-// buffer has enough room. Decoding allocates only a few times, no matter how many rows a response has.
+// The package does no I/O, reads no clock, starts no goroutine and keeps no state. Encoding a request allocates nothing
+// if the buffer has enough room. Decoding a FindCoordinator response allocates only a few times, no matter how many keys
+// it has, and other large responses store their many short lists in shared allocations.
 //
 // Decoders don't trust their input. They never read past the end of the slice, and reject a length
 // that the remaining bytes can't hold. A [DecodeError] names the invalid field and its offset.
@@ -37,8 +38,8 @@
 //
 //   - A frame is one request or response on the wire: an int32 size, a header and a body.
 //   - A flexible version is a version of a message with compact lengths and tagged fields (KIP-482).
-//   - The layout of a message is the table of its wire fields in its doc comment. "Written as 0, not read" marks a field
-//     that the Go struct doesn't keep: Encode writes that value, and Decode skips the field.
+//   - The layout of a message is the table of its wire fields in its doc comment. A note such as "encoded as 0,
+//     skipped when decoding" marks a field that the Go struct doesn't keep.
 //
 // [protocol guide]: https://kafka.apache.org/protocol
 package kafkawire

@@ -88,9 +88,9 @@ type errorCode struct {
 	meaning   string
 }
 
-// errorCodes must be sorted by code and skip no number, because entry uses the code as an index. The names and the
-// retriable flags come from the enum org.apache.kafka.common.protocol.Errors of Apache Kafka 4.4.0, and
-// testdata/error_codes.tsv repeats them. The meanings are in our own words.
+// errorCodes must be sorted by code and skip no number, because the method entry computes the index from the code. The
+// names and the retriable flags come from the enum org.apache.kafka.common.protocol.Errors of Apache Kafka 4.4.0, and a
+// test compares them with testdata/error_codes.tsv. The meanings are in our own words.
 var errorCodes = [...]errorCode{
 	{-1, "UNKNOWN_SERVER_ERROR", false, "the broker had an unexpected error; its log has the cause"},
 	{0, "NONE", false, "no error"},

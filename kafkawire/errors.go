@@ -26,8 +26,8 @@ var (
 	ErrKeyType = errors.New("key type is not supported")
 	// ErrTooLong means that a string is longer than 32,767 bytes, or that a frame is larger than 2 GiB.
 	ErrTooLong = errors.New("too long")
-	// ErrNotExpressible means that the version lacks a field, and that omitting the field would change
-	// the meaning of the request.
+	// ErrNotExpressible means that the request can't be encoded without changing its meaning, usually because the chosen
+	// version lacks a field that the request uses.
 	ErrNotExpressible = errors.New("cannot be expressed")
 )
 

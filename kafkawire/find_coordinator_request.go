@@ -9,18 +9,17 @@ const MaxKeyLength = maxStringLength
 // FirstBatched is the first version of FindCoordinator with many keys in a request (KIP-699, Kafka 3.0).
 const FirstBatched Version = 4
 
-// A FindCoordinatorRequest (key 10, v0 to v6) asks which broker coordinates each
-// of its keys. The request has a side effect: if the internal topic for the key type doesn't exist,
-// the broker creates it.
+// A FindCoordinatorRequest (API key 10, v0 to v6) asks which broker coordinates each of its keys. The request has a side
+// effect: if the internal topic for the key type doesn't exist, the broker creates it.
 //
 //	Key              string    v0 to v3
 //	KeyType          int8      v1 and later; v0 is GROUP
 //	CoordinatorKeys  []string  v4 and later
 //	tagged fields              v3 and later
 //
-// The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later. Three versions change only the
-// behavior, and not the fields: from v2 on, the broker responds before it throttles, v5 may return
-// TRANSACTION_ABORTABLE, and v6 allows the key type SHARE.
+// The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later. Three versions change the
+// behavior, but not the fields. From v2 on, the broker responds first and throttles afterward. From v5 on, it may return
+// TRANSACTION_ABORTABLE. Version 6 allows the key type SHARE.
 //
 // Source: FindCoordinatorRequest.json; KIP-699 (v4), KIP-890 (v5), KIP-932 (v6).
 type FindCoordinatorRequest struct {

@@ -9,8 +9,7 @@ import (
 // -1, if a key has no coordinator.
 const NoNode int32 = -1
 
-// A FindCoordinatorResponse (key 10, v0 to v6) names the coordinator of each key,
-// or says why there is none.
+// A FindCoordinatorResponse (API key 10, v0 to v6) names the coordinator of each key, or says why there is none.
 //
 //	ThrottleTimeMs  int32            v1 and later
 //	ErrorCode       int16            v0 to v3
@@ -33,11 +32,11 @@ const NoNode int32 = -1
 //
 // Source: FindCoordinatorResponse.json; KIP-699 (v4).
 type FindCoordinatorResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	// Coordinators has exactly one element below v4. From v4 on, brokers should send one element per key in the order of
-	// the request, but don't rely on the order: match them by key. All strings share one copy of the response, so clone
-	// a string if you keep it for long.
+	// the request, but don't rely on the order: match them by key. The decoded strings all point into one copy of the
+	// response, so use strings.Clone on any that you keep for long.
 	Coordinators []Coordinator
 }
 
@@ -45,20 +44,20 @@ type FindCoordinatorResponse struct {
 type Coordinator struct {
 	// Key is the key from the request, or "" below v4.
 	Key string
-	// NodeID, Host and Port identify the coordinator. The address belongs to the listener on which the request arrived.
-	// After an error, they are [NoNode], "" and -1.
+	// NodeID, Host and Port identify the coordinator. The address is the one that the coordinator advertises for the
+	// listener on which the request arrived. After an error, the three fields are [NoNode], "" and -1.
 	NodeID int32
 	// Host is "" if it was null on the wire. The schema forbids null, but librdkafka's mock broker sends it with errors.
 	Host      string
 	Port      int32
 	ErrorCode ErrorCode
 	// ErrorMessage is rarely worth showing to a user. On success, brokers send "NONE" (v1 to v3), "" or null. From v4
-	// on, they also send "" with most errors. Null is read as "", and "" is written as "".
+	// on, they also send "" with most errors. Decode turns null into "", and Encode never writes null.
 	ErrorMessage string
 }
 
-// minCoordinator is the smallest size of an element of Coordinators, in bytes: three empty strings, three numbers and no
-// tagged fields.
+// minCoordinator is the smallest wire size of an element of Coordinators, in bytes: three empty strings, three numbers
+// and no tagged fields.
 const minCoordinator = 1 + 4 + 1 + 4 + 2 + 1 + 1
 
 // APIKey returns [APIKeyFindCoordinator].
@@ -139,7 +138,7 @@ func (m *FindCoordinatorResponse) DecodeFor(src []byte, v Version, keys int) err
 
 // DecodeSharing calls DecodeFor, or Decode if keys is nil. Below v4, it also sets the coordinator's Key to keys[0].
 //
-// Deprecated: use DecodeFor. Strings are not shared any more.
+// Deprecated: use DecodeFor. The last argument has no effect.
 func (m *FindCoordinatorResponse) DecodeSharing(src []byte, v Version, keys []string, _ *Hosts) error {
 	if keys == nil {
 		return m.Decode(src, v)

@@ -6,28 +6,30 @@ import (
 )
 
 // A GroupAssignment summarizes what the members of a [DescribedGroup] subscribe to, and what is assigned to them. The
-// full lists grow with the number of members times the number of topics, so Decode keeps only this summary. Encode makes
-// up lists that match the summary.
+// full lists grow with the number of members times the number of topics, so Decode keeps only this summary. Encode,
+// which test brokers use, generates subscriptions and assignments that match the summary.
 type GroupAssignment struct {
 	// Epoch is the epoch of the target assignment. A classic group has none.
 	Epoch int32
 	// Members has one element for each member of the group, in the same order.
 	Members []MemberAssignment
-	// Topics lists up to 100 topics that members subscribe to or are assigned partitions of. For a streams group, it
-	// lists the source topics. MoreTopics reports that the group has more topics than that.
+	// Topics lists the topics that members subscribe to or own partitions of, including partitions that they will get in
+	// a rebalance. For a streams group, it lists the source topics. The list is cut off at 100 topics, and MoreTopics is
+	// then true.
 	Topics     []GroupTopic
 	MoreTopics bool
-	// Pattern is the first regular expression that a member subscribes to. Only ConsumerGroupDescribe reports it.
+	// Pattern is the regular expression of the first member that subscribes by pattern, or "". Only
+	// ConsumerGroupDescribe reports it.
 	Pattern string
 	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics. If it is
 	// set, Encode subscribes the first member to the first topic, and the other members to the remaining topics.
 	SubscriptionsDiffer bool
-	// Stray names the first member of a classic group that is assigned partitions of a topic to which it doesn't
-	// subscribe. It is nil if there is no such member. Encode ignores it.
+	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
+	// topic. It is nil if there is no such member. Encode ignores it.
 	Stray *StrayAssignment
-	// Owned lists, for each topic in Topics that members of a classic group subscribe to, the partitions that are
-	// assigned to those subscribers. Each list is sorted and has no duplicates. Encode ignores Owned, and assigns
-	// consecutive partitions instead.
+	// Owned maps each subscribed topic of a classic group to the partitions that are assigned to the topic's
+	// subscribers. It covers only the topics in Topics. Each list is sorted and has no duplicates. Encode ignores Owned,
+	// and assigns consecutive partitions instead.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
 	// that the group has more than that.
@@ -35,8 +37,8 @@ type GroupAssignment struct {
 	MoreInternalTopics bool
 }
 
-// A StrayAssignment names a member, by its index in the group, and a topic that is assigned to the member although it
-// doesn't subscribe to it.
+// A StrayAssignment says that a member owns partitions of Topic, but doesn't subscribe to it. Member is an index into
+// the group's Members.
 type StrayAssignment struct {
 	Member int
 	Topic  string
@@ -44,7 +46,8 @@ type StrayAssignment struct {
 
 // A MemberAssignment counts the partitions of a member. In a streams group, it counts the active tasks.
 type MemberAssignment struct {
-	// Epoch is [EpochLeft], or the epoch of the last assignment that the member has accepted.
+	// Epoch is the epoch of the last assignment that the member has accepted, or [EpochLeft] if it is a static member
+	// that has left the group.
 	Epoch int32
 	// Partitions is the number of partitions that the member owns now. Some Kafka versions don't count the partitions
 	// that the coordinator has told the member to give up.
@@ -67,9 +70,9 @@ type GroupTopic struct {
 
 const maxGroupTopics = 100
 
-// An assignmentSums holds the GroupAssignment of the group that is being encoded or decoded, and is reused for the next
-// group. While decoding, its methods add up the members' subscriptions and assignments. While encoding, they make up
-// lists that match those totals.
+// An assignmentSums converts between the members' subscriptions and assignments on the wire and their summary, the
+// GroupAssignment. While decoding, its methods add each member to the summary. While encoding, they generate lists that
+// match the summary. It handles one group at a time, and is reused for the next.
 type assignmentSums struct {
 	GroupAssignment
 
@@ -97,8 +100,8 @@ func (s *assignmentSums) start(a *GroupAssignment) {
 	clear(s.positions)
 }
 
-// startMember resets s for member i. If the assignment has fewer members than the group, an encoder writes the remaining
-// members without a subscription or partitions.
+// startMember prepares s for the group's member at index i. When encoding, s.Members may have no entry for that member.
+// The member and all later ones are then written without a subscription or partitions.
 func (s *assignmentSums) startMember(i int) {
 	s.index = i
 	s.subscribed = topicSet{}
@@ -152,8 +155,8 @@ func (s *assignmentSums) internalTopic(name []byte) {
 	}
 }
 
-// firstTopic returns the name of the group's first topic, or "". An encoder attributes all assigned partitions to that
-// topic.
+// firstTopic returns the name of the group's first topic, or "". The summary doesn't record which topics a member's
+// partitions belong to, so an encoder writes all of them under this topic.
 func (s *assignmentSums) firstTopic() string {
 	if len(s.Topics) == 0 {
 		return ""
@@ -178,7 +181,8 @@ func (s *assignmentSums) topicNames(c *codec, field string) {
 	}
 }
 
-// pattern encodes or decodes the regular expression that a member subscribes to. A decoder keeps only the first one.
+// pattern encodes or decodes the regular expression that a member subscribes to. A decoder keeps only the first pattern
+// that it finds in the group.
 func (s *assignmentSums) pattern(c *codec, field string) {
 	if c.decoding && s.Pattern != "" {
 		c.unusedNullableString(field)
@@ -224,9 +228,9 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions encodes or decodes an array of partition numbers, and returns the highest number plus one. A decoder
-// adds the array's length to *count, and appends the numbers to *kept unless kept is nil. An encoder writes *count
-// consecutive numbers, starting at first.
+// countPartitions encodes or decodes an array of partition numbers, and returns the highest number plus one. When
+// decoding, it adds the array's length to *count, and appends the numbers to *kept unless kept is nil. When encoding, it
+// writes *count consecutive numbers: first, first+1 and so on.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {
@@ -243,8 +247,8 @@ func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end in
 	return end
 }
 
-// appendCompactly appends a partition to list. It removes duplicates before it lets the list grow, because thousands of
-// members may be assigned the same partitions.
+// appendCompactly appends a partition to list. If the list is at its capacity, it is first sorted and deduplicated. This
+// keeps it small even if thousands of members are assigned the same partitions.
 func appendCompactly(list []int32, partition int32) []int32 {
 	if len(list) == cap(list) {
 		list = sortedUnique(list)

@@ -35,8 +35,8 @@ func (s *assignmentSums) addSubscribed() {
 	}
 }
 
-// classicAssignment encodes or decodes a ConsumerProtocolAssignment. The field is empty if the group's leader left the
-// member out of the assignment.
+// classicAssignment encodes or decodes a ConsumerProtocolAssignment. The bytes field that holds it is empty if the
+// group's leader left the member out of the assignment.
 func (s *assignmentSums) classicAssignment(c *codec, field string) {
 	inner := c.embedded(field)
 	count := &s.member.Partitions
@@ -51,8 +51,9 @@ func (s *assignmentSums) classicAssignment(c *codec, field string) {
 	s.handedOut += *count
 }
 
-// embedded returns a codec for a message that is nested in a bytes field. When decoding, it reads that field. When
-// encoding, the caller writes the field after the nested message is complete.
+// embedded returns a new codec for a message that is nested in a bytes field. When decoding, it consumes the field, and
+// the new codec reads the field's contents. When encoding, the new codec writes to its own buffer, which the caller must
+// then write as the field.
 func (c *codec) embedded(field string) codec {
 	inner := codec{decoding: c.decoding, writing: c.writing}
 	if c.decoding {
@@ -61,9 +62,9 @@ func (c *codec) embedded(field string) codec {
 	return inner
 }
 
-// consumerMessage encodes or decodes a message of the consumer protocol, using the codec inner that c.embedded returned.
-// The message consists of a version, the given fields, and user data. A decoder stops before the user data, because only
-// the start of the message is the same in all its versions.
+// consumerMessage encodes or decodes a subscription or an assignment in the consumer protocol. The argument inner is the
+// codec that c.embedded returned. The message has three parts: a version, the part that the function fields handles, and
+// user data. A decoder stops before the user data, because the rest of the message differs between versions.
 func (s *assignmentSums) consumerMessage(c, inner *codec, fields func()) {
 	switch {
 	case c.decoding && !s.unreadable && inner.r.left() > 0:

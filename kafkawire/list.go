@@ -1,8 +1,7 @@
 package kafkawire
 
-// A List wraps a slice so that the message that contains it can be compared with ==, which a slice field would prevent.
-// The zero value is the empty list. Two non-empty lists are equal only if one is a copy of the other, and not just
-// because their elements are equal.
+// A List wraps a slice, so that a struct with a List field can still be compared with ==. The comparison is by identity:
+// a non-empty List equals its copies, but not another List with the same elements. The zero value is the empty list.
 type List[T any] struct{ items *[]T }
 
 // ListOf returns a list that shares the memory of items.

@@ -2,7 +2,7 @@ package kafkawire
 
 import "fmt"
 
-// A ListGroupsRequest (key 16, v0 to v5) lists the groups that the broker coordinates.
+// A ListGroupsRequest (API key 16, v0 to v5) lists the groups that the broker coordinates.
 //
 //	StatesFilter   []string  v4 and later
 //	TypesFilter    []string  v5 and later

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A ListGroupsResponse (key 16, v0 to v5) lists the groups that one broker coordinates.
+// A ListGroupsResponse (API key 16, v0 to v5) lists the groups that one broker coordinates.
 //
 //	ThrottleTimeMs  int32     v1 and later
 //	ErrorCode       int16
@@ -20,7 +20,7 @@ package kafkawire
 //
 // Source: ListGroupsResponse.json; KIP-518 (v4), KIP-848 (v5).
 type ListGroupsResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	// ErrorCode is COORDINATOR_LOAD_IN_PROGRESS while the broker is loading groups. Groups then lists the groups that
 	// are loaded so far, or is empty.
@@ -38,12 +38,12 @@ type ListedGroup struct {
 	Type         string // such as "classic"; "" below v5
 }
 
-// minListedGroup is the smallest size of a group in any version, in bytes. That is a group in v3 with two empty strings
-// and no tagged fields.
+// minListedGroup is the smallest wire size of a group in any version, in bytes. That is a group in v3 with two empty
+// strings and no tagged fields.
 const minListedGroup = 1 + 1 + 1
 
-// maxListedGroups is far above the number of groups on any real broker. It limits the memory of a decoded list, because
-// a decoded group takes 20 times as many bytes as the smallest group on the wire.
+// maxListedGroups limits the groups in a decoded response, and is far above the number on any real broker. The limit is
+// needed because a group can take about 20 times as many bytes in memory as on the wire.
 const maxListedGroups = 1_000_000
 
 // APIKey returns [APIKeyListGroups].

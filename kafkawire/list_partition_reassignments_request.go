@@ -1,8 +1,7 @@
 package kafkawire
 
-// A ListPartitionReassignmentsRequest (key 46, v0) lists all partitions whose replicas are
-// moving. With KRaft, any broker forwards it to the controller. With ZooKeeper, brokers other
-// than the controller return [ErrNotController].
+// A ListPartitionReassignmentsRequest (API key 46, v0) lists all partitions whose replicas are moving. With KRaft, any
+// broker forwards it to the controller. With ZooKeeper, brokers other than the controller return [ErrNotController].
 //
 //	TimeoutMs  int32
 //	Topics     nullable []Topic  always null, which selects all topics
@@ -12,7 +11,7 @@ package kafkawire
 //
 // Source: ListPartitionReassignmentsRequest.json; KIP-455.
 type ListPartitionReassignmentsRequest struct {
-	// TimeoutMillis is the time that the controller may take.
+	// TimeoutMillis is how long the controller may take to answer the request.
 	TimeoutMillis int32
 }
 

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A ListPartitionReassignmentsResponse (key 46, v0) lists the partitions whose replicas are moving.
+// A ListPartitionReassignmentsResponse (API key 46, v0) lists the partitions whose replicas are moving.
 //
 //	ThrottleTimeMs        int32
 //	ErrorCode             int16
@@ -20,10 +20,10 @@ package kafkawire
 //
 // Source: ListPartitionReassignmentsResponse.json; KIP-455.
 type ListPartitionReassignmentsResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	ErrorCode      ErrorCode
-	ErrorMessage   string // null is read as "", and "" is written as null
+	ErrorMessage   string // "" stands for null on the wire
 	Topics         []ReassignedTopic
 }
 
@@ -41,7 +41,7 @@ type Reassignment struct {
 	Removing  []int32
 }
 
-// minReassignment is the smallest size of a partition, in bytes.
+// minReassignment is the smallest wire size of a partition, in bytes.
 const minReassignment = 4 + 1 + 1 + 1 + 1
 
 // APIKey returns [APIKeyListPartitionReassignments].

@@ -1,10 +1,9 @@
 package kafkawire
 
-// A ListTransactionsRequest (key 66, v0) lists the transactional ids that the broker
-// coordinates.
+// A ListTransactionsRequest (API key 66, v0) lists the transactional ids that the broker coordinates.
 //
-//	StateFilters       []string  written as empty
-//	ProducerIdFilters  []int64   written as empty
+//	StateFilters       []string  always empty
+//	ProducerIdFilters  []int64   always empty
 //	tagged fields
 //
 // The request always uses header v2.

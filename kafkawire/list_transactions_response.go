@@ -1,13 +1,13 @@
 package kafkawire
 
-// A ListTransactionsResponse (key 66, v0) lists the transactional ids that one broker coordinates.
+// A ListTransactionsResponse (API key 66, v0) lists the transactional ids that one broker coordinates.
 //
 //	ThrottleTimeMs       int32
 //	ErrorCode            int16
 //	UnknownStateFilters  []string  must be empty
 //	TransactionStates    []Transaction
 //	  TransactionalId    string
-//	  ProducerId         int64     written as 0, not read
+//	  ProducerId         int64     encoded as 0, skipped when decoding
 //	  TransactionState   string
 //	  tagged fields
 //	tagged fields
@@ -19,7 +19,7 @@ package kafkawire
 //
 // Source: ListTransactionsResponse.json; KIP-664.
 type ListTransactionsResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	// ErrorCode is COORDINATOR_LOAD_IN_PROGRESS while the broker loads transactions.
 	ErrorCode    ErrorCode
@@ -32,7 +32,7 @@ type ListedTransaction struct {
 	State string // such as "Ongoing"
 }
 
-// minListedTransaction is the smallest size of a transaction, in bytes.
+// minListedTransaction is the smallest wire size of a transaction, in bytes.
 const minListedTransaction = 1 + 8 + 1 + 1
 
 // APIKey returns [APIKeyListTransactions].

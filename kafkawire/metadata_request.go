@@ -2,15 +2,15 @@ package kafkawire
 
 import "fmt"
 
-// A MetadataRequest (key 3, v0 to v12) asks for the brokers of the cluster, and for some, all or none of its topics.
+// A MetadataRequest (API key 3, v0 to v12) asks for the brokers of the cluster, and for some, all or none of its topics.
 //
 //	Topics                              []Topic          nullable from v1 on
-//	  TopicId                           uuid             v10 and later; written as zero, not read
+//	  TopicId                           uuid             v10 and later; encoded as zero, skipped when decoding
 //	  Name                              string           nullable from v10 on
 //	  tagged fields                                      v9 and later
 //	AllowAutoTopicCreation              bool             v4 and later
 //	IncludeClusterAuthorizedOperations  bool             v8 to v10
-//	IncludeTopicAuthorizedOperations    bool             v8 and later; written as false, not read
+//	IncludeTopicAuthorizedOperations    bool             v8 and later; encoded as false, skipped when decoding
 //	tagged fields                                        v9 and later
 //
 // The request uses header v1 in versions 0 to 8, and header v2 in versions 9 and later. This package selects topics only

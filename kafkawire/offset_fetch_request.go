@@ -1,7 +1,8 @@
 package kafkawire
 
-// An OffsetFetchRequest (key 9, v2 to v8) reads the committed offsets of a group. If it selects no topic, the response
-// only shows whether the broker is a working coordinator for the group. The group need not exist.
+// An OffsetFetchRequest (API key 9, v2 to v8) reads the committed offsets of a group. A request without topics is also
+// useful: the response's error code shows whether the broker coordinates the group and has loaded it. The group need not
+// exist.
 //
 //	GroupId         string    v2 to v7
 //	Topics          []Topic   v2 to v7; null selects all
@@ -23,7 +24,8 @@ type OffsetFetchRequest struct {
 	Topics  List[OffsetFetchTopic]
 	// AllTopics selects every partition that has a committed offset. If it is set, Topics is not sent.
 	AllTopics bool
-	// RequireStable asks for UNSTABLE_OFFSET_COMMIT in place of an offset that an open transaction may change.
+	// RequireStable makes the broker return the error UNSTABLE_OFFSET_COMMIT for a partition whose offset an open
+	// transaction may still change.
 	RequireStable bool
 }
 
@@ -52,7 +54,8 @@ func (m *OffsetFetchRequest) fields(c *codec) {
 	}
 }
 
-// groupFields encodes or decodes the fields that v8 moved into the array Groups.
+// groupFields encodes or decodes the group id and the topics. They are top-level fields up to v7, and are inside the
+// array Groups from v8 on.
 func (m *OffsetFetchRequest) groupFields(c *codec) {
 	c.string("GroupId", &m.GroupID)
 	if c.isNull("Topics", minTopic, &m.AllTopics) {

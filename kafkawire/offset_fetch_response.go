@@ -1,7 +1,7 @@
 package kafkawire
 
-// An OffsetFetchResponse (key 9, v2 to v8) contains the offsets that an [OffsetFetchRequest] selected. Its error code
-// shows whether the broker is a working coordinator for the group.
+// An OffsetFetchResponse (API key 9, v2 to v8) contains the offsets that an [OffsetFetchRequest] selected. Its error
+// code shows whether the broker coordinates the group and has loaded it.
 //
 //	ThrottleTimeMs  int32     v3 and later
 //	Topics          []Topic   v2 to v7
@@ -9,8 +9,8 @@ package kafkawire
 //	  Partitions    []Partition
 //	    Index       int32
 //	    Offset      int64
-//	    LeaderEpoch int32     v5 and later; written as -1, not read
-//	    Metadata    string    written as null, not read
+//	    LeaderEpoch int32     v5 and later; encoded as -1, skipped when decoding
+//	    Metadata    string    encoded as null, skipped when decoding
 //	    ErrorCode   int16
 //	    tagged fields
 //	  tagged fields
@@ -26,12 +26,12 @@ package kafkawire
 //
 // Source: OffsetFetchResponse.json; KIP-709 (v8).
 type OffsetFetchResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	// GroupID is "" below v8.
 	GroupID string
-	// ErrorCode is NONE if the broker serves the group, COORDINATOR_LOAD_IN_PROGRESS
-	// while it loads the group, and NOT_COORDINATOR if another broker coordinates it.
+	// ErrorCode is NONE if the broker coordinates the group and has loaded it, COORDINATOR_LOAD_IN_PROGRESS while it
+	// loads the group, and NOT_COORDINATOR if another broker coordinates it.
 	ErrorCode ErrorCode
 	Topics    List[FetchedTopic]
 }
@@ -53,7 +53,7 @@ type FetchedOffset struct {
 // return it only if the request sets RequireStable.
 const ErrUnstableOffsetCommit ErrorCode = 88
 
-// minFetchedOffset is the smallest size of a partition, in bytes.
+// minFetchedOffset is the smallest wire size of a partition, in bytes.
 const minFetchedOffset = 4 + 8 + 2 + 2
 
 // APIKey returns [APIKeyOffsetFetch].
@@ -74,7 +74,8 @@ func (m *OffsetFetchResponse) fields(c *codec) {
 	}
 }
 
-// groupFields encodes or decodes the fields that v8 moved into the array Groups.
+// groupFields encodes or decodes the topics and the group's error code. They are top-level fields up to v7, and are
+// inside the array Groups from v8 on.
 func (m *OffsetFetchResponse) groupFields(c *codec) {
 	var offsets blocks[FetchedOffset]
 	list := m.Topics.Items()

@@ -1,15 +1,15 @@
 package kafkawire
 
-// A ReadShareGroupStateSummaryRequest (key 87, v1) asks a share coordinator for the state of a share group in some
-// partitions of one topic. The response shows whether the broker is a working coordinator for each [SharePartition]. The
-// client needs CLUSTER_ACTION on the cluster. If the topic or a partition doesn't exist, the broker logs an error.
+// A ReadShareGroupStateSummaryRequest (API key 87, v1) asks a share coordinator for the state of a share group in some
+// partitions of one topic. The response shows whether the broker coordinates each [SharePartition] and has loaded it.
+// The client needs CLUSTER_ACTION on the cluster. If the topic or a partition doesn't exist, the broker logs an error.
 //
 //	GroupId        string
 //	Topics         []Topic      always one
 //	  TopicId      uuid
 //	  Partitions   []Partition
 //	    Partition    int32
-//	    LeaderEpoch  int32      written as 0, not read
+//	    LeaderEpoch  int32      encoded as 0, skipped when decoding
 //	    tagged fields
 //	  tagged fields
 //	tagged fields

@@ -1,17 +1,18 @@
 package kafkawire
 
-// A ReadShareGroupStateSummaryResponse (key 87, v1) contains an error code for each requested partition, in any order.
+// A ReadShareGroupStateSummaryResponse (API key 87, v1) contains an error code for each requested partition, in any
+// order.
 //
 //	Results                    []Result     always one
 //	  TopicId                  uuid
 //	  Partitions               []Partition
 //	    Partition              int32
 //	    ErrorCode              int16
-//	    ErrorMessage           string       written as null, not read
-//	    StateEpoch             int32        written as 0, not read
-//	    LeaderEpoch            int32        written as 0, not read
-//	    StartOffset            int64        written as 0, not read
-//	    DeliveryCompleteCount  int32        written as 0, not read
+//	    ErrorMessage           string       encoded as null, skipped when decoding
+//	    StateEpoch             int32        encoded as 0, skipped when decoding
+//	    LeaderEpoch            int32        encoded as 0, skipped when decoding
+//	    StartOffset            int64        encoded as 0, skipped when decoding
+//	    DeliveryCompleteCount  int32        encoded as 0, skipped when decoding
 //	    tagged fields
 //	  tagged fields
 //	tagged fields
@@ -27,11 +28,12 @@ type ReadShareGroupStateSummaryResponse struct {
 // A ShareStateSummary is one partition in a [ReadShareGroupStateSummaryResponse].
 type ShareStateSummary struct {
 	Partition int32
-	// ErrorCode is NONE if the broker serves the share partition, even if no state is stored for it.
+	// ErrorCode is NONE if the broker is the share partition's coordinator and has finished loading, even if it has no
+	// state stored for the partition.
 	ErrorCode ErrorCode
 }
 
-// minShareStateSummary is the smallest size of a partition, in bytes.
+// minShareStateSummary is the smallest wire size of a partition, in bytes.
 const minShareStateSummary = 4 + 2 + 1 + 4 + 4 + 8 + 4 + 1
 
 // APIKey returns [APIKeyReadShareGroupStateSummary].

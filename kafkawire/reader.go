@@ -18,7 +18,7 @@ type reader struct {
 	text           string // a copy of src, made when the first string is read; decoded strings are slices of it
 	off            int
 	flexible       bool
-	copyEachString bool // copy each string into kept instead of using text, because most of src is discarded
+	copyEachString bool // copy each string into r.kept instead of slicing r.text; set it if most of src is not needed
 	kept           strings.Builder
 	numbers        blocks[int32] // allocates all decoded []int32 lists
 
@@ -35,8 +35,8 @@ type element struct {
 	index int
 }
 
-// startBody prepares r to read a message body of the given API, and fails if the version is not supported. Every decoder
-// calls it first.
+// startBody prepares r to read a message body of the given API, and fails if the version is not supported. Call it
+// before reading any field of a body.
 func (r *reader) startBody(key APIKey) {
 	a := key.api()
 	r.flexible = r.version >= a.flexible
@@ -47,7 +47,7 @@ func (r *reader) startBody(key APIKey) {
 
 func (r *reader) left() int { return len(r.src) - r.off }
 
-// fail records err unless there already is an error, and cuts off the unread bytes so that all later reads fail too.
+// fail records err, unless r already has an error. It also discards the unread bytes, so that all later reads fail too.
 func (r *reader) fail(field string, err error) {
 	if r.err != nil {
 		return
@@ -59,7 +59,7 @@ func (r *reader) fail(field string, err error) {
 	r.src = r.src[:r.off]
 }
 
-// failAt is like fail, for a field that began at start and has been read already.
+// failAt is like fail, but reports the error at the offset start. Use it if the invalid field has already been read.
 func (r *reader) failAt(start int, field string, err error) {
 	if r.err == nil {
 		r.off = start
@@ -67,7 +67,7 @@ func (r *reader) failAt(start int, field string, err error) {
 	}
 }
 
-// has reports whether n bytes are left, and fails if they are not.
+// has reports whether at least n bytes are left. If not, it records an error.
 func (r *reader) has(field string, n int) bool {
 	if n <= len(r.src)-r.off {
 		return true
@@ -142,13 +142,13 @@ func (r *reader) longUvarint(field string) uint32 {
 // null is the length that stands for a null string, byte array or array.
 const null = -1
 
-// compactLength reads a length in a flexible version, where the wire holds the length plus one. So a 0 on the wire is
-// returned as null.
+// compactLength reads a length in a flexible version, where the wire holds the length plus one. A 0 on the wire means
+// null, and is returned as -1.
 func (r *reader) compactLength(field string) int64 { return int64(r.uvarint(field)) - 1 }
 
-// shortLength is the fast path for nearly all lengths in flexible versions. It reads a length that takes a single byte,
-// provided that this many elements of size bytes each fit in the remaining bytes. Otherwise it reads nothing, and ok is
-// false.
+// shortLength is the fast path for reading the length of a string or an array in a flexible version. It handles the
+// common case: the length n takes a single byte, and n*size bytes are left after it. In any other case it reads nothing,
+// and ok is false.
 func (r *reader) shortLength(size int) (n int, ok bool) {
 	if !r.flexible || r.off >= len(r.src) {
 		return 0, false
@@ -161,8 +161,8 @@ func (r *reader) shortLength(size int) (n int, ok bool) {
 	return n, true
 }
 
-// checkLength returns the length n if it is null, or exceeds neither limit nor the remaining bytes. Otherwise it fails
-// and returns 0. start is the offset at which the length was read, for the error.
+// checkLength validates a length that was read at the offset start. It returns n if n is null (-1), or if n is at most
+// limit and that many bytes are left. Otherwise it records an error and returns 0.
 func (r *reader) checkLength(field string, start int, n, limit int64) int {
 	switch {
 	case n < null || n > limit:
@@ -175,7 +175,8 @@ func (r *reader) checkLength(field string, start int, n, limit int64) int {
 	return 0
 }
 
-// stringLength reads the length of a string. The result is either null, or fits in the remaining bytes.
+// stringLength reads the length of a string. It returns null (-1) for a null string. Any other result fits in the
+// remaining bytes.
 func (r *reader) stringLength(field string) int {
 	if n, ok := r.shortLength(1); ok {
 		return n
@@ -187,7 +188,7 @@ func (r *reader) stringLength(field string) int {
 	return r.checkLength(field, start, r.compactLength(field), maxStringLength)
 }
 
-// notNull returns the length n. If n is null, it fails and returns 0.
+// notNull returns the length n. If n is null (-1), it records an error and returns 0.
 func (r *reader) notNull(field string, n int) int {
 	if n == null {
 		r.fail(field, ErrNull)
@@ -196,8 +197,8 @@ func (r *reader) notNull(field string, n int) int {
 	return n
 }
 
-// next returns the next n bytes without copying them, or nil if n is null. The caller must have checked that n bytes are
-// left.
+// next returns the next n bytes without copying them, or nil if n is null (-1). The caller must have checked that n
+// bytes are left.
 func (r *reader) next(n int) []byte {
 	if n == null {
 		return nil
@@ -206,7 +207,7 @@ func (r *reader) next(n int) []byte {
 	return r.src[r.off-n : r.off]
 }
 
-// stringView reads a string that must not be null, without a copy.
+// stringView reads a non-null string, and returns its bytes as a slice of r.src, without copying them.
 func (r *reader) stringView(field string) []byte {
 	return r.next(r.notNull(field, r.stringLength(field)))
 }
@@ -227,7 +228,7 @@ func (r *reader) substring(n int) string {
 	return r.text[r.off-n : r.off]
 }
 
-// keep copies b into a buffer that the strings of the message share.
+// keep returns b as a string. To save allocations, it stores the bytes in r.kept, a buffer that many strings share.
 func (r *reader) keep(b []byte) string {
 	start := r.kept.Len()
 	r.kept.Grow(len(b)) // doubles the buffer if it is full
@@ -242,7 +243,8 @@ func (r *reader) string(field string) string {
 	return r.substring(r.notNull(field, r.stringLength(field)))
 }
 
-// bytesLength reads the length of a byte array. The result is either null, or fits in the remaining bytes.
+// bytesLength reads the length of a byte array. It returns null (-1) for a null array. Any other result fits in the
+// remaining bytes.
 func (r *reader) bytesLength(field string) int {
 	start := r.off
 	if !r.flexible {
@@ -258,9 +260,9 @@ func (r *reader) copied(n int) []byte {
 	return append([]byte(nil), r.next(n)...)
 }
 
-// nullableArray reads the number of elements in an array, or null. Each element takes at least size bytes. nullableArray
-// fails if that many elements can't fit in the remaining bytes, so callers can safely allocate a slice of the returned
-// length.
+// nullableArray reads the number of elements in an array, and returns null (-1) for a null array. The argument size is
+// the smallest wire size of an element. nullableArray fails if the elements can't fit in the remaining bytes, so callers
+// can safely allocate a slice of the returned length.
 func (r *reader) nullableArray(field string, size int) int {
 	if n, ok := r.shortLength(size); ok {
 		return n
@@ -284,7 +286,7 @@ func (r *reader) array(field string, size int) int {
 	return r.notNull(field, r.nullableArray(field, size))
 }
 
-// peekArray is like nullableArray, but leaves the length unread.
+// peekArray is like nullableArray, but doesn't advance the reader.
 func (r *reader) peekArray(field string, size int) int {
 	start := r.off
 	n := r.nullableArray(field, size)
@@ -292,8 +294,8 @@ func (r *reader) peekArray(field string, size int) int {
 	return n
 }
 
-// enter begins an array of structs. Call at for each element, and leave at the end. The three methods only track the
-// position, so that an error can name a field such as "Topics[2].Name".
+// enter records that r begins to read an array of structs. Call r.at before each element, and r.leave after the last
+// one. These three methods only track the position, so that an error can name a field such as "Topics[2].Name".
 func (r *reader) enter(array string) {
 	r.path[r.depth] = element{array: array}
 	r.depth++
@@ -313,7 +315,7 @@ func (r *reader) int32s(field string) []int32 {
 	return list
 }
 
-// strings reads n strings. It returns nil if n is 0 or null.
+// strings reads n strings. It returns nil if n is 0 or null (-1).
 func (r *reader) strings(field string, n int) []string {
 	if n <= 0 {
 		return nil

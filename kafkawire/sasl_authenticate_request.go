@@ -1,13 +1,12 @@
 package kafkawire
 
-// A SaslAuthenticateRequest (key 36, v0 to v2) carries one message of the SASL
-// mechanism from client to broker.
+// A SaslAuthenticateRequest (API key 36, v0 to v2) carries one message of the SASL mechanism from client to broker.
 //
 //	AuthBytes      bytes
 //	tagged fields         v2
 //
-// The request uses header v1 in versions 0 and 1, and header v2 in version 2. A broker reads at most 512 KiB until the
-// connection is authenticated.
+// The request uses header v1 in versions 0 and 1, and header v2 in version 2. Until the connection is authenticated, a
+// broker by default accepts requests of at most 512 KiB.
 //
 // Source: SaslAuthenticateRequest.json; KIP-152 (v0), KIP-368 (v1).
 type SaslAuthenticateRequest struct {

@@ -1,7 +1,6 @@
 package kafkawire
 
-// A SaslAuthenticateResponse (key 36, v0 to v2) carries one message of the SASL
-// mechanism from broker to client.
+// A SaslAuthenticateResponse (API key 36, v0 to v2) carries one message of the SASL mechanism from broker to client.
 //
 //	ErrorCode          int16
 //	ErrorMessage       nullable string
@@ -14,8 +13,7 @@ package kafkawire
 // Source: SaslAuthenticateResponse.json; KIP-152 (v0), KIP-368 (v1).
 type SaslAuthenticateResponse struct {
 	ErrorCode ErrorCode
-	// ErrorMessage is free text from the broker or its plugins. Null is read as "", and "" is written
-	// as "".
+	// ErrorMessage is free text from the broker or its plugins. Decode turns null into "", and Encode never writes null.
 	ErrorMessage string
 	AuthBytes    []byte
 	// SessionLifetimeMillis is the time after which the client must authenticate again, or 0 if the

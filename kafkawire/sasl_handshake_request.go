@@ -1,12 +1,12 @@
 package kafkawire
 
-// A SaslHandshakeRequest (key 17, v0 and v1) chooses the SASL mechanism.
+// A SaslHandshakeRequest (API key 17, v0 and v1) chooses the SASL mechanism.
 //
 //	Mechanism  string
 //
-// The request always uses header v1. After a v0 handshake, the mechanism's own bytes follow without Kafka framing. After
-// a v1 handshake, they travel in SaslAuthenticate (KIP-152). A broker accepts only one successful ApiVersions request
-// before the handshake.
+// The request always uses header v1. After a v0 handshake, the SASL messages are sent directly, not as Kafka requests.
+// After a v1 handshake, they are sent in SaslAuthenticate requests (KIP-152). A broker accepts only one successful
+// ApiVersions request before the handshake.
 //
 // Source: SaslHandshakeRequest.json; KIP-43 (v0), KIP-152 (v1).
 type SaslHandshakeRequest struct {

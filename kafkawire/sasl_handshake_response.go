@@ -1,7 +1,7 @@
 package kafkawire
 
-// A SaslHandshakeResponse (key 17, v0 and v1) accepts the requested mechanism, or lists the mechanisms that the listener
-// offers.
+// A SaslHandshakeResponse (API key 17, v0 and v1) accepts the requested mechanism, or lists the mechanisms that the
+// listener offers.
 //
 //	ErrorCode   int16
 //	Mechanisms  []string

@@ -1,10 +1,10 @@
 package kafkawire
 
-// A ShareGroupDescribeRequest (key 77, v0 and v1) asks the coordinator for the state
-// and the members of share groups.
+// A ShareGroupDescribeRequest (API key 77, v0 and v1) asks the coordinator for the state and the members of share
+// groups.
 //
 //	GroupIds                     []string
-//	IncludeAuthorizedOperations  bool      written as false, not read
+//	IncludeAuthorizedOperations  bool      encoded as false, skipped when decoding
 //	tagged fields
 //
 // The request always uses header v2.

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A ShareGroupDescribeResponse (key 77, v0 and v1) describes each requested group.
+// A ShareGroupDescribeResponse (API key 77, v0 and v1) describes each requested group.
 //
 //	ThrottleTimeMs  int32
 //	Groups          []Group  see the fields method below for the layout
@@ -10,7 +10,7 @@ package kafkawire
 //
 // Source: ShareGroupDescribeResponse.json; KIP-932. Only Kafka 4.0 has v0.
 type ShareGroupDescribeResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	Groups         []DescribedGroup
 }
@@ -46,7 +46,7 @@ func (m *ShareGroupDescribeResponse) fields(c *codec) {
 }
 
 // Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks, and
-// writes empty values for the wire fields that [DescribedGroup] doesn't keep.
+// writes placeholder values for the wire fields that [DescribedGroup] doesn't keep.
 func (m *ShareGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "ShareGroupDescribeResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })

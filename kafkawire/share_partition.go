@@ -24,8 +24,8 @@ type SharePartition struct {
 // topicIDLength is how many characters a topic id takes as text.
 const topicIDLength = 22
 
-// ParseSharePartition reads a key of type SHARE. It parses from the right, because a group id may
-// contain colons (brokers without the fix for KAFKA-20183 return INVALID_REQUEST to such a key).
+// ParseSharePartition parses a key of type SHARE. It splits at the last two colons, because the group id may contain
+// colons too. Brokers without the fix for KAFKA-20183 reject such a group id with INVALID_REQUEST.
 func ParseSharePartition(key string) (SharePartition, error) {
 	rest, partition, ok := cutLast(key)
 	if !ok {

@@ -1,11 +1,11 @@
 package kafkawire
 
-// A StreamsGroupDescribeRequest (key 89, v0 and v1) asks the coordinator for the state
-// and the members of streams groups.
+// A StreamsGroupDescribeRequest (API key 89, v0 and v1) asks the coordinator for the state and the members of streams
+// groups.
 //
 //	GroupIds                     []string
-//	IncludeAuthorizedOperations  bool      written as false, not read
-//	IncludeTopologyDescription   bool      v1 and later; written as false, not read
+//	IncludeAuthorizedOperations  bool      encoded as false, skipped when decoding
+//	IncludeTopologyDescription   bool      v1 and later; encoded as false, skipped when decoding
 //	tagged fields
 //
 // The request always uses header v2.

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A StreamsGroupDescribeResponse (key 89, v0 and v1) describes each requested group.
+// A StreamsGroupDescribeResponse (API key 89, v0 and v1) describes each requested group.
 //
 //	ThrottleTimeMs  int32
 //	Groups          []Group  see the fields method below for the layout
@@ -10,7 +10,7 @@ package kafkawire
 //
 // Source: StreamsGroupDescribeResponse.json; KIP-1071, KIP-1331 and KIP-1357 (v1).
 type StreamsGroupDescribeResponse struct {
-	// ThrottleMillis is the time for which the broker holds back further requests.
+	// ThrottleMillis is how long the broker throttles the client for exceeding a quota, or 0 if it doesn't.
 	ThrottleMillis int32
 	Groups         []DescribedGroup
 }
@@ -40,7 +40,7 @@ func (m *StreamsGroupDescribeResponse) fields(c *codec) {
 }
 
 // Encode implements [Response]. It appends the body in version v to dst. It omits fields that the version lacks, and
-// writes empty values for the wire fields that [DescribedGroup] doesn't keep.
+// writes placeholder values for the wire fields that [DescribedGroup] doesn't keep.
 func (m *StreamsGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, error) {
 	c := encoder(dst, "StreamsGroupDescribeResponse", m.APIKey(), v)
 	return c.encode(func() { m.fields(&c) })

@@ -1,6 +1,6 @@
 package kafkawire
 
-// A ThrottledResponse carries the throttle time of a quota (KIP-219).
+// A ThrottledResponse is a response with a throttle time, which a broker sets if the client exceeds a quota (KIP-219).
 type ThrottledResponse interface {
 	Response
 	// Throttle returns how many milliseconds the broker will wait after this response before it reads another request
@@ -9,8 +9,8 @@ type ThrottledResponse interface {
 	Throttle(v Version) (millis int32)
 }
 
-// throttleFrom returns millis if v is at least first, and otherwise 0. first is the API's first version with the
-// behavior of KIP-219.
+// throttleFrom returns millis if v is at least the version first, and otherwise 0. Pass the API's first version in which
+// the broker responds at once and throttles afterward (KIP-219).
 func (v Version) throttleFrom(first Version, millis int32) int32 {
 	if v < first {
 		return 0

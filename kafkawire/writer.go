@@ -12,7 +12,8 @@ type checker struct {
 	err     error
 }
 
-// requireSupported fails if the package doesn't support c.version of the API. Every check calls it first.
+// requireSupported records an error if the package doesn't support c.version of the API. Call it before checking any
+// field.
 func (c *checker) requireSupported(key APIKey) {
 	if !key.speaks(c.version) {
 		c.refuse("", fmt.Errorf("%w: %v is written in versions %v", ErrVersion, key, Supported(key)))
