@@ -75,7 +75,6 @@ Exit codes: 0 success; 1 a check failed or the result is incomplete; 2 wrong usa
 // Help returns the text that kong shows under the description.
 func (cli) Help() string { return generalHelp }
 
-// command is a subcommand.
 type command interface {
 	Run(inv *invocation) error
 }
@@ -142,9 +141,9 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 	return exitOK
 }
 
-// newCLI returns the command definitions for kong. kong parses the flag definitions of all commands at every start, and
-// the flags for settings are most of that work. So if the first word names a command that has settings, only that
-// command gets its flags for settings.
+// newCLI returns the command definitions for kong. To start quickly, it defines the flags for settings, such as
+// --kafka-brokers, only for the command that the first word names, because kong is slow to process that many flags. If
+// the first word is not a command that reads settings, newCLI defines those flags for all commands.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){
@@ -177,7 +176,7 @@ func newCLI(words ...string) *cli {
 	return c
 }
 
-// usageError rewords a parse error from kong, and adds the --help command to run.
+// usageError rewords a parse error from kong, and appends a pointer to the help, such as "(see coordsvc lookup --help)".
 func usageError(err error, words []string) error {
 	help, message := "coordsvc --help", err.Error()
 	var parse *kong.ParseError
@@ -194,13 +193,13 @@ func usageError(err error, words []string) error {
 	}
 	for i := 1; i < len(words); i++ {
 		if emptyFlag.MatchString(words[i-1]) && strings.HasPrefix(message, "unexpected argument "+words[i]) {
-			// Replace kong's message, because it shows the value, which may be a secret.
+			// The user typed "--flag= value". Replace kong's message, because it shows the value, which may be a secret.
 			message = words[i-1] + " has a space before its value; remove the space"
 		}
 	}
 	if m := noValue.FindStringSubmatch(message); m != nil {
 		message = m[1] + " needs a value"
-		if next := m[2]; next != "EOL" && next != "--" { // kong adds EOL, and argumentsLast adds "--"
+		if next := m[2]; next != "EOL" && next != "--" { // the user typed neither: kong adds EOL, and argumentsLast adds "--"
 			message += ", and " + next + " comes next"
 		}
 	}
@@ -232,7 +231,7 @@ var noValue = regexp.MustCompile(`^(--\S+): expected \S+ value but got "([^"]*)"
 
 var emptyFlag = regexp.MustCompile(`^--[a-z-]+=$`)
 
-// kafkaToolHints says what to write instead of flags that people know from Kafka's own tools, but that coordsvc lacks.
+// kafkaToolHints maps flags that Kafka's own tools have, but coordsvc doesn't, to a hint about what to type instead.
 var kafkaToolHints = map[string]string{
 	"--group":            "the keys are arguments, as in lookup orders",
 	"--transactional-id": "the keys are arguments, as in lookup --type transaction ledger-1",
@@ -282,15 +281,15 @@ func decodeDuration(ctx *kong.DecodeContext, target reflect.Value) error {
 type settingsFlags struct {
 	File settingsFile `name:"config" shared:"" placeholder:"FILE" help:"YAML file with settings. You can also set each one in the environment: --log-level is COORDSVC_LOG_LEVEL."`
 
-	Flags any `embed:""` // a struct with one field per setting; kong fills it, and the field flags reads it
+	Flags any `embed:""` // a struct with one field per setting, which kong fills; it belongs to flags below
 
 	flags    *config.Flags
-	listens  bool     // true if the command opens the ports
+	listens  bool     // true if the command's settings include the service's listen addresses
 	ignore   []string // the sections of the settings that don't affect the command
-	terminal bool     // true for client commands, which also read the user's personal settings file and use one cluster
+	terminal bool     // true for commands such as lookup, which read the user's personal settings file and use one cluster
 }
 
-// settingsFile is the flag --config.
+// settingsFile is the value of the flag --config: the path of the settings file.
 type settingsFile string
 
 // UnmarshalText rejects an empty file name. A script passes an empty name if its variable is unset, and coordsvc would
@@ -309,7 +308,8 @@ func newSettingsFlags(sections ...string) settingsFlags {
 	return settingsFlags{Flags: flags.Fields(), flags: flags, listens: len(sections) == 0 || slices.Contains(sections, "http")}
 }
 
-// load reads the settings. The error lists all mistakes.
+// load reads the settings from the flags, the environment and the settings file. The argument require names settings
+// that must have a value. The error lists every invalid setting.
 func (f *settingsFlags) load(inv *invocation, require ...string) (*config.Loaded, error) {
 	loaded, err := config.Load(config.Sources{File: string(f.File), Personal: f.terminal, OneCluster: f.terminal,
 		Environ: inv.environ, Flags: f.flags, Listens: f.listens, Require: require, Ignore: f.ignore})

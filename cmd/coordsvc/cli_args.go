@@ -12,14 +12,14 @@ import (
 
 // The functions in this file rewrite the command line before kong parses it.
 
-// These map command and flag names that people know from other programs to their names in coordsvc.
+// These are aliases. They map names that people know from other programs to coordsvc's own commands and flags.
 var (
 	familiarCommands = map[string]string{"run": "serve", "start": "serve", "groups": "keys", "health": "is-whole"}
 	familiarFlags    = map[string]string{"--json": "--output=json"}
 )
 
-// replaceFamiliarWords rewrites the familiarCommands and familiarFlags in words to coordsvc's own names. For commands
-// that take brokers as arguments, it also turns "--broker 2" into the argument "2".
+// replaceFamiliarWords returns the command line with the aliases in familiarCommands and familiarFlags replaced by
+// coordsvc's own names. For commands that take brokers as arguments, it also turns "--broker 2" into the argument "2".
 func replaceFamiliarWords(app *kong.Application, words []string) []string {
 	words = slices.Clone(words)
 	command, at := commandOf(app, words)
@@ -46,14 +46,15 @@ func replaceFamiliarWords(app *kong.Application, words []string) []string {
 	return words
 }
 
-// takesNodes reports whether the command takes brokers as its arguments. Other commands select brokers with --broker.
+// takesNodes reports whether the command takes brokers as positional arguments, as in "ok-to-stop 2", instead of with
+// the flag --broker.
 func takesNodes(command *kong.Node) bool {
 	return command.Name == "ok-to-stop" || command.Name == "is-whole"
 }
 
-// argumentsLast moves the flags of a command before its arguments, because kong expects all
-// arguments in one place and would refuse `lookup a --timeout 1s b`. Without a command or an
-// argument, it returns the words unchanged.
+// argumentsLast reorders the command line so that the flags come before the positional arguments. kong requires those
+// arguments to be adjacent, and would reject `lookup a --timeout 1s b`. If there is no command or no argument,
+// argumentsLast returns the words unchanged.
 func argumentsLast(app *kong.Application, words []string) []string {
 	command, at := commandOf(app, words)
 	if command == nil || len(command.Positional) == 0 {
@@ -66,8 +67,8 @@ func argumentsLast(app *kong.Application, words []string) []string {
 	return slices.Concat(words[:at+1], flags, []string{"--"}, arguments)
 }
 
-// commandOf finds the first word that is not a flag. It returns the command of that name, or nil if there is none, and
-// the word's index. The index is -1 if all words are flags.
+// commandOf returns the command that the first non-flag word names, and the index of that word. The command is nil if it
+// doesn't exist, and the index is -1 if all words are flags.
 func commandOf(app *kong.Application, words []string) (command *kong.Node, at int) {
 	at = slices.IndexFunc(words, func(word string) bool { return !strings.HasPrefix(word, "-") })
 	if at < 0 {
@@ -80,7 +81,7 @@ func commandOf(app *kong.Application, words []string) (command *kong.Node, at in
 	return app.Children[index], at
 }
 
-// split separates the flags and their values from the arguments.
+// split divides words into two lists: the flags with their values, and the positional arguments.
 func split(command *kong.Node, words []string) ([]string, []string) {
 	var flags, arguments []string
 	for i := 0; i < len(words); i++ {
@@ -121,7 +122,7 @@ func flagOf(command *kong.Node, word string) *kong.Flag {
 }
 
 // joinBooleans rewrites `--http-docs false` to `--http-docs=false`, which is the form that kong expects. If the command
-// takes arguments, a "true" or "false" after a boolean flag could also be an argument, so joinBooleans returns an error.
+// takes positional arguments, a "true" or "false" after a boolean flag is ambiguous, so joinBooleans returns an error.
 func joinBooleans(app *kong.Application, words []string) ([]string, error) {
 	command, at := commandOf(app, words)
 	if command == nil {

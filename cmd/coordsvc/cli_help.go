@@ -24,12 +24,13 @@ Add --cluster=NAME if the service or your settings have several clusters.
 
 const settingsHelp = `These flags work with every command that connects to Kafka or to a service. A flag overrides the environment, and the environment overrides the settings file. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the effective settings.`
 
-// printHelp is kong's help printer.
+// printHelp prints the output of --help. Commands that query Kafka or a service get a short page that omits their shared
+// flags. The other commands use kong's default format.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	command := ctx.Selected()
 	if command != nil && command.Name == "demo" {
 		for _, flag := range command.Flags {
-			flag.Hidden = flag.Hidden || isShared(flag) // the demo's help text mentions the few that matter
+			flag.Hidden = flag.Hidden || isShared(flag) // the demo's help text mentions the few hidden flags that matter
 		}
 	}
 	if command == nil || !isClientCommand(command) {
@@ -61,7 +62,8 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	return err
 }
 
-// isClientCommand reports whether the command asks Kafka or a service, which is the case if it embeds clientFlags.
+// isClientCommand reports whether the command queries Kafka or a coordsvc service. Such commands embed clientFlags,
+// which gives them the method loadCurrentTarget.
 func isClientCommand(command *kong.Node) bool {
 	_, ok := command.Target.Addr().Interface().(interface {
 		loadCurrentTarget(*invocation) (target, error)

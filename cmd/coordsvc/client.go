@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// A client makes the API calls of the client commands. Only client_connect.go knows whether the calls go to a running
-// service or are answered in this process. A failed call returns a gRPC status error.
+// A client makes the API calls for commands such as lookup and explain. The calls either go to a running coordsvc
+// service, or are answered in this process (see target.connect). A failed call returns a gRPC status error.
 type client interface {
 	finder
 	ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error)
@@ -26,7 +26,8 @@ type finder interface {
 	FindCoordinators(context.Context, *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error)
 }
 
-// ask reads the settings, connects to Kafka or to the service, and runs call with the client and the timeout to use.
+// ask reads the settings, connects to Kafka or to the service, and then runs the function call, passing it the client
+// and the timeout for API calls.
 func (c *clientFlags) ask(inv *invocation, call func(context.Context, client, *durationpb.Duration) error) error {
 	t, err := c.loadCurrentTarget(inv)
 	if err != nil {
@@ -35,8 +36,8 @@ func (c *clientFlags) ask(inv *invocation, call func(context.Context, client, *d
 	return t.ask(inv, call)
 }
 
-// ask connects to the target, and runs call with the client and the timeout to use. If call returns a gRPC status, ask
-// turns it into an error with an exit code.
+// ask connects to Kafka or to the service, and then runs the function call, passing it the client and the timeout for
+// API calls. If the function returns a gRPC status, ask turns it into an error with an exit code.
 func (t target) ask(inv *invocation, call func(context.Context, client, *durationpb.Duration) error) error {
 	api, err := t.connect(inv)
 	if err != nil {

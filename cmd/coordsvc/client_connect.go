@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/remote"
 )
 
-// targetFlags select the service or the cluster that a client command asks. A flag with the struct tag "shared" is
-// listed in "coordsvc help settings" instead of in the help of each command.
+// targetFlags select the service or the cluster that a command queries. A flag with the struct tag "shared" is listed in
+// "coordsvc help settings" instead of in the help of each command.
 type targetFlags struct {
 	Server    *string `shared:"" placeholder:"URL" help:"Query the coordsvc service at this REST URL instead of Kafka. Also COORDSVC_SERVER."`
 	TokenFile *string `shared:"" placeholder:"FILE" help:"File with the bearer token for the service. Also COORDSVC_TOKEN_FILE, or the token itself in COORDSVC_TOKEN."`
@@ -43,7 +43,7 @@ func (f *targetFlags) given() map[string]string {
 	return given
 }
 
-// clientFlags holds the flags that all client commands share.
+// clientFlags holds the flags that are shared by all commands that query Kafka or a service, such as lookup and explain.
 type clientFlags struct {
 	settingsFlags
 	targetFlags
@@ -57,7 +57,7 @@ func newClientFlags() clientFlags {
 	return clientFlags{settingsFlags: flags}
 }
 
-// A target holds the loaded settings of a client command, which say what service or Kafka cluster the command asks.
+// A target is the coordsvc service or the Kafka cluster that a command queries, as described by the loaded settings.
 type target struct {
 	*config.Loaded
 
@@ -66,7 +66,7 @@ type target struct {
 
 func (t target) isService() bool { return t.terminal.Server.Value != "" }
 
-// loadTarget reads the settings of all clusters, and prints their warnings.
+// loadTarget reads the settings, and prints any warnings about them. It doesn't select a cluster yet: see chooseCluster.
 func loadTarget(inv *invocation, settings *settingsFlags, flags *targetFlags) (target, error) {
 	all, err := settings.load(inv)
 	if err != nil {
@@ -91,8 +91,8 @@ func (t target) requireServiceOrBrokers() error {
 	return failf(exitUsage, "Name a cluster with --kafka-brokers HOST:PORT, or a coordsvc service with --server URL.")
 }
 
-// chooseCluster narrows the settings to the selected cluster (see --cluster). If the target is a service, it returns t
-// unchanged, because the service selects the cluster itself.
+// chooseCluster returns a target with only the settings of the selected cluster (see --cluster). If t is a coordsvc
+// service, it is returned unchanged, because the service looks up the cluster in its own settings.
 func (t target) chooseCluster() (target, error) {
 	if err := t.requireServiceOrBrokers(); err != nil || t.isService() {
 		return t, err
@@ -122,7 +122,8 @@ func (c *clientFlags) loadCurrentTarget(inv *invocation) (target, error) {
 	return t, c.applyTimeout(t.Loaded)
 }
 
-// applyTimeout makes --timeout, if given, the timeout of each call, and adjusts the other timeouts to match.
+// applyTimeout sets the timeout of each call to the value of --timeout, if that flag is given. It then adjusts related
+// settings, such as the dial timeout, to fit the call's timeout.
 func (c *clientFlags) applyTimeout(loaded *config.Loaded) error {
 	if c.Timeout != nil {
 		if *c.Timeout <= 0 {
@@ -156,7 +157,8 @@ func (t target) connect(inv *invocation) (client, error) {
 	return &splitter{client: directClient{direct, inv.err}, maxKeys: t.Lookup.MaxKeys}, nil
 }
 
-// warnIfExposed warns if others can read the tokens that coordsvc exchanges with this URL.
+// warnIfExposed prints a warning if tokens for this URL would cross the network over plain HTTP, unless the user has set
+// --allow-plain-token.
 func (t target) warnIfExposed(inv *invocation, url string) {
 	exposure := envproxy.Exposure(url)
 	if exposure != "" && t.terminal.AllowPlainToken.Value != "true" {
@@ -171,8 +173,8 @@ type directClient struct {
 	warnings io.Writer
 }
 
-// Close closes the connections. It warns if a request is still blocking a broker thread until ZooKeeper returns, because
-// the next run of the command can't know that, and would block another thread.
+// Close closes the connections. If ZooKeeper is down, one of our requests may still be blocking a broker thread. Close
+// then warns the user not to repeat the command, because each run would block one more thread.
 func (c directClient) Close() {
 	if c.WaitsForZooKeeper() {
 		printWarning(c.warnings, "don't repeat this command while ZooKeeper is down, because each run blocks one of a broker's few request threads until ZooKeeper is back; "+

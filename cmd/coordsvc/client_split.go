@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/remote"
 )
 
-// maxBytesPerCall limits the size of the keys in one call to a service. It is half of the request body size that nginx
-// accepts by default, so that calls get through a proxy.
+// maxBytesPerCall limits the total size of the keys in one call to a service. It is half of nginx's default limit for a
+// request body, so that calls get through a proxy.
 const maxBytesPerCall = 512 << 10
 
 // A splitter is a client that splits a lookup of any number of keys into calls that fit maxKeys and maxBytes. If a call
@@ -56,8 +56,8 @@ func (s *splitter) next(keys []string) []string {
 	return keys
 }
 
-// lowerLimit lowers maxKeys if err says that a call with sent keys was too large. It reports whether it did, in which
-// case the caller should retry.
+// lowerLimit lowers maxKeys if err says that the call was too large, and reports whether the caller should retry. The
+// argument sent is the number of keys in that call.
 func (s *splitter) lowerLimit(err error, sent int) bool {
 	info := errorInfo(err)
 	limit, _ := strconv.Atoi(info.GetMetadata()["limit"])

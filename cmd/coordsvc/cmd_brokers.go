@@ -88,13 +88,14 @@ func listBrokers(ctx context.Context, api client, timeout time.Duration) (*coord
 	}
 }
 
-// mayLackBrokers reports whether the list may be incomplete because coordsvc could not check something. A check that
-// only lacks an ACL doesn't count: the command mentions it, but neither retries nor fails.
+// mayLackBrokers reports whether the list of brokers may be incomplete, because the response has a gap (something that
+// coordsvc could not check). Gaps that a missing ACL caused don't count: the command prints them, but neither retries
+// nor fails because of them.
 func mayLackBrokers(list *coordsvcv1.ListBrokersResponse) bool {
 	return slices.ContainsFunc(list.GetGaps(), func(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl() == nil })
 }
 
-// nodeIDs returns each known node id once.
+// nodeIDs returns the brokers' node ids without duplicates. It skips addresses whose node id is unknown.
 func nodeIDs(list *coordsvcv1.ListBrokersResponse) (ids []string) {
 	for _, b := range list.GetBrokers() {
 		if b.GetNodeId() >= 0 {

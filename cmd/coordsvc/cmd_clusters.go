@@ -81,8 +81,8 @@ func (c *clustersCmd) Run(inv *invocation) error {
 	return &failure{code: exitFailed}
 }
 
-// listFromService returns the clusters of a service, and their number. Only the flag --cluster narrows the list to one
-// cluster. A cluster that is selected in the environment or in the settings file doesn't.
+// listFromService returns the clusters of a service, and how many there are. If the flag --cluster is given, it returns
+// only that cluster. Selecting a cluster in the environment or in the settings file doesn't filter the list.
 func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.ListClustersResponse, int, error) {
 	if err := c.applyTimeout(t.Loaded); err != nil {
 		return nil, 0, err
@@ -107,8 +107,9 @@ func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.Li
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// listFromSettings returns the clusters that the local settings define. wanted counts all selected clusters, including
-// any that are missing from the list because of an error, such as invalid settings.
+// listFromSettings returns the clusters that the local settings define. The flag --cluster selects just one of them,
+// except with --names. The result wanted is the number of clusters that should be in the list. The list is shorter if a
+// cluster failed with an error, such as invalid settings.
 func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
 	if err := t.requireServiceOrBrokers(); err != nil {
 		return nil, 0, err

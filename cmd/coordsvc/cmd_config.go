@@ -67,8 +67,9 @@ func (c *configCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// showTerminal implements --terminal. It prints the settings that only client commands have, such as the service URL,
-// followed by those lookup and Kafka settings that apply and that the user has set.
+// showTerminal implements --terminal, which shows the settings of commands such as lookup instead of those of serve. It
+// first prints the settings that only those commands have, such as the service URL. Then it prints the lookup settings
+// that the user has set and, unless the commands use a service, the user's settings for the selected Kafka cluster.
 func (c *configCmd) showTerminal(inv *invocation) error {
 	c.terminal, c.listens = true, false
 	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)
@@ -102,9 +103,9 @@ func (c *configCmd) showTerminal(inv *invocation) error {
 	return nil
 }
 
-// warnListen warns about each listen address that this machine doesn't have. That is not an error, because people also
-// check settings that are meant for other machines. The test listens on a free port instead of the configured one,
-// because the service may already be running.
+// warnListen warns about each configured listen address that this machine can't bind. It only warns, because people also
+// check settings that are meant for other machines. It tries the configured host with a free port, because a running
+// service may be using the configured port.
 func warnListen(inv *invocation, loaded *config.Loaded) {
 	for _, listener := range []struct{ path, address string }{
 		{"grpc.address", loaded.GRPC.Address}, {"http.address", loaded.HTTP.Address}, {"admin.address", loaded.Admin.Address},
@@ -139,7 +140,8 @@ func printSettings(inv *invocation, format string, entries []config.Entry) error
 	}
 }
 
-// settingsTable writes defaults in a faint color, so that the changed settings stand out.
+// settingsTable prints the settings as a table. Rows with default values are dimmed, so that the changed settings stand
+// out.
 func settingsTable(w io.Writer, s style, entries []config.Entry) error {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
@@ -167,7 +169,7 @@ func settingsTable(w io.Writer, s style, entries []config.Entry) error {
 }
 
 // settingsYAML writes the entries as a settings file. Secrets and settings without a value are commented out. Strings
-// are quoted as in Go, which YAML can read, and which escapes control characters and bidirectional marks.
+// are quoted with strconv.Quote, whose output is valid YAML and has no raw control characters or bidirectional marks.
 func settingsYAML(w io.Writer, entries []config.Entry) error {
 	var b strings.Builder
 	var groups []string // the YAML keys under which the previous setting was nested

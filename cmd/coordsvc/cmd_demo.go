@@ -40,7 +40,8 @@ Examples:
 // demoKeys are group ids whose coordinators are spread over all three brokers.
 var demoKeys = []string{"orders", "payments", "shipping", "invoices", "search-index"}
 
-// Run starts the cluster and the service, shows what they do, and waits for Ctrl-C.
+// Run starts the simulated cluster and the service, prints their addresses and some commands to try, and waits for
+// Ctrl-C.
 func (c *demoCmd) Run(inv *invocation) error {
 	loaded, err := c.load(inv)
 	if err != nil {
@@ -86,9 +87,10 @@ func (c *demoCmd) Run(inv *invocation) error {
 	return errors.Join(err, <-stopped)
 }
 
-// demoSettings adapts the defaults to a demo. The service listens only on 127.0.0.1, and on a free port if the default
-// port is in use. It logs only warnings and errors, so that the log doesn't bury the commands to copy, and it stops
-// without a delay after Ctrl-C. demoSettings returns a message for each port that it had to change.
+// demoSettings changes some defaults for the demo, but keeps any value that the user has set. The service listens only
+// on 127.0.0.1, and on a free port if the default port is in use. It logs only warnings and errors, so that the example
+// commands stay visible, and it stops without a delay after Ctrl-C. demoSettings returns a message for each port that it
+// had to change.
 func demoSettings(loaded *config.Loaded) []string {
 	var moved []string
 	given := func(path string) bool { return loaded.Origin(path).Source != config.SourceDefault }
@@ -130,7 +132,7 @@ func isAddressInUse(address string) bool {
 	return false
 }
 
-// greet prints the addresses, and commands to try.
+// greet prints the addresses of the demo's brokers and listeners, followed by example commands to try.
 func (c *demoCmd) greet(inv *invocation, loaded *config.Loaded, open *app.Service, moved []string) {
 	out := inv.out
 	fmt.Fprintf(out, "A simulated Kafka cluster with three brokers is running at %s.\ncoordsvc serves gRPC at %s, REST at %s, health at %s.\n",
@@ -161,8 +163,8 @@ func (c *demoCmd) greet(inv *invocation, loaded *config.Loaded, open *app.Servic
 	fmt.Fprint(out, "\nPress Ctrl-C to stop the demo.\n")
 }
 
-// exportLine returns the command that points a terminal at the demo. If the shell would not find this
-// program, as after go run, the command also extends PATH.
+// exportLine returns a shell command that sets COORDSVC_SERVER to the demo's REST address. If this binary is not the
+// coordsvc on PATH, as with "go run", the command also adds the binary's directory to PATH.
 func exportLine(rest string) string {
 	line := "export COORDSVC_SERVER=" + shell.Quote("http://"+rest)
 	own, err := os.Executable()
@@ -190,8 +192,8 @@ func demoLines(own, grpcurl string, open *app.Service, loaded *config.Loaded) []
 	return lines
 }
 
-// grpcurlCommand returns a command that runs grpcurl. If grpcurl is not installed but Go is, the command uses the go
-// tool.
+// grpcurlCommand returns the shell command that starts grpcurl. If grpcurl is not installed but Go is, the command
+// starts it through "go tool" or "go run".
 func grpcurlCommand() string {
 	if _, err := exec.LookPath("grpcurl"); err == nil {
 		return "grpcurl"
@@ -214,11 +216,11 @@ func dialable(listening net.Addr) string {
 	return address
 }
 
-// goRun matches the path of a binary that "go run" has built. The first run uses a temporary directory, and later runs
-// use the build cache.
+// goRun matches the path of a binary that "go run" has built. The binary is in a temporary directory (b001/exe) on the
+// first run, and in the build cache (<hash>-d) on later runs.
 var goRun = regexp.MustCompile(`/(b001/exe|[0-9a-f]{64}-d)/[^/]+$`)
 
-// ownCommand returns a command that runs this program again.
+// ownCommand returns the shell command that starts this program, for use in the example commands.
 func ownCommand(program string) string {
 	if goRun.MatchString(filepath.ToSlash(program)) {
 		return "go run ./cmd/coordsvc"

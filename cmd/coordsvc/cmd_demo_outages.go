@@ -16,12 +16,12 @@ type outageStep struct {
 	state democluster.State
 }
 
-// lastInSync makes brokers 1 and 3 lag on partition 43, which stores the group billing-daily. That leaves broker 2 as
-// the partition's only in-sync replica.
+// lastInSync maps a partition of __consumer_offsets to the brokers whose replicas lag. Partition 43 stores the group
+// billing-daily. With brokers 1 and 3 lagging, broker 2 is its only in-sync replica.
 var lastInSync = map[int32][]int32{43: {1, 3}}
 
-// outageSteps is the cycle that --outages repeats. Its healthy step lasts longer than the default of --stable-for, so
-// that a command with --wait can succeed.
+// outageSteps is the cycle that --outages repeats. The last step, in which the cluster is healthy, is longer than the
+// default of --stable-for, so that "is-whole --wait" and "ok-to-stop --wait" can succeed.
 var outageSteps = []outageStep{
 	{"Broker 2 has crashed. The others have not noticed yet.", 4 * time.Second, democluster.State{Crashed: []int32{2}, Lagging: lastInSync}},
 	{"Broker 2 is down, and will return by itself in 45 seconds. The group orders has moved, and billing-daily has no coordinator.", 45 * time.Second, democluster.State{Down: []int32{2}, Lagging: lastInSync}},
@@ -29,10 +29,11 @@ var outageSteps = []outageStep{
 	{"The cluster is healthy.", 65 * time.Second, democluster.State{}},
 }
 
-// firstOutage is the delay before the first crash. It leaves time to read the greeting, and to open another terminal.
+// firstOutage is the delay before the first crash. It leaves time to read the demo's instructions, and to open another
+// terminal.
 const firstOutage = 20 * time.Second
 
-// playOutages repeats outageSteps until ctx ends. after is time.After, except in tests.
+// playOutages repeats outageSteps until ctx ends. The argument after is time.After, which tests can replace.
 func playOutages(ctx context.Context, out io.Writer, cluster *democluster.Cluster, after func(time.Duration) <-chan time.Time) error {
 	for i, pause := 0, firstOutage; ; i++ {
 		select {

@@ -80,15 +80,15 @@ func lacksDetails(result *coordsvcv1.CoordinatorResult) bool {
 	return d.GetMemberCount() > 0 && len(d.GetMembers()) == 0
 }
 
-// passes reports whether a key's explanation is good enough for exit code 0. Warnings never make a key fail, even with
-// --strict.
+// passes reports whether a key's explanation allows exit code 0. A coordinator must be serving the key. With --strict,
+// the key must also exist, and neither the key nor its partition may have a problem. Warnings are ignored in both cases.
 func (c *explainCmd) passes(e *coordsvcv1.Explanation) bool {
 	served := e.GetFinding() == "SERVING"
 	if !served || !c.Strict {
 		return served
 	}
 	d := e.GetDescription()
-	exists := d.GetState() != "" || c.Type.api == coordsvcv1.KeyType_SHARE // Kafka does not describe share partitions
+	exists := d.GetState() != "" || c.Type.api == coordsvcv1.KeyType_SHARE // share partitions have no state to check, so assume that they exist
 	return exists && d.GetProblem() == "" && e.GetPartition().GetProblem() == ""
 }
 
@@ -189,7 +189,8 @@ func topicsText(d *coordsvcv1.KeyDescription) string {
 	return strings.Join(names, ", ")
 }
 
-// workText returns the table cell with a member's number of partitions or tasks, followed by its state if it has one.
+// workText returns the table cell with a member's number of partitions, or of tasks in a streams group. If the member
+// has a state, it follows in parentheses.
 func workText(m *coordsvcv1.Member) string {
 	if m.Partitions == nil {
 		return none

@@ -30,7 +30,7 @@ Examples:
     HEALTHCHECK CMD ["/coordsvc", "healthcheck"]`
 }
 
-// Run calls the admin port.
+// Run requests /livez or /readyz from the service's admin port on this machine, and fails unless the status is 200.
 func (c *healthcheckCmd) Run(inv *invocation) error {
 	loaded, err := c.load(inv)
 	if err != nil {
@@ -66,7 +66,7 @@ func (c *healthcheckCmd) ask(inv *invocation, url string) error {
 	if err != nil {
 		return err
 	}
-	// The default transport would use a proxy from the environment.
+	// Don't use the default transport, because it would send the request through a proxy from the environment.
 	transport := &http.Transport{DisableKeepAlives: true}
 	response, err := (&http.Client{Transport: transport}).Do(request)
 	if err != nil {

@@ -30,7 +30,8 @@ A cluster is healthy if every broker that has replicas is up, all replicas are i
 Exit codes: 0 healthy; 1 not healthy, or coordsvc cannot tell; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
-// Run checks once whether the cluster is healthy. With --wait, it keeps checking until the cluster has stayed healthy.
+// Run checks whether the cluster is healthy. With --wait, it repeats the check until the cluster has been healthy for
+// the duration of --stable-for.
 func (c *isWholeCmd) Run(inv *invocation) error {
 	g, err := c.gate(inv.err)
 	if err != nil {

@@ -49,7 +49,8 @@ func (c *keysCmd) Run(inv *invocation) error {
 		all, err = allKeys(ctx, api.ListKeys, &coordsvcv1.ListKeysRequest{
 			KeyType: c.Type.api, NodeIds: c.Broker, Partitions: c.Partition, Contains: c.Contains, States: c.State, Timeout: timeout, PageSize: keysPerPage,
 		})
-		// lookupFailure names no flag for node_ids, because other commands take node ids as arguments.
+		// Add the flag's name to the message. lookupFailure can't, because in other commands the field node_ids comes
+		// from positional arguments and not from --broker.
 		if wrongField(err) == "node_ids" {
 			return failf(exitUsage, "--broker: %s", lookupFailure(err))
 		}

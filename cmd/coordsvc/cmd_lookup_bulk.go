@@ -20,26 +20,26 @@ type bulkLookup struct {
 	readOnly bool
 	keyType  coordsvcv1.KeyType
 	timeout  time.Duration
-	// strictTimeout makes the timeout final. If it is false, a large call retries its keys for as long as that makes
-	// progress.
+	// strictTimeout is true if the user gave --timeout. If it is false, the keys of a large call are retried beyond the
+	// timeout, as long as each retry resolves some of them (see ask).
 	strictTimeout bool
 	maxKeys       int
 	printer       printer
 	flush         func() error
 	progress      *progress
-	// printEveryKey prints a result for each key even if the first call fails as a whole, such as when no broker is
-	// reachable.
+	// printEveryKey makes the lookup print an error result for each key if its first call fails as a whole, such as when
+	// no broker is reachable.
 	printEveryKey bool
 	warn          func(string) // may be nil
 }
 
-// maxFailedCalls is how many calls may fail in a row before all remaining keys fail without being sent. Without this
-// limit, a lookup of a million keys could spend an hour on timeouts.
+// maxFailedCalls is the number of consecutive failed calls after which the lookup gives up, and reports the remaining
+// keys as failed without sending them. Without this limit, a lookup of a million keys could spend an hour on timeouts.
 const maxFailedCalls = 3
 
-// do looks up the keys, and returns how many failed. If the first call fails as a whole, do returns that error, and
-// prints results only if b.printEveryKey is set. If a later call fails, only its keys fail, and do continues with the
-// next call.
+// do looks up the keys in batches, with one call per batch, and returns how many keys failed. If the first call fails as
+// a whole, do returns that error, and prints results only if b.printEveryKey is set. If a later call fails, do reports
+// that batch's keys as failed and continues, up to maxFailedCalls.
 func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 	failed, failedCalls := 0, 0
 	var response *coordsvcv1.FindCoordinatorsResponse
@@ -91,11 +91,12 @@ func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 	return failed, nil
 }
 
-// notAsked is the error of the keys that were not sent, because the keys before them failed.
+// notAsked is the error for keys that were never sent, because the first call showed that the server doesn't support
+// FindCoordinator.
 var notAsked = &coordsvcv1.LookupError{Reason: kafkawire.ErrUnsupportedVersion.Name(), Message: "coordsvc did not look up this key, because all keys before it failed"}
 
 // failFirstCall ends a lookup whose first call failed as a whole. It prints the results if b.printEveryKey is set, and
-// returns failure.
+// returns the argument failure as its error.
 func (b *bulkLookup) failFirstCall(results []*coordsvcv1.CoordinatorResult, failure error) (int, error) {
 	if b.printEveryKey {
 		b.printer.results(results)
@@ -115,12 +116,13 @@ func failedCallText(done, part, keys, failedCalls int, err error) string {
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is the smallest call, in keys, that may run past the timeout. A large call can need more time, because
-// brokers older than Kafka 3.0 take one key per request, and a new cluster must first create its internal topic.
+// manyKeys is the number of keys from which a call counts as large, so that ask retries its keys beyond the timeout. A
+// large call can need more time, because brokers older than Kafka 3.0 take one key per request, and a new cluster must
+// first create its internal topic.
 const manyKeys = 100
 
-// ask looks up the keys of one call. If there are at least manyKeys and b.strictTimeout is not set, it retries the keys
-// with a temporary error until a retry makes no progress.
+// ask looks up one batch of keys. If the batch has at least manyKeys keys and b.strictTimeout is not set, ask also
+// retries the keys that failed with a retriable error. It stops when a retry resolves none of them.
 func (b *bulkLookup) ask(ctx context.Context, part []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	response, err := b.call(ctx, part)
 	if err == nil && !b.strictTimeout && len(part) >= manyKeys {
@@ -182,7 +184,8 @@ func texts(keys []askedKey) []string {
 	return list
 }
 
-// lookupErrorOf converts the error of a whole call into the error type that the result of a single key carries.
+// lookupErrorOf converts the gRPC error of a failed call into a LookupError, so that it can be reported as a key's
+// result.
 func lookupErrorOf(err error) *coordsvcv1.LookupError {
 	info := errorInfo(err)
 	return &coordsvcv1.LookupError{

@@ -106,7 +106,7 @@ func (m *man) item(name string) {
 	m.macro("B", name)
 }
 
-// help writes the paragraphs of a help text. Examples begin with four spaces.
+// help writes the paragraphs of a help text. A paragraph that begins with four spaces is formatted as an example.
 func (m *man) help(text string) {
 	for i, paragraph := range strings.Split(text, "\n\n") {
 		if i > 0 {

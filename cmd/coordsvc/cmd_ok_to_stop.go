@@ -40,7 +40,8 @@ The check covers all partitions and the controller quorum. It says whether a bro
 Exit codes: 0 safe; 1 not safe, or still not safe when --wait ended; 2 wrong usage, such as a broker that is already down, or a service that is too old; 3 the cluster or the service cannot be reached.`
 }
 
-// Run checks once whether it is safe to stop the brokers. With --wait, it keeps checking until that has stayed true.
+// Run checks whether it is safe to stop the brokers. With --wait, it repeats the check until stopping them has been safe
+// for the duration of --stable-for.
 func (c *okToStopCmd) Run(inv *invocation) error {
 	if len(c.Nodes)+len(c.Rack) == 0 {
 		return failf(exitUsage, "name a broker by its id or host, or give --rack (see coordsvc ok-to-stop --help)")
@@ -123,8 +124,8 @@ func printOutcomes(out io.Writer, resp *coordsvcv1.OkToStopResponse) error {
 	return table.Flush()
 }
 
-// outcomeTexts returns two table cells: what would happen to the partitions if the brokers stopped and, if the
-// partitions would fail, a few examples of them.
+// outcomeTexts returns two table cells for a set of coordinator partitions. The first says what would happen to them if
+// the brokers stopped. The second names a few of the partitions if they would fail, and is empty otherwise.
 func outcomeTexts(o *coordsvcv1.StopOutcome) (what, names string) {
 	const maxNames = 3
 	names = english.Some(o.GetPartitions(), maxNames, len(o.GetPartitions()))
@@ -140,7 +141,8 @@ func outcomeTexts(o *coordsvcv1.StopOutcome) (what, names string) {
 	}
 }
 
-// keysText formats n, the number of keys of type t, and marks the number if coordsvc could not count all of them.
+// keysText formats n, the number of keys of type t. If coordsvc could not count all of them, the text is like "15+", or
+// "-" if n is 0.
 func keysText(o *coordsvcv1.StopOutcome, t coordsvcv1.KeyType, n uint32) string {
 	return countText(n, slices.Contains(o.GetNotCounted(), t))
 }

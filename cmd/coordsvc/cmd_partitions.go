@@ -89,7 +89,8 @@ func (c *partitionsCmd) checkBrokers(ctx context.Context, api client, all []*coo
 	return nil
 }
 
-// print prints the partitions that the flags select. It removes all other partitions from resp.
+// print prints the partitions that match --broker and --problems. As a side effect, it removes the other partitions from
+// resp.
 func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsResponse) error {
 	empty := "No partition matches."
 	if c.Problems {
@@ -144,9 +145,9 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 	return (c.Broker == nil || slices.ContainsFunc(c.Broker, leads)) && (!c.Problems || !healthy)
 }
 
-// printPartitions prints the table of partitions, followed by their problems. If fold is set and some partition is
-// failing, the partitions that are merely under-replicated are only counted, so that they don't push the failing ones
-// off the screen.
+// printPartitions prints the table of partitions, followed by their problems. If the argument fold is true and some
+// partition is failing, one line with a count replaces the rows of partitions that are only under-replicated. This keeps
+// the failing partitions on the screen.
 func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition, fold bool) error {
 	rows := list
 	if fold && slices.ContainsFunc(list, isFailing) {
@@ -156,7 +157,7 @@ func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition, fold bool) er
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "PARTITION\tLEADER\tREPLICAS\tIN SYNC\tOFFLINE\tKEYS\tHEALTH\tIF THE LEADER STOPS")
 	for _, p := range rows {
-		notCounted := p.GetKeysNotCounted() || p.Leader == nil || p.GetKeyType() == coordsvcv1.KeyType_SHARE // Kafka lists no share partitions
+		notCounted := p.GetKeysNotCounted() || p.Leader == nil || p.GetKeyType() == coordsvcv1.KeyType_SHARE // Kafka can't list share partitions
 		printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p),
 			nodesText(p.GetReplicas()), nodesText(p.GetInSync()), offlineText(p), countText(p.GetKeys(), notCounted), partitionHealthText(p), fateText(p))
 	}
@@ -196,7 +197,7 @@ func partitionHealthText(p *coordsvcv1.KeyPartition) string {
 	}
 }
 
-// printPartitionProblems prints each problem once, with the first partitions that have it.
+// printPartitionProblems prints each distinct problem once, and names up to three of the partitions that have it.
 func printPartitionProblems(w io.Writer, list []*coordsvcv1.KeyPartition) {
 	const maxNames = 3
 	type words struct{ problem, advice, warning string }

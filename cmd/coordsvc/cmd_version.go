@@ -52,7 +52,8 @@ func (b build) String() string {
 
 type versionFlag bool
 
-// BeforeReset prints the version before kong complains about a missing command.
+// BeforeReset is a kong hook that implements --version. It runs early, so that it prints the version before kong can
+// complain that no command was given.
 func (versionFlag) BeforeReset(parser *kong.Kong) error { //nolint:unparam // kong wants the error
 	fmt.Fprintln(parser.Stdout, thisBuild())
 	parser.Exit(exitOK)
@@ -71,7 +72,7 @@ func (versionCmd) Help() string {
     coordsvc --version`
 }
 
-// Run prints the versions.
+// Run prints the version of coordsvc, and the Kafka API versions that it supports.
 func (c *versionCmd) Run(inv *invocation) error {
 	if c.Output == "json" {
 		return printVersionJSON(inv.out, thisBuild())
@@ -80,8 +81,8 @@ func (c *versionCmd) Run(inv *invocation) error {
 	return printProtocol(inv.out)
 }
 
-// printProtocol prints the supported versions of each Kafka API. Each connection negotiates its
-// own versions.
+// printProtocol prints the range of versions that coordsvc supports for each Kafka API. The version in use is negotiated
+// for each connection.
 func printProtocol(w io.Writer) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "\nKAFKA API\tKEY\tVERSIONS")

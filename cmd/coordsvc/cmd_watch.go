@@ -95,20 +95,21 @@ type watcher struct {
 	allFound    bool
 }
 
-// watched is what the watcher last printed about a key.
+// A watched records what the watcher last printed about one key.
 type watched struct {
 	outcome string // the coordinator, or the error's reason
 	warned  bool
-	// superseded means that the error of a whole call has been printed since this key's line. The key's next result is
-	// then printed even if it is unchanged.
+	// superseded is true if a call has failed since this key was last printed. The key's next result is then printed
+	// even if it is unchanged, to show that the outage is over.
 	superseded bool
 }
 
 // watchEvery is the time between two lookups.
 const watchEvery = time.Second
 
-// run looks up the keys repeatedly, and prints their changes. It returns nil once every key has had the same coordinator
-// for the duration stable. If stable is 0, it runs until ctx ends or an error is not retriable.
+// run looks up the keys repeatedly, and prints their changes. It returns nil once all keys have kept their coordinators
+// for as long as the argument stable says, or never if stable is 0. It returns an error if ctx ends, or if a call fails
+// with an error that is not retriable.
 func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 	var since time.Time // when a coordinator last changed, or a key last had no coordinator
 	out := bufio.NewWriter(w.out)
@@ -150,7 +151,9 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 	}
 }
 
-// outOfTime returns the command's result when --wait has ended: nil for success, or an error with the exit code.
+// outOfTime decides how the command ends when the time of --wait is up, or after Ctrl-C. It returns nil if the last call
+// found a coordinator for every key and --until-stable was not given. Otherwise it returns an error that says what was
+// wrong.
 func (w *watcher) outOfTime(stable time.Duration) error {
 	switch {
 	case !w.called:
@@ -166,10 +169,10 @@ func (w *watcher) outOfTime(stable time.Duration) error {
 	}
 }
 
-// show prints a key's result if its coordinator or error has changed, and reports whether it has. It also prints the
-// result if a warning appeared or disappeared, or if a whole call has failed since the key was last printed, but those
-// cases don't count as changes. A result that only says that coordsvc could not check the key is skipped, unless it is
-// the key's first.
+// show prints a key's result if the key's coordinator or error has changed, and reports whether it has changed. Two
+// other cases are printed too, but don't count as changes: a warning appeared or disappeared, or a call has failed since
+// the key was last printed. If coordsvc timed out or could not check the key, show prints that only as the key's first
+// result.
 func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]
@@ -191,8 +194,8 @@ func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.Coordina
 	return before.outcome != current.outcome
 }
 
-// showFailure prints the error of a whole call, unless the previous call failed with the same error. It also makes show
-// print each key's next result even if it is unchanged, so that the user sees that the outage has ended.
+// showFailure prints the error of a failed call, unless the previous call failed with the same error. It also marks all
+// keys so that their next results are printed even if unchanged, which shows the user that the outage has ended.
 func (w *watcher) showFailure(out io.Writer, now time.Time, err error) {
 	text := ""
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 // These are the exit codes. Scripts depend on them, so they must not change.
 const (
 	exitOK          = 0
-	exitFailed      = 1   // the answer is bad or incomplete, or the command failed
+	exitFailed      = 1   // a check failed, the result is incomplete, or the command itself failed
 	exitUsage       = 2   // a flag, an argument, a setting or a key is invalid
 	exitUnreachable = 3   // no broker can be reached, or the service cannot be used
 	exitInterrupted = 130 // Ctrl-C, as in shells
@@ -60,7 +60,7 @@ func outputFailure(err error) error {
 	return failf(exitFailed, "cannot write the output: %s", err)
 }
 
-// reachableFailure returns the result of a command that lists brokers or clusters: nil if all of them are reachable, an
+// reachableFailure chooses the exit code from how many brokers or clusters are reachable. It returns nil if all are, an
 // error with exitUnreachable if none is, and otherwise an error with exitFailed.
 func reachableFailure(reachable, all int) error {
 	switch reachable {
@@ -88,7 +88,8 @@ func (inv *invocation) callFailure(err error) error {
 	}
 }
 
-// lookupFailure returns the error and exit code for a call that failed as a whole.
+// lookupFailure converts the gRPC status of any failed API call into an error with a message for the user and an exit
+// code.
 func lookupFailure(err error) error {
 	message := displayText(status.Convert(err).Message())
 	switch reason := errorInfo(err).GetReason(); service.Reason(reason) { //nolint:exhaustive // the status code decides for the others
@@ -116,8 +117,8 @@ func lookupFailure(err error) error {
 	return failf(exitUsage, "%s", message)
 }
 
-// flagsOfFields maps a field of an API request to the flag that sets it, so that error messages can name the flag
-// instead. A field that is set by arguments maps to "".
+// flagsOfFields maps a field of an API request to the flag that sets it, so that an error message can begin with
+// "--rack: " instead of "racks: ". A field that comes from positional arguments maps to "".
 var flagsOfFields = map[string]string{
 	"node_ids": "", "hosts": "", "racks": "--rack: ", "ignore_topics": "--ignore-topic: ", "ignore_brokers": "--ignore-broker: ",
 	"ignore_quorum": "--ignore-quorum: ", "strict": "--strict: ", "key_type": "--type: ", "timeout": "--timeout: ",

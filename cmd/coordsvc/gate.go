@@ -34,12 +34,13 @@ const (
 	// and at most maxPause.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
-	// confirmFor is how long the service must keep saying that waiting won't help before --wait gives up, if the cause
-	// may be only momentary (see mayBeMomentary).
+	// confirmFor delays giving up on a problem that may be a false alarm (see mayBeMomentary). --wait ends early for
+	// such a problem only after the responses have said for this long that waiting won't help.
 	confirmFor = 10 * time.Second
 )
 
-// gate validates the flags, and returns a gate that prints its progress to the given writer.
+// gate validates the flags, and returns the gate that runs the check of ok-to-stop or is-whole. The gate prints its
+// progress to the given writer.
 func (f *gateFlags) gate(progress io.Writer) (*gate, error) {
 	g := &gate{limit: f.Wait, stableFor: defaultStableFor, progress: progress}
 	printBrokerHints(progress, f.IgnoreBroker)
@@ -82,8 +83,9 @@ func isGood(a gateAnswer) bool {
 	return a.(*coordsvcv1.IsWholeResponse).GetWhole()
 }
 
-// A gate runs the check of ok-to-stop or is-whole. It repeats the check until it has passed for stableFor, or until
-// limit (--wait) has elapsed. If limit is 0, it checks only once.
+// A gate runs the check of ok-to-stop or is-whole. The field limit is the value of --wait. If it is 0, the gate checks
+// once. Otherwise the gate repeats the check until it has kept passing for stableFor, until limit has elapsed, or until
+// the response says that waiting won't help.
 type gate struct {
 	limit, stableFor time.Duration
 	progress         io.Writer
@@ -114,9 +116,9 @@ func (g *gate) run(inv *invocation, settings *clientFlags, call gateCall) (gateA
 	return last, err
 }
 
-// poll calls ask until the answer has been good for g.stableFor, waiting can't help, or g.limit has elapsed, and returns
-// the last answer. Calls may fail while brokers restart, so a failed call ends the wait only if its error is not
-// retriable, or if the time is up.
+// poll calls ask repeatedly, and returns the last answer. It stops when the check has kept passing for g.stableFor, when
+// the answer says that waiting won't help, or when g.limit has elapsed. Calls may fail while brokers restart, so poll
+// continues after a retriable error.
 func (g *gate) poll(ctx context.Context, ask func() (gateAnswer, error)) (gateAnswer, error) {
 	if g.limit == 0 {
 		return ask()
@@ -178,8 +180,8 @@ func (g *gate) poll(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 	}
 }
 
-// mayBeMomentary reports whether one of the answer's reasons may be a false alarm. A large broker can briefly look like
-// NOT_SERVED or DISK_FAILED while it starts or takes over partitions.
+// mayBeMomentary reports whether the check may have failed because of a false alarm. A broker with many partitions can
+// briefly be reported as NOT_SERVED or DISK_FAILED while it starts or takes over partitions.
 func mayBeMomentary(a gateAnswer) bool {
 	return slices.ContainsFunc(a.GetReasons(), func(r *coordsvcv1.StopReason) bool {
 		return r.GetName() == "NOT_SERVED" || r.GetName() == "DISK_FAILED"
@@ -187,7 +189,7 @@ func mayBeMomentary(a gateAnswer) bool {
 }
 
 // finishGate prints the answer of ok-to-stop or is-whole, and returns an error with the exit code unless the check
-// passed. tables, which may be nil, prints the tables that follow the summary.
+// passed. The optional function tables prints more details below the summary.
 func finishGate(inv *invocation, format string, answer gateAnswer, tables func(io.Writer) error) error {
 	var err error
 	if format == "json" {

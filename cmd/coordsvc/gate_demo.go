@@ -12,16 +12,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// rejectForgottenDemo returns an error if the answer comes from the demo, although the settings also name another
-// cluster. The demo tells users to export COORDSVC_SERVER. If they forget to unset it, a script could restart real
-// brokers because the simulated ones are healthy.
+// rejectForgottenDemo returns an error if the answer comes from the simulated cluster of "coordsvc demo", although the
+// settings also name another cluster. The demo tells users to export COORDSVC_SERVER. If they forget to unset it, a
+// script could restart real brokers because the simulated ones are healthy.
 func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gateAnswer) error {
 	if answer.GetClusterId() != democluster.ClusterID || !t.mayBeLeftOver() {
 		return nil
 	}
 
 	overridden := t.OverriddenTargets(t.terminal)
-	// An explicit --server is a deliberate choice, so it conflicts only with brokers that are set in the environment.
+	// With the flag --server, the user probably means the demo. So report a conflict only if an environment variable
+	// names other brokers.
 	if t.terminal.Server.Origin.Source == config.SourceFlag {
 		overridden = slices.DeleteFunc(overridden, func(other config.Target) bool { return !isBrokersVariable(other) })
 	}
@@ -50,9 +51,9 @@ func isBrokersVariable(other config.Target) bool {
 	return other.Origin.Source == config.SourceEnv && len(other.Brokers) > 0
 }
 
-// mayBeLeftOver reports whether the target could be a leftover from the demo that overrides the real cluster by
-// accident. That is possible for any service, and for brokers from the environment. A named cluster is a deliberate
-// choice, and so are brokers from a flag or from the settings file.
+// mayBeLeftOver reports whether the command could be talking to the demo by accident, because the user forgot to remove
+// a setting after trying "coordsvc demo". That is possible if it uses a service, or brokers from an environment
+// variable. A named cluster counts as a deliberate choice, and so do brokers from a flag or from the settings file.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
 		return true

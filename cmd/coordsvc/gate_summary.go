@@ -6,15 +6,15 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// summaryOf returns the summary of an answer. An older service sends no summary, so summaryOf then builds one from the
-// answer's message, advice and reasons.
+// summaryOf returns the summary in a response of OkToStop or IsWhole. Older versions of the service send no summary, so
+// summaryOf then builds one from the response's message, advice and reasons.
 func summaryOf(a gateAnswer) *coordsvcv1.Summary {
 	if s := a.GetSummary(); s != nil {
 		return s
 	}
 	s := &coordsvcv1.Summary{Headline: a.GetMessage(), Action: a.GetAdvice()}
 	for _, reason := range a.GetReasons() {
-		// The message already covers the reasons that have the same verdict as the first reason.
+		// The headline covers the first reason and all others with the same verdict, so list only the rest.
 		if reason.GetVerdict() != a.GetReasons()[0].GetVerdict() {
 			s.Effects = append(s.Effects, "Also: "+reason.GetMessage()+".")
 		}
@@ -22,8 +22,8 @@ func summaryOf(a gateAnswer) *coordsvcv1.Summary {
 	return s
 }
 
-// summaryText formats an answer for the terminal: the headline, the effects and the action to take, followed by notes
-// such as warnings, which don't affect the result.
+// summaryText formats the result of ok-to-stop or is-whole for the terminal. It has a headline, a list of effects and
+// the action to take. Notes that don't affect the result, such as warnings, come last.
 func summaryText(a gateAnswer) string {
 	var text strings.Builder
 	s := summaryOf(a)
@@ -39,7 +39,7 @@ func summaryText(a gateAnswer) string {
 	if last := s.GetLastResort(); last != nil {
 		notes = append(notes, lastResortText(last))
 	}
-	// If the check passed, the summary already says what was ignored.
+	// List what the --ignore-* flags excluded. If the check passed, the summary has already said that.
 	if ignored := a.GetIgnored().GetSummary(); ignored != "" && !isGood(a) {
 		notes = append(notes, "Ignored: "+ignored+".")
 	}
@@ -56,8 +56,8 @@ func summaryText(a gateAnswer) string {
 	return text.String()
 }
 
-// lastResortText joins the condition and the advice into one sentence. It is safe to lower-case the advice's first
-// letter, because the advice always begins with an ordinary English word and not with a name.
+// lastResortText joins a condition, such as "If broker 2 is permanently lost", and the advice for that case into one
+// sentence. Lowercasing the advice's first letter is safe, because the advice begins with an ordinary word, not a name.
 func lastResortText(last *coordsvcv1.LastResort) string {
 	advice := last.GetAdvice()
 	first := min(1, len(advice))

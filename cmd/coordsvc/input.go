@@ -17,7 +17,8 @@ import (
 const (
 	// maxInputKeys limits the number of keys from standard input, and so the memory that they take.
 	maxInputKeys = 5_000_000
-	// maxLine limits the length of a line, in bytes. A key can have 32,767 bytes.
+	// maxLine limits the length of a line on standard input, in bytes. It is well above the longest valid key, which has
+	// 32,767 bytes.
 	maxLine = 1 << 20
 )
 
@@ -130,7 +131,7 @@ func (k askedKey) place() string {
 	return fmt.Sprintf("line %d of standard input: ", k.line)
 }
 
-// maxBadKeys is the most keys that an error message lists. It also limits the hints about coordinator ids.
+// maxBadKeys limits how many invalid keys an error message lists. It also limits how many keys coordinatorIDs returns.
 const maxBadKeys = 5
 
 // checkKeys returns an error if any key is invalid, so that the command fails before it connects.

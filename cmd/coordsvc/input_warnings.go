@@ -9,7 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// keyWarning returns one warning about keys that are probably not what the user meant, or "".
+// keyWarning returns a warning if some keys look mistyped or badly copied, and otherwise "". If there are several
+// warnings, it returns only the first.
 func keyWarning(keys []askedKey) string {
 	check := keytext.Warnings
 	if keys[0].line > 0 {
@@ -42,8 +43,8 @@ func keyHints(keys []askedKey) []string {
 	return hints
 }
 
-// coordinatorIDs returns the distinct keys that look like a coordinator's id in a Kafka client's log, which is
-// 2147483647 minus the broker's id.
+// coordinatorIDs returns the keys that look like a coordinator's node id copied from a Kafka client's log, without
+// duplicates. Clients log a coordinator as 2147483647 minus the broker's id.
 func coordinatorIDs(keys []askedKey) []int {
 	var ids []int
 	for _, k := range keys {
@@ -60,8 +61,8 @@ func coordinatorIDs(keys []askedKey) []int {
 
 func coordinatorIDHint(id int) string { return keytext.CoordinatorIDHint(id) + ", not a key" }
 
-// printBrokerHints prints a hint for each node id that looks like a coordinator's id from a Kafka client's log, such as
-// 2147483645 for broker 2.
+// printBrokerHints prints a hint for each node id that seems to be copied from a Kafka client's log. Clients log a
+// coordinator as 2147483647 minus the broker's id, so 2147483645 means broker 2.
 func printBrokerHints(w io.Writer, nodes []int32) {
 	for _, node := range nodes {
 		if hint := keytext.CoordinatorIDHint(int(node)); hint != "" {

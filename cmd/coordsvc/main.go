@@ -11,6 +11,7 @@
 //   - The target of a client command is where it sends its calls: to a running coordsvc service (--server), or to a
 //     service inside this process, which connects to Kafka directly.
 //   - A gate is the check that ok-to-stop or is-whole runs, and that --wait repeats until it passes.
+//   - A gap is an entry in a response that names something that coordsvc could not check, and says why.
 package main
 
 import (
@@ -23,8 +24,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/app"
 )
 
-// repeatedSignalWindow is how long after the first signal further signals are ignored. A second signal normally ends the
-// process at once, but timeout(1) and a closing terminal send two signals for one event.
+// repeatedSignalWindow is the time after the first signal during which more signals are ignored. A second signal
+// normally ends the process at once, but timeout(1) and a closing terminal send two signals for one event.
 const repeatedSignalWindow = 500 * time.Millisecond
 
 func main() {

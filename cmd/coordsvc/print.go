@@ -50,8 +50,8 @@ func (s style) paint(code, text string) string {
 	return "\x1b[" + code + "m" + text + "\x1b[0m"
 }
 
-// printf is like fmt.Fprintf, but escapes each string argument with displayText, so that only the format can start a new
-// line or table cell. Use it for all text that comes from Kafka, a service or the user.
+// printf is like fmt.Fprintf, but escapes each string argument with displayText, so that an argument can't inject a line
+// break or a tab. Use it for all text that comes from Kafka, a service or the user.
 func printf(w io.Writer, format string, args ...any) {
 	for i, arg := range args {
 		if text, ok := arg.(string); ok {
@@ -61,8 +61,8 @@ func printf(w io.Writer, format string, args ...any) {
 	fmt.Fprintf(w, format, args...)
 }
 
-// displayText escapes unprintable characters, which could move the cursor or change the direction of writing. It is safe
-// to apply to text that displayText or displayKey has already escaped.
+// displayText escapes unprintable characters, which could otherwise move the terminal's cursor or reverse the text
+// direction. Text that displayText or displayKey has already escaped is returned unchanged.
 func displayText(text string) string {
 	unprintable := func(r rune) bool { return !unicode.IsPrint(r) }
 	if utf8.ValidString(text) && !strings.ContainsFunc(text, unprintable) {
@@ -82,9 +82,9 @@ func displayKey(key string) string {
 
 func unsafeRune(r rune) bool { return r == unicode.ReplacementChar || !unicode.IsPrint(r) }
 
-// printCommand prints a shell command for the user to copy. A current service quotes its commands so that they contain
-// no unprintable characters, but an older service may not. Such a command is not printed at all, because escaping the
-// characters would change what it does.
+// printCommand prints a shell command for the user to copy. It prints nothing if the command contains unprintable
+// characters, because escaping them would change what the command does. Only older versions of the service send such
+// commands.
 func printCommand(w io.Writer, command string) {
 	if command != "" && !strings.ContainsFunc(command, unsafeRune) {
 		fmt.Fprintln(w, "\n    "+command)
@@ -94,7 +94,7 @@ func printCommand(w io.Writer, command string) {
 // A once remembers the texts that a command has printed, so that it can avoid repeating them.
 type once map[string]bool
 
-// first returns text the first time, and "" after that.
+// first returns text if it has not seen that text before, and otherwise "".
 func (printed once) first(text string) string {
 	if printed[text] {
 		return ""
@@ -127,7 +127,7 @@ func printWarning(w io.Writer, warning string) {
 	}
 }
 
-// warnOnce returns a function that prints a warning unless it has just printed the same one.
+// warnOnce returns a function that prints warnings to w, but skips a warning that is the same as the previous one.
 func warnOnce(w io.Writer) func(string) {
 	last := ""
 	return func(warning string) {
@@ -147,7 +147,8 @@ func (inv *invocation) printBuffered(write func(io.Writer) error) error {
 	return nil
 }
 
-// printList prints a response in the format that -o selects. It calls names for -o name, and table for -o table.
+// printList prints a response in the format that -o selects. The function names supplies the lines for "-o name", and
+// the function table prints the output for "-o table".
 func (inv *invocation) printList(format string, resp proto.Message, names func() []string, table func(io.Writer) error) error {
 	return inv.printBuffered(func(w io.Writer) error {
 		switch format {

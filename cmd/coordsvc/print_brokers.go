@@ -21,8 +21,8 @@ func addressText(b *coordsvcv1.Broker) string {
 	return net.JoinHostPort(b.GetHost(), strconv.Itoa(int(b.GetPort())))
 }
 
-// printBrokers prints the table of brokers, followed by their problems and last errors. The table includes the column
-// HEALTH only if some broker is not up, and RACK only if the cluster uses racks.
+// printBrokers prints the table of brokers, followed by why any of them are not up, and by their last errors. The table
+// includes the column HEALTH only if some broker is not up, and RACK only if the cluster uses racks.
 func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
 	racks := slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetRack() != "" })
 	health := len(resp.GetBrokerHealth()) > 0
@@ -127,8 +127,9 @@ func stateText(b *coordsvcv1.Broker, notUp []*coordsvcv1.BrokerHealth) string {
 	return stateTexts[b.GetState()]
 }
 
-// notConnectedText returns the STATE cell of a broker or a cluster that coordsvc can't connect to. It avoids "down" if
-// the broker may be fine: when the handshake or DNS failed, or when coordsvc has run out of file descriptors.
+// notConnectedText returns the STATE cell of a broker or a cluster that coordsvc can't connect to. After a failed
+// handshake or DNS lookup, or if coordsvc ran out of file descriptors, the broker itself may be fine. So those cases
+// have their own words instead of "down".
 func notConnectedText(last *coordsvcv1.BrokerError) string {
 	switch {
 	case last.GetHandshakeFailed():

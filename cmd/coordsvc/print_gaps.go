@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// printNotSeen prints the gaps of a response, which are the things that coordsvc could not check. An older service sends
-// no gaps, but only the sentences in notSeen, so those are printed instead.
+// printNotSeen prints the things that coordsvc could not check, which the API calls gaps. Older versions of the service
+// send no gaps, but describe the same things as text in notSeen, so that text is printed if gaps is empty.
 func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
 	if len(gaps) > 0 {
 		printGaps(w, gaps)
@@ -28,8 +28,8 @@ func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
 	printGrants(w, gaps, once{})
 }
 
-// splitByACL separates the gaps that a missing ACL caused from the rest, so that they can be printed directly above the
-// commands that grant the ACLs.
+// splitByACL divides gaps (things that coordsvc could not check) into those that a missing ACL caused, and the rest.
+// Callers print the first group directly above the commands that grant the ACLs.
 func splitByACL(gaps []*coordsvcv1.Gap) (denied, rest []*coordsvcv1.Gap) {
 	for _, gap := range gaps {
 		if gap.GetMissingAcl() != nil {
@@ -113,11 +113,13 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	printByCause(w, rest)
 }
 
-// mayLockOut reports whether the gap's command grants an ACL on the resource "*", which can lock out other clients. The
-// gap's Cause warns about that, but a summary omits the warning.
+// mayLockOut reports whether the command that the gap suggests would grant an ACL on the resource "*". Such an ACL can
+// lock out other clients. The gap's Cause warns about that, but the summary doesn't, so a caller that skips the Cause
+// must print its own warning.
 func mayLockOut(gap *coordsvcv1.Gap) bool {
 	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
 }
 
-// gapText formats a gap in the same way as an entry of the API's field not_seen.
+// gapText formats a gap (something that coordsvc could not check) as "fact: cause", like the entries of the API's field
+// not_seen.
 func gapText(gap *coordsvcv1.Gap) string { return gap.GetFact() + ": " + gap.GetCause() }

@@ -51,7 +51,7 @@ func (p *jsonPrinter) warning(text string) { p.warned = &text }
 func (p *jsonPrinter) end(failed int) {
 	fmt.Fprintf(p.w, `],"failed":%d`, failed)
 	if p.warned != nil {
-		text, _ := json.Marshal(*p.warned) // every string has a JSON form
+		text, _ := json.Marshal(*p.warned) // marshaling a string can't fail
 		fmt.Fprintf(p.w, `,"warning":%s`, keytext.EscapeJSON(text))
 	}
 	fmt.Fprintln(p.w, "}")
@@ -148,7 +148,7 @@ func (p *tablePrinter) advice(result *coordsvcv1.CoordinatorResult) string {
 	return pointToExplain(p.keyType, result.GetKey())
 }
 
-// pointToExplain returns a sentence with the command that explains a key.
+// pointToExplain returns a sentence that tells the user to run "coordsvc explain" for the key.
 func pointToExplain(t coordsvcv1.KeyType, key string) string {
 	words := []string{"coordsvc", "explain"}
 	if t == coordsvcv1.KeyType_TRANSACTION || t == coordsvcv1.KeyType_SHARE {

@@ -18,10 +18,11 @@ type progress struct {
 }
 
 const (
-	// progressAfter is the time before the line appears.
+	// progressAfter is how long a lookup runs before the progress line appears.
 	progressAfter = 500 * time.Millisecond
 	progressEvery = 200 * time.Millisecond
-	// countedKeys is the smallest lookup, in keys, for which the line shows how many keys are done.
+	// countedKeys is the number of keys from which the progress line shows a count. Smaller lookups show only the
+	// elapsed time.
 	countedKeys = 100
 )
 
@@ -45,7 +46,7 @@ func (p *progress) showWhileWaiting(done, failed int) func() {
 	}
 }
 
-// say writes a permanent message, which is not cleared as the progress line is.
+// say prints a message that stays on the screen, unlike the progress line.
 func (p *progress) say(text string) { fmt.Fprintln(p.w, "coordsvc: "+text) }
 
 func (p *progress) show(done, failed int, stopped <-chan struct{}) {
