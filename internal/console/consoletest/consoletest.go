@@ -141,8 +141,8 @@ func File(t *testing.T, content string) string {
 	return path
 }
 
-// start starts the scene's brokers, and returns a service for them. It waits until the pool has tried the bootstrap
-// addresses and discovered the brokers.
+// start starts the simulated brokers of one cluster, and returns a service for them. It waits until the connection pool
+// has tried the bootstrap addresses and discovered the brokers.
 func (s scene) start(t *testing.T) *service.CoordinatorService {
 	t.Helper()
 	network := kafkatest.NewNetwork()
@@ -204,7 +204,8 @@ func (s scene) stopping() []int32 {
 	}
 }
 
-// listUntil returns a hook that adds the stopping brokers to Metadata responses until stopped is set.
+// listUntil returns a hook that adds the brokers from s.stopping to each Metadata response, until the flag stopped is
+// set.
 func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 	return func(from int32, resp kafkawire.Response) {
 		if s.layout.Alter != nil {
