@@ -15,7 +15,7 @@ const maxNamedKeys = 5
 const lockoutWarning = "If the brokers have allow.everyone.if.no.acl.found=true, grant access only by exact name, because " +
 	"a prefix or wildcard ACL locks other clients out of the resources that had no ACL before."
 
-// commonPrefix returns the longest prefix of all keys that ends in "-", "." or "_", or "" if there is none.
+// commonPrefix returns the longest prefix that all keys share and that ends in "-", "." or "_", or "" if there is none.
 func commonPrefix(keys []string) string {
 	first, last, n := slices.Min(keys), slices.Max(keys), 0
 	for n < len(first) && n < len(last) && first[n] == last[n] {
@@ -24,8 +24,9 @@ func commonPrefix(keys []string) string {
 	return first[:strings.LastIndexAny(first[:n], "-._")+1]
 }
 
-// grantFor returns the advice and the kafka-acls.sh commands for results with the finding NOT_ALLOWED. The commands come
-// from the API, unless there are so many that the console replaces them with one command for the keys' common prefix.
+// grantFor returns the advice and the kafka-acls.sh commands for keys that Kafka doesn't let coordsvc describe
+// (NOT_ALLOWED). The commands come from the API. If there are more than maxNamedKeys, it returns one command for the
+// keys' common prefix if possible, and otherwise only the first few commands.
 func (p *page) grantFor(kind *keyKind, results []*result) (advice, command string) {
 	var keys, commands []string
 	for _, r := range results {

@@ -15,7 +15,7 @@ const (
 	bad    tone = "bad"
 	locked tone = "locked" // a permission is missing
 	up     tone = "up"
-	// The tones below are gray.
+	// The tones below are shown in gray.
 	fine    tone = "fine"
 	info    tone = "info"
 	unknown tone = "unknown"
@@ -40,7 +40,7 @@ type answer struct {
 	Notices   []notice
 	Unchecked *unchecked
 
-	// These fields hold the details. At most one of them is set.
+	// These fields hold the details below the advice, such as a table. At most one of them is set.
 	Overview  *overview
 	Found     *foundKeys
 	Explained *explainedKey
@@ -57,7 +57,8 @@ type answer struct {
 	status      *status.Status // decides the HTTP status; nil means 200
 }
 
-// A headline is a sentence that may contain a name, such as a key, which the template marks up separately.
+// A headline is the main sentence of a page. It may contain a key or another untrusted name, which the template formats
+// differently from the text before and after it.
 type headline struct {
 	Before string
 	Name   *name

@@ -55,7 +55,8 @@ type piece struct{ X, Width float64 }
 // maxFewBrokers is the number of brokers that fit into a browser window together with the problems and the advice.
 const maxFewBrokers = 12
 
-// Long reports whether the table would push the problems out of the window. The page then shows the problems first.
+// Long reports whether the table is so long that the problems below it would be off the screen. The page then shows the
+// problems above the table.
 func (t *brokerTable) Long() bool { return len(t.Rows) > maxFewBrokers }
 
 // HasBars reports whether any broker has a load bar, in which case the table needs its legend.
@@ -63,8 +64,8 @@ func (t *brokerTable) HasBars() bool {
 	return slices.ContainsFunc(t.Rows, func(row *brokerRow) bool { return row.Loads[0].keys+row.Loads[1].keys > 0 })
 }
 
-// EvenShares returns the even shares for the legend, such as "795 groups and 180 transactional ids", or "" if the bars
-// don't mark an even share.
+// EvenShares returns the legend's text for how many keys each broker would have if they were spread evenly, such as "795
+// groups and 180 transactional ids". It returns "" if the bars don't mark that number.
 func (t *brokerTable) EvenShares() string {
 	var counts []string
 	for column, kind := range listedKinds {
@@ -75,18 +76,20 @@ func (t *brokerTable) EvenShares() string {
 	return english.And(counts)
 }
 
-// An evenShare is the number of keys that each running broker would coordinate if the keys were spread evenly. X is its
-// position on the load bars. Keys is 0 if the share is not known, or if comparing with it would be meaningless.
+// An evenShare is the number of keys that each running broker would coordinate if the keys were spread evenly. X is the
+// position of its marker on the load bars, in percent. Keys is 0 if the number is unknown or below minEvenShare, or if
+// the cluster is unhealthy.
 type evenShare struct {
 	Keys int
 	X    float64
 }
 
-// Kafka assigns keys to partitions by hash, so small counts differ by chance, and the page shows no imbalance below
-// these thresholds.
+// Kafka assigns keys to partitions by hash, so small differences between brokers are just chance. These thresholds keep
+// the page from reporting them as an imbalance.
 const (
+	// minEvenShare is the lowest average number of keys per broker that the load bars mark.
 	minEvenShare = 10
-	// minExcess is how many groups above an even share a broker needs before the page calls it out.
+	// minExcess is how many groups more than the average a broker must have before the page calls it out.
 	minExcess = 20
 )
 
@@ -137,7 +140,7 @@ func (s *brokersScreen) read(p *page) error {
 		return &refusalError{"There is no such column", "You can sort the table by " + english.Or(slices.Sorted(maps.Keys(brokerOrders)))}
 	}
 	err := p.fill(&s.req, "sort")
-	// The service computes verdicts only if the request is for all key types.
+	// Ask for all key types, because only then does ListPartitions report whether each broker is safe to stop.
 	s.req.KeyType, s.req.Strict = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED, true
 	return err
 }
@@ -172,7 +175,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 			a.Tone = row.State.Tone
 		}
 	}
-	if a.Tone != "" && table.Long() && !p.params.Has("sort") { // nobody should have to search for the broker that is down
+	if a.Tone != "" && table.Long() && !p.params.Has("sort") { // in a long table, show the unhealthy brokers first
 		table.sort = "state"
 	}
 	slices.SortStableFunc(table.Rows, brokerOrders[table.sort].compare)

@@ -18,8 +18,8 @@ func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {
 	return notices
 }
 
-// healthNotices holds the text and the tone of the notice for each unhealthy value of KeyPartition.health, except for
-// the values that the problems method handles separately.
+// healthNotices holds the text and the icon of the notice for each unhealthy value of KeyPartition.health. It omits
+// partitions without a leader and those where commits fail, which brokerTable.problems handles separately.
 var healthNotices = []struct {
 	health, predicate string
 	tone              tone
@@ -85,8 +85,8 @@ func partitionWarnings(all partitions) (list []notice) {
 	return list
 }
 
-// brokerProblems returns the notices about brokers that are not up. Each broker gets its own notice, except that the
-// brokers that Kafka no longer lists share one, because a whole rack can fail at once.
+// brokerProblems returns the notices about brokers that are not up. The brokers that Kafka no longer lists share one
+// notice, because a whole rack can fail at once. Each of the others gets its own.
 func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	var dropped []*brokerRow
 	for _, row := range t.Rows {
@@ -171,8 +171,8 @@ func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
 
-// mustStayUp returns the brokers that are not safe to stop, and are in-sync replicas of a partition that also has a
-// replica on one of the brokers in down.
+// mustStayUp returns the brokers that must keep running until the brokers in down are back. Such a broker is not safe to
+// stop, and is in the ISR of a partition that has a replica on a broker in down.
 func (t *brokerTable) mustStayUp(down []int32, all partitions) (nodes []int32) {
 	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {

@@ -15,9 +15,9 @@ import (
 
 var errChooseCluster = status.Error(codes.InvalidArgument, "choose a cluster")
 
-// chooseCluster sets p.Cluster from the parameter "cluster". If the URL names none of several clusters, the first
-// cluster is the default only if the URL has no other parameters. Otherwise a runbook's link that names broker 2 but no
-// cluster could show the verdict for the wrong cluster.
+// chooseCluster sets p.Cluster from the URL parameter "cluster". The parameter is optional if there is only one cluster,
+// or if the URL has no parameters at all, which selects the first cluster. Otherwise it is required, so that a link that
+// names only broker 2 can't show broker 2 of the wrong cluster.
 func (p *page) chooseCluster() error {
 	wanted := p.params.Get("cluster")
 	i := slices.IndexFunc(p.clusters, func(c *coordsvcv1.Cluster) bool { return strings.EqualFold(c.GetName(), wanted) })
@@ -48,7 +48,7 @@ func (p *page) whichCluster() *answer {
 	return a
 }
 
-// A clusterLink is an entry of the cluster menu. It asks the current question in that cluster.
+// A clusterLink is an entry of the cluster menu. It links to the current page for that cluster.
 type clusterLink struct {
 	link
 	Current, Reachable bool
@@ -73,8 +73,8 @@ func (p *page) Clusters() []clusterLink {
 	return links
 }
 
-// otherClusters returns links that ask the current question in each of the other reachable clusters. before is put in
-// front of each link's text.
+// otherClusters returns a link to the current page for each other reachable cluster. Each link's text is the argument
+// before, followed by the cluster's name.
 func (p *page) otherClusters(before string) (links []link) {
 	for _, c := range p.Clusters() {
 		if !c.Current && c.Reachable {
@@ -86,8 +86,8 @@ func (p *page) otherClusters(before string) (links []link) {
 
 const unnamed = "(default)"
 
-// Name returns the name of the page's cluster for display. An unnamed cluster is "(default)" among several clusters, and
-// "" if it is the only one.
+// Name returns the name of the page's cluster for display. For a cluster without a name, it returns "(default)" if there
+// are several clusters, and "" otherwise.
 func (p *page) Name() string {
 	if p.Cluster != nil && len(p.clusters) > 1 {
 		return cmp.Or(p.Cluster.GetName(), unnamed)
@@ -95,7 +95,7 @@ func (p *page) Name() string {
 	return p.Cluster.GetName()
 }
 
-// In returns the cluster as the end of a sentence, such as " in prod-eu", or "" if Name is empty.
+// In returns a phrase that names the cluster at the end of a sentence, such as " in prod-eu", or "" if Name is empty.
 func (p *page) In() string {
 	if p.Name() == "" {
 		return ""

@@ -1,4 +1,4 @@
-// Package console serves the web pages for operators under /console. It is a client of the API: every fact on a page
+// Package console serves the web pages for operators under /console. It is a client of the API: all data about Kafka
 // comes from an RPC, which passes the same authentication, policy and limits as any other call.
 //
 // # Terms
@@ -7,11 +7,16 @@
 //   - A screen is one kind of page, such as lookup or ok-to-stop.
 //   - The question is what the user asks of a screen, through the URL or the form.
 //   - The answer is the part of a page that shows the result: a headline, advice and details.
-//   - A tone is an icon with its color, and a mark is a tone with a short text, such as "Down".
-//   - A notice is one line about a problem, and a fix is a box that says what to do.
+//   - A tone is an icon with its color.
+//   - A mark is a tone with a short text, such as "Down".
+//   - A notice is one line about a problem.
+//   - A fix is a box that says what to do.
 //
-// Three more words come from the API. A verdict is the result of OkToStop or IsWhole, a finding is the result of
-// explaining a key, and a gap is a fact that coordsvc could not check.
+// Three more words come from the API:
+//
+//   - A verdict is the result of OkToStop or IsWhole.
+//   - A finding is the result of explaining a key, such as NO_LEADER.
+//   - A gap is a fact that coordsvc could not check.
 //
 // # How a page is made
 //
@@ -44,14 +49,15 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// API is the service, including its access checks. Every context passed to it must derive from the HTTP request's
-// context, and the calls for one HTTP request must not overlap. All errors are gRPC statuses.
+// API is the console's interface to the service. Its calls pass the same access checks as any other call. Every context
+// passed to it must derive from the HTTP request's context, and the calls for one HTTP request must not overlap. All
+// errors are gRPC statuses.
 type API interface {
 	coordsvcv1.CoordinatorServiceServer
 
-	// WithAuthorization returns the context for calls with these values of the Authorization header.
+	// WithAuthorization returns a context whose API calls use the given values as their Authorization header.
 	WithAuthorization(ctx context.Context, authorization []string) context.Context
-	// Caller returns the name of the authenticated caller in the latest call, or "".
+	// Caller returns the name of the caller that this HTTP request's latest API call authenticated, or "".
 	Caller(ctx context.Context) string
 	// ReadBody reads the body of the HTTP request, within the server's limits on size and memory. An RPC for this
 	// request must have succeeded first.
@@ -71,17 +77,18 @@ type Config struct {
 	Logger                     *slog.Logger
 }
 
-// A screen reads the question of one page and finds its answer. Each request gets a new screen value.
+// A screen implements one kind of page, such as lookup or ok-to-stop. Each HTTP request gets a new screen value.
 type screen interface {
-	// read reads the question, and sets p.Form. It does not wait for Kafka.
+	// read parses the user's input from the URL or the form, and sets p.Form if the screen has a form. It does not wait
+	// for Kafka.
 	read(p *page) error
-	// answer makes the API calls that wait for Kafka. It must not change p or the form, because another goroutine may be
-	// rendering them.
+	// answer makes the API calls that wait for Kafka, and returns the result to show. It must not change p or the form,
+	// because another goroutine may be rendering them.
 	answer(ctx context.Context, p *page) (*answer, error)
 }
 
-// screens lists the screens by the last segment of their path. tab is the link in the top bar that is highlighted for
-// the screen.
+// screens maps the last segment of a URL path to its screen. The field tab names the link in the top bar that is
+// highlighted for the screen.
 var screens = map[string]struct {
 	tab string
 	new func() screen
@@ -116,8 +123,8 @@ func isGetOrHead(r *http.Request) bool {
 var plainPath = regexp.MustCompile(`^(/[\w.~%:@+=-]+)+$`)
 
 // forwardedPrefix returns the path prefix that proxies have stripped from the URL, according to X-Forwarded-Prefix. Each
-// proxy adds its part, either in another header or after a comma. Some proxies repeat a part that the prefix already
-// ends with, so that part counts only once.
+// proxy adds its part, either in another header or after a comma. Some proxies repeat the previous part, so a part is
+// skipped if the prefix already ends with it.
 func forwardedPrefix(r *http.Request) string {
 	var prefix strings.Builder
 	for part := range strings.SplitSeq(strings.Join(r.Header.Values("X-Forwarded-Prefix"), ","), ",") {

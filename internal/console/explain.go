@@ -217,8 +217,8 @@ func (s *explainScreen) describe(p *page, a *answer, d *coordsvcv1.KeyDescriptio
 	a.Explained.MoreMembers = max(0, int(d.GetMemberCount())-len(d.GetMembers()))
 }
 
-// groupFacts returns the assignor and the topics of a group. Kafka's clients choose these names, so they go through
-// shortName like any untrusted text.
+// groupFacts returns the rows that show a group's assignor and topics. Kafka's clients choose these names, so they are
+// untrusted, and go through shortName.
 func groupFacts(d *coordsvcv1.KeyDescription) (facts []fact) {
 	if d.GetAssignor() != "" {
 		facts = append(facts, fact{"Assignor", link{Text: shortName(d.GetAssignor()).String()}})

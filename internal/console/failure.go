@@ -17,7 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// failureHeadlines maps an error's cause, reason or gRPC code to its headline. They are tried in that order.
+// failureHeadlines holds the headlines for errors. An error is looked up first by the "cause" in its ErrorInfo, then by
+// its reason, and then by its gRPC code.
 var failureHeadlines = map[string]string{
 	auth.CauseNoCredentials:      "Sign in",
 	auth.CauseExpiredToken:       "Your token has expired",
@@ -37,7 +38,7 @@ var failureHeadlines = map[string]string{
 	codes.NotFound.String():         "There is no such page",
 }
 
-// A refusalError reports a mistake in the user's question, with a headline and advice that the screen has chosen.
+// A refusalError reports a mistake in the user's input. It carries the headline and the advice for the error page.
 type refusalError struct{ headline, advice string }
 
 func (e *refusalError) Error() string { return e.headline }
@@ -116,7 +117,7 @@ type refusedKey struct {
 	Why  string
 }
 
-// lookupFailure returns the answer for a failed lookup, with the keys that are to blame.
+// lookupFailure returns the answer for a failed lookup. If the error names invalid or denied keys, the answer lists them.
 func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	a := p.failure(err)
 	var blamed []string
@@ -145,8 +146,8 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess completes the answer to a lookup in which the policy denied n of the keys, and suggests a policy rule
-// that would allow them. named holds the denied keys that the error lists, which may be only the first few.
+// requestAccess fills in a for a lookup in which the policy denied n of the keys, and suggests a policy rule that would
+// allow them. The argument named holds the denied keys that the error lists, which may be only the first few.
 func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n int) {
 	what := fmt.Sprintf("%d of %s", n, kind.count(len(keys)))
 	if n == len(keys) {

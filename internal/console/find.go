@@ -21,8 +21,8 @@ type foundKeys struct {
 	Sections []foundSection
 }
 
-// A foundSection is a part of the table whose keys all have the same finding and cause. Problem is nil in the section
-// for keys without a problem.
+// A foundSection is a part of the result table whose keys all have the same status and cause. Problem is nil in the
+// section for keys without a problem.
 type foundSection struct {
 	Problem *notice
 	Reason  string
@@ -98,13 +98,13 @@ func (s *findScreen) headline(results []*result) headline {
 	}
 }
 
-// byCause divides the results into sections with the same finding, cause and advice, failures first. Within a section,
-// the results are sorted by broker, and otherwise keep their order.
+// byCause divides the results into sections with the same status (see findingOf), cause and advice, failures first.
+// Within a section, the results are sorted by broker, and otherwise keep their order.
 func byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
 		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
-		// The advice for these findings names the key, so don't compare it.
+		// In these two cases the advice names the key, so comparing it would put each key into its own section.
 		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist {
 			return order
 		}

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// A chart shows the number of keys per broker, as pieces of one bar or as columns.
+// A chart shows the number of keys per broker. It is one horizontal bar with a piece for each broker or, if there are
+// more than maxPieces brokers, a column for each.
 type chart struct {
 	Columns bool
 	Bars    []chartBar
@@ -16,8 +17,8 @@ type chartBar struct {
 	Node   string // empty for the failed keys
 	Anchor string
 	Keys   int
-	// Width applies if the bar is drawn as a piece, and the stylesheet scales all pieces down in proportion. Height
-	// applies if it is drawn as a column.
+	// Width is used in the horizontal layout, where the stylesheet scales all widths down in proportion. Height is used
+	// in the layout with columns.
 	Width, Height int
 }
 

@@ -5,12 +5,13 @@ import (
 	"slices"
 )
 
-// A finding holds the console's wording for one value of Explanation.finding.
+// A finding holds the console's wording for one status of a key, such as NO_LEADER. The API reports that status in
+// Explanation.finding.
 type finding struct {
 	name  string
 	state mark
-	// These make up the sentence about keys with this finding: before, then the key or the number of keys, and then one
-	// (singular) or many (plural).
+	// These are the parts of the sentence about keys with this finding. It starts with the text in the field before, and
+	// continues with the key or the number of keys. It ends with the field one for a single key, or many for several.
 	before, one, many string
 }
 
@@ -22,8 +23,8 @@ const (
 	notChecked  = "NOT_CHECKED"
 	serving     = "SERVING"
 
-	// These findings exist only in the console. The API reports SERVING for them, and findingOf tells them apart by the
-	// key's description and its partition.
+	// These findings exist only in the console. The API reports SERVING for all three, and findingOf tells them apart by
+	// what the explanation says about the key and its partition.
 	doesNotExist = "does not exist"
 	hasProblem   = "has a problem"
 	hasWarning   = "has a warning"

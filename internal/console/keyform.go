@@ -17,7 +17,7 @@ import (
 // maxRows is the maximum number of keys on one page.
 const maxRows = 500
 
-// A keyForm is the question of the lookup and explain screens.
+// A keyForm holds what the user has entered on the lookup or explain page.
 type keyForm struct {
 	Text         string
 	Keys         []string
@@ -28,8 +28,8 @@ type keyForm struct {
 	req coordsvcv1.FindCoordinatorsRequest
 }
 
-// readKeys reads up to limit distinct keys from the parameters "keys" and "key", and stores them under the parameter
-// named field for links to this page. A form sends one key per line. A URL has one key per parameter, so it can also
+// readKeys reads up to limit distinct keys from the parameters "keys" and "key". It then stores them in p.params[field],
+// so that links to this page include them. A form sends one key per line. A URL has one key per parameter, so it can also
 // name a key that contains a line break.
 func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	given := slices.Concat(p.params["keys"], p.params["key"])
@@ -89,11 +89,12 @@ func (f *keyForm) summary() string {
 	return f.Kind.count(len(f.Keys)) + ": " + strings.Join(names, ", ")
 }
 
-// maxCommandBytes is a little less than Linux accepts in one argument.
+// maxCommandBytes is the longest list of keys for which the page offers commands to copy. It is a little less than Linux
+// accepts in one command-line argument.
 const maxCommandBytes = 100 << 10
 
-// lookUp looks up the form's keys with explanations, and calls show to make the answer from the results. flags are added
-// to the command that the page offers for copying.
+// lookUp looks up the form's keys with explanations, and passes the results to show, which builds the answer. The
+// argument flags holds extra flags for the coordsvc command that the page offers for copying.
 func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.CoordinatorResult) *answer, flags ...string) *answer {
 	resp, err := p.api.FindCoordinators(ctx, &f.req)
 	if err != nil {

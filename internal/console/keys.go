@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// largestPage is the largest page size that ListKeys accepts.
+// largestPage is the maximum number of keys in one ListKeys response.
 const largestPage = 10_000
 
 // keysScreen lists groups or transactional ids, optionally filtered by broker, partition, name and state. The key counts
@@ -28,10 +28,9 @@ type keysScreen struct {
 	Contains   string
 	States     string
 
-	// the number of keys in a part
 	req  coordsvcv1.ListKeysRequest
-	part int32 // keys
-	page int   // the number of the wanted page within the part, starting at 1
+	part int32 // how many keys one API page token covers; the console splits them into pages of maxRows
+	page int   // which of those pages to show, starting at 1
 }
 
 type keyList struct {
@@ -158,7 +157,8 @@ func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysRespo
 	}
 
 	switch {
-	// The page number is unknown after a page token, and with gaps the total may count keys that the policy hides.
+	// Show no "Page x of y" if either number is uncertain. After a page token, x is unknown. If some keys could not be
+	// listed, the total may include keys that the policy hides, so y may be too high.
 	case token != "", next != "" && len(resp.GetGaps()) > 0:
 		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":

@@ -74,7 +74,7 @@ func (n *name) Parts() iter.Seq[namePart] {
 	}
 }
 
-// String returns the name for places without markup.
+// String returns the name as plain text, with the label of each invisible character in square brackets.
 func (n *name) String() string {
 	var text strings.Builder
 	for part := range n.Parts() {

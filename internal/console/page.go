@@ -15,21 +15,21 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// A page is one request of a browser. The templates use its exported fields and methods.
+// A page holds the state of one HTTP request to the console. The templates use its exported fields and methods.
 type page struct {
 	Config
 
 	Screen, Tab string
-	// Base is the relative path from this page to /console/. All links are relative, because a proxy may add a path
-	// prefix.
+	// Base is the relative path from this page to /console/. Links between pages are relative, because a proxy may add a
+	// path prefix.
 	Base    string
 	Caller  string
 	Cluster *coordsvcv1.Cluster // nil if the caller or the cluster is not known
-	// Form is the data of the screen's form, or nil. Summary replaces the form on phones. It is empty
-	// if the user has not asked anything yet.
+	// Form is the data of the screen's form, or nil. Summary describes the user's input in one line, which phones show
+	// instead of the form. Summary is empty if there is no input yet.
 	Form    any
 	Summary string
-	// Long reports that the question came in a form and is too long for a link.
+	// Long is set if the user has submitted a form whose contents are too long to fit into a URL.
 	Long bool
 
 	api      API
@@ -38,7 +38,7 @@ type page struct {
 	params   url.Values
 	timeout  time.Duration
 	clusters []*coordsvcv1.Cluster
-	brokers  *coordsvcv1.ListBrokersResponse // the brokers before the screen made its calls; nil on the start page
+	brokers  *coordsvcv1.ListBrokersResponse // listed before the screen makes its calls; for the start page, see withBrokers
 
 	staleSession bool // the session's token was refused, but the Authorization header was accepted
 }
@@ -82,7 +82,7 @@ func (p *page) serve() {
 	}
 }
 
-// open authenticates the browser, chooses the cluster, and returns the requested screen after it has read its question.
+// open authenticates the browser, chooses the cluster, and returns the requested screen with the user's input parsed.
 func (p *page) open() (screen, error) {
 	all, err := p.authenticate()
 	p.Caller, p.clusters = p.api.Caller(p.r.Context()), all.GetClusters()
@@ -109,16 +109,17 @@ func (p *page) open() (screen, error) {
 	return s, s.read(p)
 }
 
-// listBrokers lists the cluster's brokers without their health, because each screen gets the health from its own calls.
+// listBrokers lists the cluster's brokers. It doesn't ask for their health, because a screen that shows it gets it from
+// another call.
 func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
 	return p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName(), OmitHealth: true})
 }
 
-// slowAfter is how long a page waits for the answer before it sends the top bar and the question without it.
+// slowAfter is how long a page waits for its result before it sends the top bar and the form ahead of that result.
 const slowAfter = 300 * time.Millisecond
 
-// askOrSendTop returns the screen's answer. If the answer takes longer than slowAfter, it sends the top of the page in
-// the meantime, which fixes the HTTP status at 200.
+// askOrSendTop runs the screen's API calls, and returns the result. If that takes longer than slowAfter, it sends the top
+// bar and the form in the meantime, and sets topSent. The HTTP status is then 200, even if the calls fail.
 func (p *page) askOrSendTop(s screen) (a *answer, topSent bool) {
 	// Try an unreachable cluster only briefly. It may be back, but if not, the operator should hear that quickly.
 	if p.isUnreachable() && !p.params.Has("timeout") {
@@ -163,7 +164,8 @@ func (p *page) write(a *answer) {
 	p.render("answer", a)
 }
 
-// render writes one half of the page, either "top" or "answer". a is nil if the top is sent before the answer is ready.
+// render writes one half of the page: "top" is the top bar and the form, and "answer" is the result. The argument a is
+// nil if the top is sent before the result is ready.
 func (p *page) render(half string, a *answer) {
 	data := struct {
 		Page   *page
@@ -183,5 +185,5 @@ func (p *page) redirect(link string) {
 	p.w.WriteHeader(http.StatusSeeOther)
 }
 
-// Timeout returns how long the page waits for Kafka, in words.
+// Timeout returns how long the page waits for Kafka, as text such as "5 seconds".
 func (p *page) Timeout() string { return formatDuration(p.timeout) }

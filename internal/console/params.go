@@ -71,9 +71,9 @@ func (p *page) fill(req request, except ...string) error {
 	return nil
 }
 
-// withExtraSecond returns a context that ends one second after ctx. That gives the service time to confirm a good
-// verdict even if the first check has used up the page's timeout. The request must carry the real timeout, from
-// verdictTimeout.
+// withExtraSecond returns a context that ends one second after ctx. The service checks the cluster again to confirm a
+// safe or healthy result, and the extra second leaves time for that even if the first check has used up the timeout. Set
+// the request's timeout field with verdictTimeout, so that the first check doesn't use the extra second too.
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))
@@ -93,8 +93,8 @@ func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
 // Self returns the link to this page.
 func (p *page) Self() string { return p.link(p.Screen, p.params) }
 
-// Action returns the URL that this page's form is submitted to. The URL carries a custom timeout, because the form has
-// no field for it.
+// Action returns the URL that this page's form is submitted to. If the user has set a timeout, the URL includes it,
+// because the form has no field for it.
 func (p *page) Action() string {
 	if p.timeout != p.DefaultTimeout {
 		return p.Link(p.Screen, "timeout", p.params.Get("timeout"))

@@ -11,7 +11,7 @@ import (
 
 type partition = coordsvcv1.KeyPartition
 
-// partitions is a list in the order of the API: by key type, then by number.
+// partitions is a list of coordinator partitions, sorted as the API returns them: by key type, then by number.
 type partitions []*partition
 
 func (list partitions) where(keep func(*partition) bool) (kept partitions) {
@@ -47,7 +47,7 @@ func (list partitions) notCounted() bool {
 	return slices.ContainsFunc(list, (*partition).GetKeysNotCounted)
 }
 
-// collect calls of for each partition, and returns all the numbers, sorted and without duplicates.
+// collect applies a function to each partition, and returns all the resulting numbers, sorted and without duplicates.
 func (list partitions) collect(of func(*partition) []int32) (numbers []int32) {
 	for _, p := range list {
 		numbers = append(numbers, of(p)...)
@@ -76,7 +76,8 @@ func (list partitions) contents() string {
 
 const maxNamedPartitions = 3
 
-// names names the first few partitions and counts the rest, as in "__consumer_offsets-4, -9, -11 and 5 more".
+// names returns a text that lists the first few partitions and counts the rest, as in "__consumer_offsets-4, -9, -11 and
+// 5 more".
 func (list partitions) names() string {
 	var names []string
 	for i, p := range list[:min(len(list), maxNamedPartitions)] {
@@ -94,8 +95,8 @@ func (list partitions) names() string {
 	return strings.Join(names, ", ")
 }
 
-// causes describes the problem of the first partition. It names the partitions with the same problem, and counts the
-// rest.
+// causes returns a text that states the first partition's problem and names the partitions that share it. If other
+// partitions have a different problem, the text only says how many.
 func (list partitions) causes() string {
 	alike := list.where(func(p *partition) bool { return p.GetProblem() == list[0].GetProblem() })
 	text := alike.names() + ": " + list[0].GetProblem()
@@ -105,7 +106,8 @@ func (list partitions) causes() string {
 	return text
 }
 
-// keysLink returns the link to the keys of a kind in the partitions, or "" if there are none.
+// keysLink returns the URL of the page that lists the keys of one type in the given partitions, or "" if they have no
+// such keys.
 func (p *page) keysLink(kind *keyKind, list partitions) string {
 	if list = list.of(kind); list.keys() == 0 {
 		return ""

@@ -19,7 +19,8 @@ const (
 	cookieBytes = 3800
 	maxCookies  = 5
 
-	// maxNextBytes limits the link that a sign-in returns to, and maxSignInBytes the whole form.
+	// maxNextBytes limits the query of the URL that the browser returns to after signing in. maxSignInBytes limits the
+	// whole sign-in form.
 	maxNextBytes   = 40 << 10
 	maxSignInBytes = 128 << 10
 )

@@ -60,9 +60,9 @@ func (s *startScreen) answer(ctx context.Context, original *page) (*answer, erro
 	return a, nil
 }
 
-// withBrokers returns a copy of the page that includes the current list of brokers, if that arrives within slowAfter.
-// Other pages list the brokers before they send anything. The start page does it later, because ListBrokers can be slow
-// when Kafka is unhealthy, and must not delay the form.
+// withBrokers returns a copy of the page with the current list of brokers, or without it if ListBrokers fails or takes
+// longer than slowAfter. Other pages call ListBrokers before they send any HTML. The start page calls it later, because
+// it can be slow when Kafka is unhealthy, and must not delay the form.
 func (p *page) withBrokers() *page {
 	ctx, cancel := context.WithTimeout(p.r.Context(), slowAfter)
 	defer cancel()

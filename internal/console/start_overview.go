@@ -13,12 +13,12 @@ import (
 
 // An overview shows a cluster's brokers, its coordinator partitions and some of its groups on the start page.
 type overview struct {
-	// Each entry of Brokers gets its own tile. In a large cluster, the brokers that are up are in Others instead, which
-	// is a folded list.
+	// Brokers holds the brokers that the page shows as tiles. In a large cluster, the brokers that are up go into Others
+	// instead, which the page shows as a collapsed list.
 	Brokers, Others []brokerTile
 	Partitions      *partitionChart
 	// Rebalancing is a sentence that says how many groups are rebalancing, and Groups lists the first few of them. If
-	// IsSample is set, none is rebalancing, and Groups lists the cluster's first few groups instead.
+	// IsSample is set, no group is rebalancing, and Groups holds a few of the cluster's groups as examples.
 	Rebalancing string
 	Groups      []keyRow
 	IsSample    bool
@@ -38,12 +38,12 @@ type brokerTile struct {
 // These limits keep the overview cheap, because the start page loads it without being asked.
 const (
 	overviewTimeout = 2 * time.Second
-	// maxListedTwice is the most groups that a cluster may have for the overview to list them a second time, after
-	// counting them, to find the groups that are rebalancing.
+	// maxListedTwice is the number of groups above which the overview doesn't look for rebalancing groups. Counting
+	// the groups already lists them all, and looking for those would list them a second time.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
-	// maxSampled is the most groups that a cluster may have for the overview to list them a third time, to show a few
-	// examples.
+	// maxSampled is the number of groups above which the overview shows no example groups, because that would list
+	// them all a third time.
 	maxSampled  = 5_000
 	shownSample = 5
 )
@@ -93,8 +93,9 @@ func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) 
 	return o
 }
 
-// countGroups lists the partitions of __consumer_offsets with their group counts. If that fails, it returns nil and a
-// gap that says why. The request names a key type, which spares the service from computing verdicts.
+// countGroups lists the partitions of __consumer_offsets with their group counts. If that fails, it returns nil and a Gap
+// that says why the counts are missing. The request names a key type, because the service then skips checking whether
+// each broker is safe to stop.
 func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsResponse, []*coordsvcv1.Gap) {
 	const fact = "how many groups each broker coordinates"
 	if ctx.Err() != nil {
@@ -137,7 +138,7 @@ func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coo
 	return tiles
 }
 
-// reasonStates maps the name of a verdict's reason to the state that is shown for the brokers in that reason.
+// reasonStates maps the name of a reason in an IsWhole response to the state to show for the brokers that it names.
 var reasonStates = map[string]mark{
 	"BROKER_DOWN": stateDown,
 	"DISK_FAILED": {bad, "Disk failed"},
@@ -151,7 +152,7 @@ func (p *page) tileState(node int32, whole *coordsvcv1.IsWholeResponse) mark {
 		return mark{info, "Ignored"}
 	case health != nil:
 		return stateOf(health)
-	// BrokerHealth omits a broker that is down if coordsvc sees no replica on it.
+	// A broker that is down is missing from BrokerHealth if coordsvc sees no replica on it, so check ListBrokers too.
 	case p.broker(node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
 		return stateDown
 	}

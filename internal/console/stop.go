@@ -30,7 +30,7 @@ func (s *stopScreen) IgnoresQuorum() bool { return s.req.GetIgnoreQuorum() }
 // IgnoresPartitionCount reports whether the form's checkbox for ignoring the partition count is checked.
 func (s *stopScreen) IgnoresPartitionCount() bool { return s.req.GetIgnorePartitionCount() }
 
-// HasExceptions reports whether the question tells the verdict to ignore anything. The form then unfolds those fields.
+// HasExceptions reports whether the user has set any of the "ignore" options. The form then shows those fields expanded.
 func (s *stopScreen) HasExceptions() bool { return exceptionFlags(&s.req) != nil }
 
 // IgnoredTopics, IgnoredBrokers and Hosts return the contents of the form's text fields.
@@ -66,8 +66,8 @@ type keyAtRisk struct {
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
-		// The form disables the checkbox of a broker that has left, but it must stay usable if coordsvc can't reach any
-		// broker.
+		// The form disables the checkbox of a broker that has left the cluster. If coordsvc can't reach any broker, it
+		// can't tell whether that is still so, and the checkbox stays enabled.
 		hasLeft := withNode(p.brokers.GetDeparted(), node) != nil && !p.isUnreachable()
 		neverSeen := b != nil && b.GetHost() == ""
 		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || hasLeft})
@@ -158,7 +158,7 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	return a, nil
 }
 
-// query returns the question as query parameters for the REST API.
+// query returns the OkToStop request as query parameters for the REST API.
 func (s *stopScreen) query(p *page) url.Values {
 	params := p.verdictQuery(&s.req)
 	params["racks"] = s.req.GetRacks()
@@ -172,8 +172,8 @@ func nameNodes(resp *coordsvcv1.OkToStopResponse) string {
 	return nameBrokers(resp.GetNodeIds())
 }
 
-// showVerdict adds the verdict and its summary to the answer. wait is the command line that waits until the verdict is
-// SAFE.
+// showVerdict adds the verdict, such as SAFE, and its summary to the answer. The argument wait is a command line for the
+// user to copy, which waits until the verdict is SAFE.
 func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	a.Cause = sentence(resp.GetSummary().GetCause())
 	a.addSummary(resp)
@@ -202,8 +202,9 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	}
 }
 
-// showUnknown completes the answer for the verdict UNKNOWN. If one of the reasons is a known fault, such as a lost
-// controller quorum, the page shows the summary's headline as an alarm, because the word UNKNOWN would understate it.
+// showUnknown fills in the answer for the verdict UNKNOWN. If one of the reasons is a known fault, such as a lost
+// controller quorum, the word UNKNOWN would understate it. The page then shows the summary's headline instead, on a
+// colored background.
 func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 	a.Tone = warn
 
@@ -227,8 +228,8 @@ func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 
 const shownAtRisk = 8
 
-// addKeysAtRisk adds links to all keys in the partitions atRisk, and a table of up to shownAtRisk of their groups,
-// active groups first. It returns the gaps that came up while listing the groups.
+// addKeysAtRisk adds links that list the keys in the given partitions. It also adds a table of up to shownAtRisk groups
+// from those partitions, active groups first. It returns what coordsvc could not check while listing the groups.
 func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partitions) []*coordsvcv1.Gap {
 	for _, kind := range listedKinds {
 		if n := atRisk.of(kind).keys(); n > 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// A flow is a diagram of where the keys of the stopping brokers go. A box stands for those brokers, and a ribbon leads
-// from the box to each row of a table of outcomes.
+// A flow is a diagram of what happens to the keys when brokers stop. A box stands for the stopping brokers. Ribbons lead
+// from that box to the rows of a table, each of which is an outcome such as "Broker 3 takes over".
 type flow struct {
 	Rows                      []flowRow
 	Who, Verb                 string

@@ -29,7 +29,7 @@ var effectMarks = map[coordsvcv1.Effect]mark{
 	coordsvcv1.Effect_EFFECT_LAGGING:         {warn, "Under-replicated"},
 }
 
-// newAffectedTopics returns nil if the response names no topic.
+// newAffectedTopics builds the table of topics, or returns nil if the response names no topic.
 func newAffectedTopics(topics *coordsvcv1.UserTopics, stopping []int32) *affectedTopics {
 	if len(topics.GetWorst()) == 0 {
 		return nil
@@ -41,8 +41,8 @@ func newAffectedTopics(topics *coordsvcv1.UserTopics, stopping []int32) *affecte
 	return table
 }
 
-// exampleOf returns a sentence about how many replicas of the topic's example partition are in sync. If the stop causes
-// the problem, that is the number after the stop. If the problem already exists, it is the current number.
+// exampleOf returns a sentence such as "Partition 3 would have 1 of 3 replicas in sync", about the partition that the API
+// gives as an example. It counts the replicas after the stop, or the current ones if the topic already has the problem.
 func exampleOf(t *coordsvcv1.AffectedTopic, stopping []int32) string {
 	verb := "has"
 	inSync := t.GetInSync()

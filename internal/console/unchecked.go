@@ -18,15 +18,16 @@ type unchecked struct {
 // maxNamedFacts is the maximum number of unchecked facts that the line names before it is expanded.
 const maxNamedFacts = 2
 
-// NeedsGrant reports whether a reason has a command that grants a missing permission.
+// NeedsGrant reports whether any of u.Reasons has a command that grants a missing permission.
 func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 
-// unchecked builds the "Could not check" line from gaps, or returns nil if there is nothing to show. Gaps that have the
-// same cause, or that the same grant would fix, share one reason.
+// unchecked builds the "Could not check" line from gaps, which are the facts that coordsvc could not check. It returns
+// nil if there is nothing to show. Gaps are listed together if they have the same cause, or if one command grants their
+// missing topic ACLs.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap *coordsvcv1.Gap) bool {
-		// Drop a gap that the verdict's summary already reports, unless it needs an ACL, because the summary lacks the
-		// command that grants it.
+		// Don't repeat what the page's summary already reports. Keep a gap with a missing ACL, though, because the
+		// summary lacks the command that grants it.
 		return gap.GetInSummary() && gap.GetMissingAcl() == nil
 	})
 	if len(gaps) == 0 {
@@ -72,9 +73,9 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	return u
 }
 
-// needsAttention reports whether a gap deserves a warning icon. Gaps of the kinds SERVING and PARTITION_COUNT don't,
-// unless an ACL is missing, because many healthy clusters have them. If a real problem causes such a gap, that problem
-// gets its own notice.
+// needsAttention reports whether a fact that coordsvc could not check deserves a warning icon. The kinds SERVING and
+// PARTITION_COUNT don't, unless an ACL is missing, because these checks are impossible on many healthy clusters. If a
+// real problem prevents them, the page reports that problem separately.
 func needsAttention(gap *coordsvcv1.Gap) bool {
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil
@@ -82,7 +83,8 @@ func needsAttention(gap *coordsvcv1.Gap) bool {
 
 func needsWildcard(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl().GetResourceName() == "*" }
 
-// commandsOf returns the distinct commands that the service suggests for the gaps, one per line.
+// commandsOf returns the distinct commands, one per line, that the service suggests so that it can make the missing
+// checks.
 func commandsOf(gaps []*coordsvcv1.Gap) string {
 	var commands []string
 	for _, gap := range gaps {
@@ -93,7 +95,7 @@ func commandsOf(gaps []*coordsvcv1.Gap) string {
 	return strings.Join(commands, "\n")
 }
 
-// grantTopics is the advice for missing topic ACLs. It names both permissions, because a verdict needs both.
+// grantTopics is the advice for missing topic ACLs. It names both permissions, because OkToStop and IsWhole need both.
 const grantTopics = "grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on each topic, even if it does not exist yet"
 
 func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
@@ -107,7 +109,8 @@ func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
 	return facts
 }
 
-// grantOnTopics returns a single kafka-acls.sh command that grants the topic ACLs that are missing in all of the gaps.
+// grantOnTopics returns one kafka-acls.sh command that grants DESCRIBE and DESCRIBE_CONFIGS on all topics that the gaps
+// report a missing ACL for.
 func (p *page) grantOnTopics(gaps []*coordsvcv1.Gap) string {
 	args := []string{"--operation", "DescribeConfigs"}
 	if n := slices.IndexFunc(gaps, needsWildcard); n >= 0 { // a wildcard ACL covers all other topics too

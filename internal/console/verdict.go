@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// This file contains the code that the ok-to-stop screen and the start page share, because both show a verdict.
+// This file contains the code that the ok-to-stop page and the start page share. They show the results of OkToStop and
+// IsWhole, which have the same structure, and which are both called verdicts.
 
 type verdictRequest interface {
 	GetNodeIds() []int32
@@ -69,8 +70,8 @@ func (p *page) verdictQuery(req verdictRequest) url.Values {
 	return params
 }
 
-// addSummary adds the parts of a verdict that the page shows below the cause: the effects, the action to take, what was
-// ignored, and the warnings.
+// addSummary copies the details of an OkToStop or IsWhole response into the answer: the effects, the action to take, what
+// was ignored, and the warnings.
 func (a *answer) addSummary(resp verdictResponse) {
 	summary := resp.GetSummary()
 	a.Effects = summary.GetEffects()
@@ -79,7 +80,8 @@ func (a *answer) addSummary(resp verdictResponse) {
 		if last := summary.GetLastResort(); last != nil {
 			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 		}
-		// Only a verdict with reasons needs this notice. Otherwise the summary already says what was ignored.
+		// Add this notice only if the response lists problems (reasons). Without any, the summary already says what was
+		// ignored.
 		if ignored := resp.GetIgnored().GetSummary(); ignored != "" {
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
 		}
@@ -93,8 +95,8 @@ func (a *answer) addWarnings(warnings []string) {
 	}
 }
 
-// moveActionUp moves the recommended action out of the fix box to just below the headline, so that it is visible on a
-// phone without scrolling.
+// moveActionUp moves the recommended action out of the advice box (a.Fix) to just below the headline, so that it is
+// visible on a phone without scrolling.
 func (a *answer) moveActionUp(action string) {
 	if a.Fix == nil {
 		return
@@ -108,7 +110,7 @@ func (a *answer) moveActionUp(action string) {
 	}
 }
 
-// offerToWait adds a command that waits until the condition holds.
+// offerToWait adds a waiting command to the box. The argument condition says in words what the command waits for.
 func (f *fix) offerToWait(command, condition string) {
 	f.AboutCommand = "This command waits up to 10 minutes, and exits with 0 once " + condition + " for 30 seconds:"
 	f.Command = command

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// exactText is the value of a form field, which visible leaves unchanged. The value must keep its invisible characters,
-// because the browser sends it back.
+// exactText marks the value of a form field, so that [visible] leaves it unchanged. The value must keep its invisible
+// characters, because the browser sends it back.
 type exactText string
 
 func exact(text string) exactText { return exactText(text) }

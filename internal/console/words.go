@@ -57,7 +57,8 @@ func adviceBox(advice string) *fix {
 	return &fix{Title: title, Text: text}
 }
 
-// manualAddress matches only pages of the manual, because a message can also quote text from a broker or a caller.
+// manualAddress matches the URLs of coordsvc's manual. Other URLs must not become links, because a message can quote text
+// from a broker or a caller.
 var manualAddress = regexp.MustCompile(`https://github\.com/coordsvc/coordsvc/blob/main/docs/[a-z-]+\.md(#[\w-]+)?`)
 
 // linkManual splits a message into plain text and links to the manual.
@@ -81,7 +82,7 @@ func nameBrokers(nodes []int32) string {
 	return english.Brokers(nodes)
 }
 
-// brokersAre returns "Broker 2 is down." or "Brokers 1 and 3 are down.", or "" without brokers.
+// brokersAre returns a sentence such as "Broker 2 is down." or "Brokers 1 and 3 are down.", or "" if nodes is empty.
 func brokersAre(nodes []int32, state string) string {
 	if len(nodes) == 0 {
 		return ""
