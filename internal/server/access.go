@@ -97,7 +97,7 @@ func (s *Server) warnInsecure() {
 	s.warnExposed()
 }
 
-// warnExposed warns if clients on other machines can connect without TLS or authentication.
+// warnExposed warns if the gRPC or REST port is reachable from other machines, and lacks TLS, authentication or both.
 func (s *Server) warnExposed() {
 	var exposed []string
 	for _, l := range []net.Listener{s.grpcListener, s.restListener} {

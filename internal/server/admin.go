@@ -100,7 +100,7 @@ func requestedCluster(ctx context.Context, query url.Values, clusters Clusters) 
 	return "", false, nil
 }
 
-// withoutBody sends only the status and the headers of a page.
+// withoutBody is a ResponseWriter that sends the status and the headers, and discards the body.
 type withoutBody struct{ http.ResponseWriter }
 
 func (w withoutBody) WriteHeader(status int) {

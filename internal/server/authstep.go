@@ -53,8 +53,8 @@ func authenticate(a *access) step {
 	}
 }
 
-// policy refuses requests that this caller may not make. It runs after the admission
-// step, which has read the request.
+// policy returns the step that refuses a request if the authorization policy doesn't allow it for this caller. It needs
+// the request's fields, so it runs after the admission step, which reads them.
 func policy(a *access, clusters Clusters) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -94,7 +94,7 @@ func clusterOf(ctx context.Context, req any, clusters Clusters) (string, error) 
 	return clusters.ChooseFor(ctx, r.GetCluster())
 }
 
-// withNameFilters tells the service which names of topics and keys the caller may see.
+// withNameFilters adds filters to ctx that tell the service which topics and keys the caller may see.
 func (a *access) withNameFilters(ctx context.Context, caller auth.Caller, cluster string, req any) context.Context {
 	if maySee := a.auth.TopicFilter(caller, cluster); maySee != nil {
 		ctx = service.WithTopicFilter(ctx, maySee)
@@ -126,10 +126,10 @@ func (a *access) authorize(caller auth.Caller, cluster string, req any) error {
 		err = a.auth.Authorize(caller, cluster, r.GetKeyType(), []string{r.GetKey()})
 		field = func(int) string { return "key" }
 	case *coordsvcv1.ListBrokersRequest, *coordsvcv1.ListClustersRequest:
-		// Every authenticated caller may make these calls, for any cluster that it may see.
+		// Every authenticated caller may make these calls, for any cluster that the policy lets it see.
 	case *coordsvcv1.ListPartitionsRequest, *coordsvcv1.OkToStopRequest, *coordsvcv1.IsWholeRequest:
-		// Every authenticated caller may make these calls too. Their responses name no keys, and only the topics that
-		// the policy lets the caller see.
+		// Every authenticated caller may make these calls too. The responses contain no keys, and they name only the
+		// topics that the policy lets the caller see.
 	case *coordsvcv1.ListKeysRequest:
 		// Every authenticated caller may list keys, because the service omits the keys that the caller may not see
 		// (withNameFilters).
@@ -150,8 +150,9 @@ const maxDeniedKeys = 50
 // issuerRetry is how long a client should wait before it retries, if the OIDC issuer does not respond.
 const issuerRetry = time.Second
 
-// refusalStatus converts an *auth.RefusalError to a gRPC status. It identifies a denied key by its field in the request,
-// such as keys[3], because fifty long keys would not fit into a gRPC trailer.
+// refusalStatus converts an *auth.RefusalError to a gRPC status. The status doesn't quote the denied keys, because fifty
+// long keys would not fit into a gRPC trailer. It names their fields instead, such as keys[3], which it gets by calling
+// field with the key's index.
 func refusalStatus(err error, field func(i int) string) error {
 	var refused *auth.RefusalError
 	if !errors.As(err, &refused) {

@@ -7,8 +7,8 @@ import (
 	"google.golang.org/grpc"
 )
 
-// A step is an interceptor, in a version for unary calls and a version for streams. Either is nil if the step has
-// nothing to do there. All RPCs of the API are unary, and only gRPC health and reflection use streams.
+// A step is a gRPC interceptor, with one function for unary calls and one for streams. A function is nil if the step
+// doesn't apply to that kind of call. All RPCs of the API are unary, and only gRPC health and reflection use streams.
 type step struct {
 	unaryStep  grpc.UnaryServerInterceptor
 	streamStep grpc.StreamServerInterceptor
@@ -30,7 +30,7 @@ func (c chain) unary() grpc.UnaryServerInterceptor {
 	}
 }
 
-// streams returns the interceptors of streams, outermost first.
+// streams returns the chain's stream interceptors, outermost first.
 func (c chain) streams() []grpc.StreamServerInterceptor {
 	var list []grpc.StreamServerInterceptor
 	for _, s := range c {

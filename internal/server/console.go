@@ -39,8 +39,8 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pageFactor is how many times each byte of a request for a console page counts against the limits on memory and on
-// message size. The reason is that a page contains several escaped copies of each key.
+// pageFactor is the multiplier for the size of a console request when it is counted against the memory limit and the
+// message size limit. Such a request costs more, because the HTML page contains several escaped copies of each key.
 const pageFactor = 4
 
 // reservePage reserves the memory for one of the API calls that a console page makes.

@@ -13,14 +13,14 @@
 //   - admission (limits.go) takes a permit, and only then reads the request, through grpcRequest (receive.go) for gRPC,
 //     or restCall (restrequest.go) for REST.
 //   - policy (authstep.go) checks whether the caller may make this request.
-//   - sharing (shares.go) keeps each cluster, and all inspections, within their shares of the limits. An inspection is a
-//     verdict, an explanation or a list, as opposed to a plain lookup.
+//   - sharing (shares.go) keeps one cluster, or one kind of call, from using up the limits.
 //
 // The pages of the console also call the service through inProcess (console.go).
 //
 // # Terms
 //
 //   - A step is one interceptor in the chain.
+//   - An inspection is a list (ListKeys, ListPartitions), a check (OkToStop, IsWhole), or a lookup with explanations.
 //   - A permit counts a call against the limit on calls in flight, and holds the call's reservation.
 //   - A reservation is the estimated memory of one call, which counts against the limit for all calls.
 //   - A share is the part of a limit that one cluster, or one kind of call, may use.

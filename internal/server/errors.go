@@ -33,7 +33,7 @@ func newStatus(code codes.Code, reason, message string, details ...protoadapt.Me
 	return s // the details can't be encoded, because one contains invalid UTF-8
 }
 
-// refuse returns the error of a request that we do not pass to the service.
+// refuse returns a gRPC status error for a request that the server rejects without passing it to the service.
 func refuse(code codes.Code, reason, format string, args ...any) error {
 	return newStatus(code, reason, fmt.Sprintf(format, args...)).Err()
 }
@@ -45,7 +45,8 @@ func refuseField(reason, field, format string, args ...any) error {
 		&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: field, Description: message}}}).Err()
 }
 
-// internalError tells the caller only the request id. The log has the cause.
+// internalError returns an INTERNAL status that reveals only the request id, with which the cause can be found in the
+// log.
 func internalError(requestID string) *status.Status {
 	return newStatus(codes.Internal, "INTERNAL", "internal error; search the coordsvc log for request id "+requestID,
 		&errdetails.RequestInfo{RequestId: requestID})
@@ -141,7 +142,7 @@ func setErrorHeaders(w http.ResponseWriter, s *status.Status) {
 	}
 }
 
-// statusJSON encodes s as JSON. It omits all details if the type of any detail is unknown to the program.
+// statusJSON encodes s as JSON. If that fails, because a detail has an unknown protobuf type, it omits all details.
 func statusJSON(s *status.Status) []byte {
 	p := s.Proto()
 	body, err := marshalLine(p)

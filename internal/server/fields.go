@@ -18,8 +18,8 @@ import (
 )
 
 // requestFields collects the values that a query or a JSON body gives for the fields of a request. It refuses unknown
-// and repeated fields, so that a typo in a name can't silently change the request. It doesn't support nested messages,
-// except Duration, because the API's requests have none.
+// names, so that a typo can't silently change the request. It also refuses a second value for a field that is not a list.
+// It doesn't support nested messages other than Duration, because the API's requests have none.
 type requestFields struct {
 	request proto.Message
 	path    map[string]string // the fields that the URL's path has set
@@ -30,8 +30,8 @@ func newRequestFields(request proto.Message, path map[string]string) *requestFie
 	return &requestFields{request: request, path: path, values: url.Values{}}
 }
 
-// find returns the field with this name, in either spelling: keyType or key_type. where describes the name for the error
-// message, for example as "query parameter".
+// find returns the field with this name, in either spelling: keyType or key_type. The argument where tells the error
+// message where the name appeared, such as "query parameter".
 func (f *requestFields) find(where, name string) (protoreflect.FieldDescriptor, error) {
 	fields := f.request.ProtoReflect().Descriptor().Fields()
 	var names []string
@@ -129,8 +129,8 @@ func (f *requestFields) fill() error {
 	return nil
 }
 
-// dropLeadingZeros rewrites 02 as 2, which is the form that the gateway accepts. Such ids come from scripts that take
-// them from host names.
+// dropLeadingZeros rewrites each number without leading zeros, such as 02 as 2, so that the gateway accepts it. Scripts
+// send such numbers when they take a broker id from a host name.
 func dropLeadingZeros(numbers []string) {
 	for i, text := range numbers {
 		if n, err := strconv.Atoi(text); err == nil {

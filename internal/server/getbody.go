@@ -12,9 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// This file refuses a GET whose body matters. Ansible and PowerShell send a GET by default, even if they are given a
-// body. If coordsvc ignored that body, it would answer a different question than the caller asked, perhaps about another
-// cluster.
+// This file refuses a GET that has fields in its body which are not in its URL. Ansible and PowerShell send a GET by
+// default, even if they are given a body. If coordsvc ignored that body, it would answer a different question than the
+// caller asked, perhaps about another cluster.
 
 // emptyBodies are the bodies that clients send when they have no fields to send.
 var emptyBodies = []string{"", "null", "[]", `""`}
@@ -63,7 +63,8 @@ func (c *restCall) repeatsURL(body []byte) bool {
 	return fields.fill() == nil && !slices.ContainsFunc(given, differs)
 }
 
-// valueOrDefault returns the value of a field. A missing key type means GROUP, except in the list of partitions.
+// valueOrDefault returns the value of a field in m. For an unset key type it returns GROUP, except in a
+// ListPartitionsRequest, where an unset key type means all types.
 func valueOrDefault(m protoreflect.Message, field protoreflect.FieldDescriptor) protoreflect.Value {
 	_, listsAllTypes := m.Interface().(*coordsvcv1.ListPartitionsRequest)
 	if field.Name() == keyTypeField.Name() && !m.Has(field) && !listsAllTypes {
@@ -73,7 +74,8 @@ func valueOrDefault(m protoreflect.Message, field protoreflect.FieldDescriptor) 
 	return m.Get(field)
 }
 
-// readLooseJSON reads a JSON object as if it were a query. So unlike readJSON, it accepts 2 and "2" in place of [2].
+// readLooseJSON reads a JSON object into fields, and converts each value to text as if it came from a query. So it is
+// more lenient than readJSON: for a list of numbers, it accepts 2 and "2" as well as [2].
 func readLooseJSON(text string, fields *requestFields) error {
 	var object map[string]any
 	if err := json.Unmarshal([]byte(text), &object); err != nil {

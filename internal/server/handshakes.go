@@ -34,7 +34,8 @@ var handshakeCauses = []struct{ text, cause string }{
 	{"remote error: tls: expired certificate", "the client says that the certificate in tls.cert-file has expired"},
 	{"remote error: tls: bad certificate", "the client refused the certificate in tls.cert-file; it needs a CA that the client trusts, and the host name as SAN"},
 	{"remote error: tls: unknown certificate", "the client refused the certificate in tls.cert-file; it needs a CA that the client trusts, and the host name as SAN"},
-	// In TLS 1.3, OpenSSL sends the alert about our certificate in a form that package tls cannot read.
+	// When an OpenSSL client rejects our certificate in TLS 1.3, crypto/tls can't decrypt its alert, and reports this
+	// error.
 	{"local error: tls: bad record MAC", "the client probably refused the certificate in tls.cert-file; it needs a CA that the client trusts, and the host name as SAN"},
 	{"no cipher suite supported by both", "the client supports no cipher that coordsvc accepts"},
 	{"client offered only unsupported versions", "the client supports only TLS versions older than 1.2"},

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// inFlight counts and limits the calls that the service is working on, over both protocols. After closeAndWait, no call
-// can enter. A sync.WaitGroup can't do this job, because it does not allow Add during Wait.
+// inFlight counts and limits the gRPC and REST calls that the service is working on. After closeAndWait, no call can
+// enter. A sync.WaitGroup can't do this job, because a new call's Add could race with Wait.
 type inFlight struct {
 	max int
 
@@ -55,8 +55,8 @@ func (f *inFlight) count() int {
 	return f.calls
 }
 
-// closeAndWait admits no more calls and waits until all have left, at most for timeout.
-// It returns the number of remaining calls. Call it once.
+// closeAndWait stops admitting calls, and waits up to timeout for the calls in flight to end. It returns the number of
+// calls that are still running. It must be called only once.
 func (f *inFlight) closeAndWait(timeout time.Duration) int {
 	f.mu.Lock()
 	f.closed = true

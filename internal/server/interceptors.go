@@ -21,13 +21,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
-// callRecord carries facts about a call between the steps.
+// callRecord holds the facts about one call that the interceptors share. It is stored in the call's context.
 type callRecord struct {
 	requestID string
 	cluster   string        // the name of the Kafka cluster; set by the policy step
 	caller    *auth.Caller  // nil before the authenticate step, and for methods that need no authentication
 	unread    unreadRequest // the rest of the request, which the admission step reads
-	waits     *waits.Record // what the call has waited for; nil unless the call is an inspection
+	waits     *waits.Record // what the call has waited for; nil unless it is a list, check or explanation
 	permit    *permit       // nil before the admission step, and for gRPC health
 }
 
@@ -41,7 +41,7 @@ func recordOf(ctx context.Context) *callRecord {
 	return &callRecord{}
 }
 
-// withRecord adds a record if ctx has none.
+// withRecord returns ctx with a new callRecord, or ctx itself if it already has one.
 func withRecord(ctx context.Context) context.Context {
 	if _, ok := ctx.Value(callRecordKey{}).(*callRecord); ok {
 		return ctx
@@ -49,7 +49,7 @@ func withRecord(ctx context.Context) context.Context {
 	return context.WithValue(ctx, callRecordKey{}, &callRecord{})
 }
 
-// requestIDOf returns the request id of the call, or "" before the request id step.
+// requestIDOf returns the request id of the call, or "" if the requestID interceptor has not run yet.
 func requestIDOf(ctx context.Context) string { return recordOf(ctx).requestID }
 
 // callerOf returns the name of the caller, or "" if it is not known.
@@ -94,10 +94,10 @@ func (s streamWithContext) Context() context.Context { return s.ctx }
 // and in HTTP headers.
 const requestIDHeader = "x-request-id"
 
-// requestID uses the caller's request id, or creates one, and returns it to the caller.
+// requestID returns the step that takes the caller's request id, or creates one, and sends it back in the response.
 //
-// The id is always in the trailers, but it is in the headers only if the call succeeds. That is because gRPC clients
-// retry a failed call only if the response consists of nothing but trailers (gRFC A6).
+// A gRPC response always has the id in its trailers, but has it in the headers only if the call succeeds. That is because
+// gRPC clients retry a failed call only if the response consists of nothing but trailers (gRFC A6).
 func requestID() step {
 	identify := func(ctx context.Context) metadata.MD {
 		var offered string
@@ -145,7 +145,7 @@ func (s *identifiedStream) SendMsg(m any) error {
 	return s.ServerStream.SendMsg(m)
 }
 
-// maxRequestIDLength is enough for every tracing system.
+// maxRequestIDLength is the longest request id that a caller may supply, in bytes. It leaves ample room for a trace id.
 const maxRequestIDLength = 128
 
 // requestIDFrom returns offered if it is a usable request id, and otherwise a new id. A usable id consists of 1 to 128
@@ -165,7 +165,7 @@ func logging(logger *slog.Logger) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
 			start := time.Now()
-			code := codes.Internal // stays if the handler panics
+			code := codes.Internal // reported if the handler panics
 			defer func() { logCall(ctx, logger, info.FullMethod, req, resp, code, err, time.Since(start)) }()
 			resp, err = handler(ctx, req)
 			code = status.Code(err)
@@ -264,7 +264,7 @@ func requestedKeys(req any) (keyType string, keys []string) {
 	}
 }
 
-// keyTypeName returns the name of t, which is GROUP if the request has none.
+// keyTypeName returns the name of t, or "GROUP" if t is unspecified.
 func keyTypeName(t coordsvcv1.KeyType) string {
 	if t == coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED {
 		t = coordsvcv1.KeyType_GROUP
@@ -334,11 +334,11 @@ func endOnDrain(draining context.Context) step {
 	}
 }
 
-// endingStream stops waiting for the client when its context ends.
+// endingStream is a server stream whose RecvMsg stops waiting for the client's next message when the context ends.
 type endingStream struct{ streamWithContext }
 
-// RecvMsg returns early if the context ends. The goroutine that it then leaves behind exits when the stream ends, which
-// is as soon as the handler has returned.
+// RecvMsg returns early if the context ends. Its goroutine then stays blocked, but only until the handler returns,
+// because that closes the stream.
 func (s endingStream) RecvMsg(m any) error {
 	received := make(chan error, 1)
 	go func() { received <- s.ServerStream.RecvMsg(m) }()

@@ -18,11 +18,12 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-// bodyExample is an example of the only message that comes in a body.
+// bodyExample is the example body that error messages show. It is a FindCoordinatorsRequest, because no other RPC takes a
+// body.
 const bodyExample = `{"keyType":"GROUP","keys":["orders"],"timeout":"2.5s"}`
 
-// jsonBody reads one JSON object into the fields of a request. Unlike protojson, it
-// accepts enum names in any letter case, and its errors name the field.
+// jsonBody reads one JSON object into the fields of a request. Unlike protojson, it accepts enum names in any letter
+// case.
 type jsonBody struct {
 	text    []byte
 	decoder *json.Decoder

@@ -53,8 +53,8 @@ const (
 	// call. If all of them are busy, a call gets a new goroutine.
 	streamWorkers = 64
 
-	// readHeaderTimeout and readBodyTimeout end connections that send too slowly. While more
-	// than half of limits.max-calls-in-flight is in use, a body has only busyBodyTimeout.
+	// readHeaderTimeout and readBodyTimeout limit how long a client may take to send the headers and the body. The
+	// shorter busyBodyTimeout replaces readBodyTimeout while more than half of limits.max-calls-in-flight is in use.
 	readHeaderTimeout = 5 * time.Second
 	readBodyTimeout   = 20 * time.Second
 	busyBodyTimeout   = 2 * time.Second
@@ -65,7 +65,7 @@ const (
 	adminIdleTimeout = 2 * time.Minute
 
 	// minKeepaliveInterval is the shortest allowed interval between a client's pings. grpc-go disconnects a client that
-	// pings more often (too_many_pings), and its default of five minutes would hit ordinary clients.
+	// pings more often (too_many_pings). With grpc-go's default of five minutes, that would happen to ordinary clients.
 	minKeepaliveInterval = 10 * time.Second
 
 	// We ping a gRPC client that was silent for pingAfter, and close the connection if it does
@@ -73,13 +73,13 @@ const (
 	pingAfter   = time.Minute
 	pingTimeout = 20 * time.Second
 
-	// ageGraceSlack is added to MaxTimeout to give the grace period in which calls can finish on a connection that has
-	// reached its maximum age.
+	// ageGraceSlack is how much longer than MaxTimeout the calls on a gRPC connection get to finish, once that
+	// connection has reached its maximum age.
 	ageGraceSlack = 5 * time.Second
 )
 
-// grpcLimits returns the limits that grpc-go enforces. The limit on message size applies only to health and reflection,
-// because grpcRequest reads the other requests.
+// grpcLimits returns the limits that grpc-go enforces. The limit on message size applies only to health and reflection
+// streams, because the server reads unary requests itself (receive.go).
 //
 // The flow control windows are static, because dynamic windows would let a client send up to 16 MiB per stream before we
 // read it. This doesn't slow down long messages, because reading a message opens the window.
@@ -107,7 +107,7 @@ func grpcLimits(cfg Config) []grpc.ServerOption {
 	}
 }
 
-// limiter enforces the limits of calls, for both protocols.
+// limiter enforces the limits on the number, memory and size of gRPC and REST calls.
 type limiter struct {
 	inFlight        *inFlight
 	memory          *memory
@@ -141,7 +141,8 @@ func newLimiter(cfg Config) *limiter {
 type permit struct {
 	limits *limiter
 	memory reservation
-	// leaveShare gives back what the call holds of a share (shares.go). It is nil if the call holds nothing.
+	// leaveShare releases what the call has taken from the limits per cluster and per kind of call (shares.go). It is nil
+	// if the call has taken nothing from them.
 	leaveShare func()
 }
 
@@ -167,12 +168,13 @@ func (p *permit) endShare() {
 
 // unreadRequest is a request of which only the headers have been read.
 type unreadRequest interface {
-	// read reads the rest. It reserves memory before it reads or decodes.
+	// read reads and decodes the rest of the request. It reserves the memory that it needs first.
 	read(ctx context.Context, l *limiter, memory *reservation) error
 }
 
-// admission takes a permit for the call and only then reads its request, so that a refused call costs no more than its
-// headers. Streams need no permit, because only health and reflection use them. They are limited per connection instead.
+// admission returns the step that enforces the limit on calls in flight. It takes a permit for the call, and only then
+// reads the request, so that a refused call costs no more than its headers. Health checks and streams need no permit, and
+// are limited per connection instead.
 func admission(l *limiter) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -194,7 +196,7 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			permit.endShare() // the calls of a console page reuse one permit, so end the previous call's share
+			permit.endShare() // the calls of a console page reuse one permit, so release the previous call's quotas
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit
 			if unread := recordOf(ctx).unread; unread != nil {
@@ -220,7 +222,8 @@ func admission(l *limiter) step {
 	}
 }
 
-// readCheck reads the request of a health check, which anybody may send.
+// readCheck reads the request of a gRPC health check. Health checks need no credentials, so it limits how many are being
+// read on one connection.
 func (l *limiter) readCheck(ctx context.Context) error {
 	leave, err := l.streams.enter(ctx)
 	if err != nil {
@@ -279,15 +282,16 @@ func (l *limiter) reserveKeys(n int, memory *reservation) error {
 	return memory.take(memoryPerKey * int64(n))
 }
 
-// tooManyKeys returns the same error as the service, which has the same limit.
+// tooManyKeys returns the error for a call with more than maxKeys keys. The service checks the same limit, and returns
+// the same error. The argument given is the number of keys as text, such as "more than 10000".
 func (l *limiter) tooManyKeys(given string) error {
 	description := fmt.Sprintf("%s keys exceed the limit of %d per call (%s); split the call", given, l.maxKeys, LimitKeys)
 	return limitError(codes.InvalidArgument, "INVALID_ARGUMENT", LimitKeys, int64(l.maxKeys), "keys: "+description,
 		&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: "keys", Description: description}}})
 }
 
-// overloaded returns the error for a call that hits a limit on all calls together, so that a retry may succeed. Each
-// cause has a row in docs/errors.md.
+// overloaded returns the OVERLOADED error for a call that is refused because other calls have used up a limit. A retry
+// may succeed later. Each value of cause has a row in docs/errors.md.
 func overloaded(cause, setting string, limit int64, message string) error {
 	info := limitInfo("OVERLOADED", true, setting, limit)
 	info.Metadata["cause"] = cause

@@ -10,17 +10,19 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// These constants estimate the memory of a call, in bytes, before anything is decoded. Each byte of the request exists
-// four times: in the encoded message, in its decoded text, in the request to Kafka and in the response. Each key also
-// needs an entry in the Finder, in the response and in the response's JSON. TestMemoryOfLargeCalls checks the estimate.
+// These constants estimate the memory of a call, in bytes, before anything is decoded. Each byte of the request is held
+// four times: in the encoded message, in the decoded message, in the request to Kafka and in the response. Each key also
+// needs an entry in service.Finder, in the response and in the response's JSON. TestMemoryOfLargeCalls checks the
+// estimate.
 const (
 	memoryPerByte = 4
 	memoryPerKey  = 512
 )
 
-// These constants estimate the additional memory of an inspection, in bytes. An explained key needs memory for its
-// facts, sentences and description, and for their JSON. The sentences quote the key, so each of its bytes counts several
-// times. A key in a page of ListKeys needs a row and its JSON. TestCostOfListsAndExplanations checks the estimate.
+// These constants estimate the additional memory, in bytes, of an inspection, which is a call that lists, checks or
+// explains something. For each key to explain, it holds the explanation and its JSON. The explanation quotes the key, so
+// each byte of the key counts several times. For each key in a page of ListKeys, it holds a row and its JSON.
+// TestCostOfListsAndExplanations checks the estimate.
 const (
 	memoryPerInspection    = 2 << 20
 	memoryPerExplainedKey  = 2560
@@ -29,7 +31,7 @@ const (
 	memoryPerPage          = 1 << 20 // for the names in a page of ListKeys; replaces memoryPerInspection
 )
 
-// memoryOf returns the memory that an inspection needs while it runs, in addition to the memory for its request.
+// memoryOf estimates the memory that a list, check or explanation needs while it runs, not counting the request itself.
 func memoryOf(req any) int64 {
 	if list, ok := req.(*coordsvcv1.ListKeysRequest); ok {
 		return memoryPerPage + memoryPerListedKey*int64(service.PageSize(list))
@@ -59,8 +61,9 @@ func (c Config) Memory() int64 {
 	return chooseMemory(debug.SetMemoryLimit(-1), c.largestCall())
 }
 
-// chooseMemory gives calls half of the process's memory limit, but at least enough for the largest call. The other half
-// is for Kafka's responses (service.LimitResponses). The estimates for calls already include garbage.
+// chooseMemory returns the memory limit for all calls together. That is half of processLimit, or defaultMemory if the
+// process has no limit, but at least enough for the largest call. The other half is for Kafka's responses
+// (service.LimitResponses). The garbage collector needs no extra room, because the estimates for calls include garbage.
 func chooseMemory(processLimit, largestCall int64) int64 {
 	if processLimit == math.MaxInt64 {
 		return max(defaultMemory, minMemory(largestCall))
@@ -72,16 +75,16 @@ func chooseMemory(processLimit, largestCall int64) int64 {
 // quarters of the limit.
 func minMemory(largestCall int64) int64 { return largestCall + largestCall/3 + 1 }
 
-// largestCall returns the memory of a call with the largest size and the most keys.
+// largestCall estimates the memory of the largest allowed call, which has MaxMessageBytes bytes and MaxKeys keys.
 func (c Config) largestCall() int64 {
 	return memoryPerByte*int64(c.MaxMessageBytes) + memoryPerKey*int64(c.MaxKeys)
 }
 
-// memory limits the memory of all calls together, of both protocols.
+// memory tracks and limits the total memory of all gRPC and REST calls, in bytes.
 type memory struct{ quota }
 
-// limitFor returns the limit on the total memory of all calls that applies when admitting a call of this size. It is
-// lower for a large call (see smallCall).
+// limitFor returns how much memory all calls together may use if a call of the given size, in bytes, is to be admitted.
+// For a call larger than smallCall, that is only three quarters of the limit.
 func (m *memory) limitFor(call int64) int64 {
 	if call > smallCall {
 		return m.max - m.max/4
@@ -105,7 +108,8 @@ func (r *reservation) take(n int64) error {
 	return nil
 }
 
-// full returns the OVERLOADED error for a memory limit. what begins the message, and says which memory is used up.
+// full returns the OVERLOADED error for a memory limit. The argument what is the start of the message, and says which
+// memory is used up.
 func (r *reservation) full(cause, what string) error {
 	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
 		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", what, r.of.max, LimitMemory, r.orFewerKeys()))
@@ -126,7 +130,7 @@ func (r *reservation) shrink(n int64) {
 
 func (r *reservation) release() { r.shrink(0) }
 
-// A quota is an amount that calls take and give back.
+// A quota is a counter with an upper limit, such as a number of calls or bytes. It is safe for concurrent use.
 type quota struct {
 	max  int64
 	used atomic.Int64

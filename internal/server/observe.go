@@ -24,7 +24,7 @@ func metrics(m *telemetry.Metrics) step {
 	s.unaryStep = func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
 		calls, start := m.Calls(info.FullMethod, protocolOf(ctx)), time.Now()
 		calls.Begin()
-		code := codes.Internal // stays if the handler panics
+		code := codes.Internal // reported if the handler panics
 		defer func() { calls.End(code, time.Since(start)) }()
 		resp, err = handler(ctx, req)
 		code = status.Code(err)

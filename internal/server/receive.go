@@ -64,9 +64,9 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 	return err
 }
 
-// readAfterAuth returns a copy of service whose handlers start the interceptors without reading the request, which is
-// left to the admission step. Otherwise unauthenticated clients could make us decode millions of empty keys, each of
-// which takes 2 bytes in the message but 16 in memory.
+// readAfterAuth returns a copy of service whose handlers don't read the request before they run the interceptors. The
+// admission interceptor reads it later, after authentication. Otherwise unauthenticated clients could make us decode
+// millions of empty keys, each of which takes 2 bytes in the message but 16 in memory.
 func readAfterAuth(service *grpc.ServiceDesc, logger *slog.Logger) *grpc.ServiceDesc {
 	warn := sync.OnceFunc(func() {
 		logger.Warn("this version of grpc-go does not let coordsvc read requests itself; requests over the limit are refused",
@@ -216,8 +216,8 @@ func malformed(text string) error {
 	return newStatus(codes.InvalidArgument, "MALFORMED_REQUEST", text).Err()
 }
 
-// incomplete returns the error for a stream that ended too early. It keeps err if that says that the call was canceled
-// or reached its deadline.
+// incomplete returns the INCOMPLETE_BODY error for a stream that ended too early. If the call was canceled or reached its
+// deadline, it returns err unchanged instead.
 func incomplete(err error) error {
 	if code := status.Code(err); code == codes.Canceled || code == codes.DeadlineExceeded {
 		return err

@@ -161,8 +161,8 @@ func (h *restHandler) route(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// isGRPC reports whether a gRPC client sent r. Without TLS, net/http passes only the
-// preface of its HTTP/2 connection, which has the method PRI.
+// isGRPC reports whether a gRPC client sent r. Without TLS, the handler never sees that client's request. It sees only
+// the HTTP/2 connection preface, which net/http parses as a request with the method PRI.
 func isGRPC(r *http.Request) bool {
 	return r.Method == "PRI" || strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc")
 }
@@ -287,8 +287,9 @@ func (h *restHandler) notFound(u *url.URL) error {
 	return refuse(codes.NotFound, "NOT_FOUND", "there is nothing at %s: %s", clip(u.Path), hint)
 }
 
-// incomingHeader selects the HTTP headers that become gRPC metadata. It accepts only the tracing headers, because the
-// service may trust metadata. The gateway itself adds authorization and x-forwarded-for.
+// incomingHeader selects the HTTP headers that become gRPC metadata. It accepts only the tracing headers, so that a REST
+// client can't set other metadata that the service might trust. The gateway itself adds authorization and
+// x-forwarded-for.
 func incomingHeader(name string) (string, bool) {
 	for _, header := range telemetry.TraceHeaders() {
 		if strings.EqualFold(name, header) {
@@ -333,8 +334,7 @@ func peerOf(r *http.Request) *peer.Peer {
 	return p
 }
 
-// writeError writes the response to every failed REST request, whether it failed in the interceptors, in the gateway or
-// in restHandler.
+// writeError writes the response to a REST request that has failed in the interceptors, in the gateway or in restHandler.
 func (h *restHandler) writeError(ctx context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, err error) {
 	call := restCallOf(r.Context())
 	s, ok := statusOf(err)

@@ -43,9 +43,9 @@ func restCallOf(ctx context.Context) *restCall {
 	return c
 }
 
-// admit returns the permit of this HTTP request, and takes one if it has none yet. All API calls of a console page share
-// that permit. ServeHTTP releases it only after writing the response, because the response takes as much memory as the
-// call.
+// admit returns the permit of this HTTP request, and takes one if it has none yet. A console page makes several API
+// calls, which all use this one permit. ServeHTTP releases the permit only after writing the response, because the
+// response still occupies memory until then.
 func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	if c.permit == nil {
 		c.permit, err = l.admit()
@@ -53,9 +53,9 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	return c.permit, err
 }
 
-// releasePermitEarly releases the permit of a refused call before the call is logged and its short response is written.
-// Otherwise clients that keep repeating a refused call would hold permits that other calls need. A console page keeps
-// its permit.
+// releasePermitEarly releases the permit of a call that a limit has refused, without waiting until the call is logged and
+// its response is written. Otherwise clients that keep repeating a refused call would hold permits that other calls need.
+// It does nothing for a console page, whose later API calls use the same permit.
 func (c *restCall) releasePermitEarly() {
 	if !c.isConsolePage {
 		c.permit.release()
@@ -161,8 +161,8 @@ func unescapeQuery(raw string) (string, error) {
 // readBody reads the request body. It first reserves memory for the Content-Length, so that a body that doesn't fit is
 // refused before it is read.
 //
-// If readBody refuses a body, it leaves the read deadline in place. net/http waits for the rest of a short body before
-// it sends the response, and the deadline limits that wait.
+// After an error, readBody deliberately doesn't clear the read deadline. net/http reads the rest of a short body before
+// it sends the response, and the deadline limits how long that can take.
 func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	limit, length := int64(l.maxMessageBytes), c.r.ContentLength
 	if length > limit {
@@ -195,7 +195,7 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 		case err == nil:
 		case errors.Is(err, io.EOF):
 			c.bodyRead = true
-			// Extend the deadline, because net/http cancels the call when it passes.
+			// Extend the read deadline, or net/http would cancel the running call when that deadline passes.
 			_ = connection.SetReadDeadline(time.Now().Add(l.maxTimeout + writeSlack))
 			return text, nil
 		case errors.As(err, &overLimit):
@@ -208,16 +208,17 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	}
 }
 
-// firstRead is the size of the first buffer for a body, and the least by which it grows.
+// firstRead is the largest initial size of the buffer for a body, and the minimum by which that buffer grows, in bytes.
 const firstRead = 16 << 10
 
 // charsets are the accepted values of a body's charset: none, UTF-8, or its subset ASCII.
 var charsets = []string{"", "utf-8", "utf8", "us-ascii"}
 
-// checkContentType accepts only JSON. This also stops forms on web pages of other
-// origins, because a form cannot send JSON.
+// checkContentType refuses a body that is not uncompressed JSON in UTF-8. This also blocks HTML forms on other sites,
+// because a form can't send the content type application/json.
 func checkContentType(h http.Header) error {
-	// Join repeated headers, so that we refuse them. Programs disagree on which value counts.
+	// If a header occurs twice, join its values, which makes the check fail. Picking one value would be unsafe, because
+	// programs disagree on which one counts.
 	if encoding := strings.Join(h.Values("Content-Encoding"), ", "); encoding != "" && !strings.EqualFold(encoding, "identity") {
 		return refuse(codes.InvalidArgument, "UNSUPPORTED_MEDIA_TYPE", "the body has Content-Encoding %q; send it uncompressed", clip(encoding))
 	}

@@ -14,8 +14,9 @@ import (
 const canceledCallTimeout = 2 * time.Second
 
 // Run serves until ctx is done or a listener fails, and then stops the server. If ctx was the reason, Run returns nil,
-// even if it had to cancel calls, which it only logs. After Run returns, no call is in flight, so the caller may close
-// the service. A Server can run only once.
+// even if it had to cancel calls. It waits for the calls in flight, so the caller may then close the service. If a
+// canceled call doesn't return within canceledCallTimeout, Run logs an error and stops waiting. A Server can run only
+// once.
 func (s *Server) Run(ctx context.Context) error {
 	if s.grpcListener == nil {
 		return errors.New("server: Run before Listen")
@@ -58,7 +59,7 @@ func (s *Server) serveREST(l net.Listener) error {
 	return s.rest.ServeTLS(l, "", "") // TLSConfig provides the certificate
 }
 
-// stop stops the server without losing a call:
+// stop shuts the server down gracefully:
 //
 //  1. Report that we are not ready: /readyz returns 503, gRPC health NOT_SERVING, and REST
 //     responses close their connections. We still accept calls.

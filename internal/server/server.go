@@ -23,8 +23,8 @@ import (
 
 // Config configures a Server. Start from DefaultConfig.
 type Config struct {
-	// GRPCAddress, HTTPAddress and AdminAddress are the addresses to listen on, as
-	// host:port. Port 0 selects a free port, which Server.GRPCAddr and its siblings return.
+	// GRPCAddress, HTTPAddress and AdminAddress are the addresses to listen on, as host:port. Port 0 selects a free port.
+	// Server.GRPCAddr, HTTPAddr and AdminAddr return the actual addresses.
 	GRPCAddress, HTTPAddress, AdminAddress string
 
 	// Listen opens each of these ports. Nil means net.Listen.
@@ -41,8 +41,8 @@ type Config struct {
 	// checks it before it decodes the keys.
 	MaxKeys int
 
-	// MaxMemory limits the memory of all calls in flight, in bytes. memory.go estimates each call's memory.
-	// 0 means half of the memory limit of the Go runtime, or 1 GiB if it has none.
+	// MaxMemory limits the memory of all calls in flight, in bytes. memory.go estimates each call's memory. 0 means half
+	// of the Go runtime's memory limit, or 1 GiB if it has none, but at least enough for the largest call.
 	MaxMemory int64
 
 	// MaxCallsInFlight limits the concurrent calls of both protocols together. Further
@@ -53,8 +53,8 @@ type Config struct {
 	// reconnect, without losing a call.
 	MaxConnectionAge time.Duration
 
-	// OnLimit is called whenever a call exceeds a limit. It gets the name of that limit's setting, such as LimitMemory.
-	// It may be nil.
+	// OnLimit is called when a call exceeds a configurable limit. It gets the name of that limit's setting, such as
+	// LimitMemory. It may be nil.
 	OnLimit func(setting string)
 
 	// HTTPIdleTimeout is how long an idle REST connection stays open. It should be longer
@@ -180,9 +180,9 @@ type Server struct {
 	grpcListener, restListener, adminListener net.Listener
 }
 
-// drain tells the parts of a server that it is stopping, in two stages. First stopping is set, and the server reports
-// that it is not ready, but still serves. Later endStreams cancels the context streams, which ends the health and
-// reflection streams.
+// drain tells the parts of a server that it is stopping, in two stages. First the stopping flag is set, and the server
+// reports that it is not ready, but still serves. Later endStreams cancels the context in the streams field, which ends
+// the health and reflection streams.
 type drain struct {
 	stopping   atomic.Bool
 	streams    context.Context
@@ -217,7 +217,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		metrics(cfg.Metrics), // this step and the next two must see the calls that later steps refuse
 		tracing(cfg.Tracing),
 		logging(logger),
-		statuses(logger),                // after logging, so that the log has the same status as the response
+		statuses(logger),                // inside logging, so that the log has the same status as the response
 		deadline(cfg.MaxTimeout),        // before the first step that may wait
 		authenticate(access),            // before admission, so that unauthenticated clients take no permits
 		admission(limits),               // takes a permit, and reads the request

@@ -14,18 +14,19 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// shares divides the limits on calls, so that nothing can starve lookups. The lookups for one cluster must leave memory
-// for the other clusters. Inspections (lists, verdicts, explanations, and any new RPC) get only a share of the calls in
-// flight and of the memory, and wait for their turn (turns.go).
+// shares divides the limits on calls in flight and on memory, so that other calls can't starve plain lookups, and one
+// cluster can't starve the others. An inspection is any call other than a plain lookup, ListBrokers or ListClusters.
+// Inspections may have to wait in a queue (turns.go). A list is a ListKeys or ListPartitions call.
 //
-//	calls                                of MaxCallsInFlight    of MaxMemory
-//	all inspections, running or waiting  a quarter
-//	running verdicts and explanations                           a quarter
-//	lists                                half of that quarter   an eighth, while they run
-//	waiting inspections                                         an eighth
-//	lists that are kept for later pages                         a quarter
+//	what is limited                          in all clusters together       in one cluster
+//	inspections, running or waiting          1/4 of MaxCallsInFlight        the same (*)
+//	lists among those inspections                                           half of the row above
+//	memory of running lists                  1/4 of MaxMemory               1/8 of MaxMemory
+//	memory of other running inspections      1/2 of MaxMemory               1/4 of MaxMemory (*)
+//	memory of waiting inspections            1/8 of MaxMemory
+//	memory of lists kept for later pages     1/4 of MaxMemory
 //
-// With several clusters, each cluster gets half of the shares in the first two rows.
+// (*) Half of that if there are several clusters. For the memory of lookups, see admitLookup.
 type shares struct {
 	limits         *limiter
 	several        bool // there is more than one cluster
@@ -40,8 +41,9 @@ type shares struct {
 	runningLists, runningOthers quota
 }
 
-// A clusterShare tracks what the calls to one cluster are using. Lists have their own queue, because a hung broker
-// delays all lists, just when people are most likely to ask for them. Verdicts and explanations must still get through.
+// A clusterShare tracks how much of the limits the calls to one cluster are using. Lists have their own queue, so that
+// they can't hold up OkToStop, IsWhole and explanations. That matters when a broker hangs, because every list is then
+// slow, and people ask for more lists than usual.
 type clusterShare struct {
 	lookups   atomic.Int64 // the memory of the lookups in flight, in bytes
 	slots     quota        // the number of inspections, running or waiting
@@ -81,8 +83,8 @@ func (s *shares) of(cluster string) *clusterShare {
 	return share.(*clusterShare)
 }
 
-// sharing admits a call only if it fits into its share of the limits, and makes an inspection wait for its turn. The
-// call holds its part of the share until its permit is released.
+// sharing returns the step that applies the limits described at [shares]. It refuses a call that exceeds them, and makes
+// a list, check or explanation wait in its queue. The call counts against these limits until its permit is released.
 func sharing(s *shares) step {
 	reserve := service.Reserve(s.reserveKeptList)
 	return step{
@@ -128,8 +130,9 @@ func sharing(s *shares) step {
 	}
 }
 
-// admitLookup refuses a lookup if the other lookups for its cluster already hold more memory than is still free.
-// service.Clusters divides the calls in flight among the clusters by the same rule.
+// admitLookup keeps one cluster from using up the memory of the others. With several clusters, it refuses a lookup if the
+// other lookups for the same cluster already hold more memory than remains free. service.Clusters applies the same rule
+// to the number of calls in flight.
 func (s *shares) admitLookup(p *permit, cluster string) error {
 	if !s.several {
 		return nil
@@ -156,8 +159,8 @@ func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
 	return min(timeout, most)
 }
 
-// reserveKeptList implements service.Reserve. It reserves memory for a list that the service keeps for later pages, and
-// returns nil if that memory is not free.
+// reserveKeptList implements service.Reserve. It reserves memory for a list that the service caches to serve the list's
+// later pages. It returns a function that frees the memory, or nil if not enough is available.
 func (s *shares) reserveKeptList(bytes int64) (release func()) {
 	if !s.kept.take(bytes) {
 		return nil

@@ -13,7 +13,7 @@ import (
 // There is a limit because each open stream takes memory, and anybody can open a health stream without authentication.
 const streamsPerConnection = 16
 
-// checksPerConnection limits the health checks on one connection whose request has not fully arrived yet.
+// checksPerConnection limits how many health checks on one connection may be waiting for the rest of their request.
 const checksPerConnection = 32
 
 // openStreams counts the streams of each connection, by the client's address.

@@ -139,8 +139,9 @@ func (s *Server) Certificate() (c Certificate, ok bool) {
 	return Certificate{NotAfter: s.access.tls.Get().leaf.NotAfter, Loaded: s.access.tls.Status().Loaded}, true
 }
 
-// ReloadErrors returns the errors of the latest reload of each file and of an OIDC issuer's keys, by setting. The error
-// is nil if the reload succeeded. After an error, the server keeps using the previous contents.
+// ReloadErrors returns the result of the latest reload of each file, and of the OIDC issuer's keys. It maps the name of
+// the setting to the error, or to nil if the reload succeeded. After an error, the server keeps using the previous
+// contents.
 func (s *Server) ReloadErrors() map[string]error {
 	errs := s.access.auth.Errors()
 	if s.access.tls != nil {

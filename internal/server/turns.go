@@ -12,11 +12,11 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// maxRunning is the maximum number of inspections from one queue that run at the same time.
+// maxRunning is the maximum number of calls from one queue that run at the same time.
 const maxRunning = 16
 
-// A queue makes the inspections of one cluster take turns, so that those running at the same time stay within a memory
-// limit.
+// A queue makes inspections (lists, checks and explanations) wait until they fit into a memory limit, together with those
+// that are already running. Each cluster has one queue for lists, and one for the other inspections.
 type queue struct {
 	turns   *semaphore.Weighted // each running call holds a weight that is based on its memory
 	size    int64               // the capacity of turns, in bytes
@@ -27,8 +27,8 @@ func newQueue(size int64, running *quota) *queue {
 	return &queue{turns: semaphore.NewWeighted(size), size: size, running: running}
 }
 
-// An inspection records the slots, the turn and the memory that one call holds. It must be released, even if admit
-// fails.
+// An inspection records what one list, check or explanation holds: its slots in the limits on the number of calls, its
+// turn to run, and its memory. It must be released, even if admit fails.
 type inspection struct {
 	shares *shares
 	memory *reservation // the reservation in the call's permit
@@ -36,7 +36,7 @@ type inspection struct {
 
 	slots   []*quota
 	queue   *queue
-	weight  int64 // the weight that the call holds of queue.turns; 0 until it has its turn
+	weight  int64 // how much of the semaphore queue.turns the call holds; 0 until it may run
 	request int64 // the memory for the request itself, which stays reserved after the turn
 	running int64 // how much of queue.running the call holds
 }
@@ -53,8 +53,8 @@ func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeou
 		return err
 	}
 
-	// Free the memory that was reserved per key. A waiting call has no results yet, and memoryOf counts the keys again
-	// for the time when the call runs.
+	// Free the memory that was reserved for each key's result, because a waiting call has no results yet. memoryOf
+	// includes that memory, so it is reserved again when the call runs.
 	if find, ok := req.(*coordsvcv1.FindCoordinatorsRequest); ok {
 		i.memory.shrink(max(0, i.memory.taken-memoryPerKey*int64(len(find.GetKeys()))))
 	}
@@ -124,8 +124,8 @@ func (i *inspection) takeMemory(need int64) error {
 	return i.memory.take(need - i.request)
 }
 
-// release gives back everything that the call holds. It frees the memory before the turn, because the next call starts
-// as soon as it gets the turn, and would be refused if this call's memory were still reserved.
+// release gives back everything that the call holds. It frees the memory before it releases the queue's semaphore.
+// Otherwise the next call could start while this call's memory is still reserved, and be refused.
 func (i *inspection) release() {
 	if i.weight > 0 {
 		i.memory.shrink(i.request)
