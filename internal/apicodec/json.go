@@ -79,8 +79,8 @@ func estimateJSONSize(m proto.Message) int {
 	return size
 }
 
-// jsonWriter appends JSON to buf. The name argument of its methods is written as it is, so it includes the punctuation,
-// as in `,"host":`.
+// jsonWriter appends JSON to buf. Its methods write their name argument verbatim, so the name must include the
+// punctuation, as in `,"host":`.
 type jsonWriter struct {
 	buf     []byte
 	notUTF8 bool

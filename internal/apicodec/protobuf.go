@@ -78,8 +78,8 @@ func (Protobuf) Unmarshal(data mem.BufferSlice, v any) error {
 // protoResultSize is the approximate size of a result in protobuf, without its key.
 const protoResultSize = 80
 
-// estimateProtoSize estimates the encoded size of a response. If the estimate is too low, the buffer has to grow, and
-// may then be lost to the pool.
+// estimateProtoSize estimates the encoded size of a response. If the estimate is too low, the buffer has to grow, and the
+// pool can't reuse it unless its new capacity is a power of two.
 func estimateProtoSize(m *coordsvcv1.FindCoordinatorsResponse) int {
 	size := protoResultSize
 	for _, row := range m.GetResults() {
@@ -140,7 +140,7 @@ func (w *protoWriter) lookupError(e *coordsvcv1.LookupError) {
 	w.end(begin)
 }
 
-// begin starts a nested message, leaves one byte for its length, and returns the offset to pass to end. end writes the
+// begin starts a nested message, and leaves one byte for its length. Pass the returned offset to w.end, which writes the
 // length, and moves the message if the length needs more bytes.
 func (w *protoWriter) begin(tag byte) (begin int) {
 	w.buf = append(w.buf, tag, 0)
