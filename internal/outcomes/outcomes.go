@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// Shown returns the outcomes to show. If the stop is safe and keeps the controller quorum, that is all of them.
-// Otherwise it is only the outcomes in which keys lose their coordinator or can't commit. The rest could promise too
-// much, because the next leader may be down, or Kafka may be unable to elect it.
+// Shown returns the outcomes to show. If the stop is safe and keeps the controller quorum, that is all of them. Otherwise
+// it is only the outcomes in which keys lose their coordinator or can't commit. The other outcomes, such as "broker 3
+// takes over", might then not come true, because that broker may be down, or Kafka may be unable to elect it.
 func Shown(resp *coordsvcv1.OkToStopResponse) []*coordsvcv1.StopOutcome {
 	if resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE && !resp.GetBreaksQuorum() {
 		return resp.GetOutcomes()
