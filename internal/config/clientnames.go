@@ -17,9 +17,9 @@ type settingAt struct {
 	origin Origin
 }
 
-// sameInClient lists the settings that appear in messages and correspond to exactly one Kafka client config. File
-// settings need no entry, because noteClientName records them all. kafka.tls.enabled and kafka.sasl.mechanism are left
-// out, because they also depend on security.protocol.
+// sameInClient lists the settings that messages may call by the name of their Kafka client config, because exactly one
+// config corresponds to each. Settings that end in -file are treated the same way without being listed. kafka.tls.enabled
+// and kafka.sasl.mechanism are left out, because they also depend on security.protocol.
 var sameInClient = []string{
 	brokersSetting, "kafka.tls.version", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify",
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,
@@ -33,8 +33,9 @@ func (l *Loaded) noteClientName(s clientfile.Setting, origin Origin, file string
 	}
 }
 
-// WrittenNames is like OwnNames, but if a setting comes from a Kafka client file, it uses the name from that file. For
-// example, kafka.tls.cert-file becomes "the properties file's ssl.keystore.location".
+// WrittenNames rewrites the setting paths in text to the names that the user wrote. If a setting comes from a Kafka
+// client file, it gets the name in that file: kafka.tls.cert-file becomes "the properties file's ssl.keystore.location".
+// Other paths are rewritten as by OwnNames.
 func (l *Loaded) WrittenNames(text string) string {
 	return renamePaths(text, func(path string) string {
 		isWholeLogin := path == "kafka.sasl.*" || path == "kafka.sasl.oauth.*"
@@ -45,7 +46,8 @@ func (l *Loaded) WrittenNames(text string) string {
 	})
 }
 
-// loginIsInProperties reports whether there is a login, and all of its settings come from the properties file.
+// loginIsInProperties reports whether SASL is on, and the kafka.sasl.* settings come only from Kafka client files or
+// defaults.
 func (l *Loaded) loginIsInProperties() bool {
 	for path, origin := range l.origins {
 		if strings.HasPrefix(path, "kafka.sasl.") && origin.Source > SourceProperties {

@@ -15,7 +15,8 @@ import (
 )
 
 // This file reads the clusters section of the settings file, which defines additional, named Kafka clusters. A named
-// cluster accepts the same settings as the kafka section, and inherits from that section whatever it doesn't set itself.
+// cluster accepts the same settings as the kafka section. It inherits from that section what it doesn't set itself,
+// except for kafka.brokers and the cases in the map replaces.
 
 const (
 	clustersSection = "clusters"
@@ -25,8 +26,8 @@ const (
 // clusterName matches the names that need no quotes in a URL, a metric, YAML or a shell.
 var clusterName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
-// namedCluster holds what the settings file says about one cluster. Its values use the paths of the kafka section, such
-// as kafka.brokers.
+// namedCluster holds one cluster from the clusters section of the settings file. Its values are stored under the paths of
+// the kafka section: kafka.brokers, not clusters.NAME.brokers.
 type namedCluster struct {
 	name        string
 	origin      Origin
@@ -119,8 +120,8 @@ func renamePaths(text string, rename func(path string) string) string {
 	return named.String() + text[done:]
 }
 
-// restOfAddress matches what follows an apparent setting path that is really the start of an address, such as the
-// ".example:9092" in kafka.proxy.example:9092.
+// restOfAddress tells an address from a setting path, by matching the text after the apparent path. For example,
+// kafka.proxy.example:9092 begins like the setting kafka.proxy, but continues with ".example".
 var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
 
 // OwnNames rewrites the setting paths in text for this cluster: kafka.tls.ca-file becomes clusters.NAME.tls.ca-file.
@@ -148,9 +149,9 @@ var kafkaPaths = func() *regexp.Regexp {
 	return regexp.MustCompile(`\b(` + strings.Join(paths, "|") + `)\b|\bkafka(\.[a-z]+)+\.\*`)
 }()
 
-// replaces limits what a named cluster inherits. If the cluster sets the setting in a key of this map, it doesn't
-// inherit the listed settings from the kafka section. Otherwise, it could send one user's password with another user's
-// name.
+// replaces maps a setting to the related settings that it invalidates. For example, a named cluster that sets its own
+// user name doesn't inherit the password from the kafka section. Otherwise, coordsvc could send one user's password with
+// another user's name.
 var replaces = map[string][]string{
 	"kafka.sasl.username":                 {"kafka.sasl.password", "kafka.sasl.password-file"},
 	"kafka.sasl.password":                 {"kafka.sasl.password-file"},
@@ -187,8 +188,8 @@ func tlsAndSASL() []string {
 }
 
 // withCluster returns the settings of a named cluster: a copy of l in which the cluster's values override the kafka
-// section. Flags override the cluster's values in turn, except for --kafka-brokers and --kafka-properties-file, which
-// describe a different cluster.
+// section. Flags override the cluster's values in turn. The exceptions are --kafka-brokers and --kafka-properties-file,
+// which apply to the kafka section only.
 func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error) {
 	cluster := *l
 	cluster.Cluster, cluster.Warnings, cluster.named, cluster.parent = c.name, nil, nil, l
@@ -225,7 +226,8 @@ func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error
 	return &cluster, mistakes
 }
 
-// mustReset resets settings to their defaults. It panics if a default is invalid, which load has already checked.
+// mustReset resets settings to their defaults. It panics if a default is invalid, which the function load would already
+// have reported.
 func (l *Loaded) mustReset(paths ...string) {
 	for _, path := range paths {
 		if err := l.reset(path); err != nil {
@@ -244,8 +246,8 @@ func (l *Loaded) Clusters() []*Loaded {
 }
 
 // Select returns the settings of the cluster with the given name, ignoring case. An empty name selects the cluster in
-// kafka.brokers, or else the only named cluster. If Select finds the cluster, it returns it together with the error of
-// Check.
+// kafka.brokers, or else the only named cluster. If the cluster's settings have mistakes (see Check), Select returns both
+// the cluster and an error.
 func (l *Loaded) Select(name string) (*Loaded, error) {
 	clusters := l.Clusters()
 	if name == "" && len(clusters) > 0 && (clusters[0].Cluster == "" || len(clusters) == 1) {

@@ -6,8 +6,8 @@
 //
 // A flag overrides the environment, the environment overrides the file (--config or
 // COORDSVC_CONFIG), the file overrides kafka.properties-file (properties.go), and that
-// overrides the default. Load reports every mistake together, with the setting's name and the
-// place of the mistake.
+// overrides the default. Load reports mistakes together rather than one at a time, each with the
+// setting's name and the place of the mistake.
 //
 // An empty environment variable and a YAML key without a value count as not set, because `${X:-}` in a Compose file and
 // a commented-out value produce them by accident. An empty flag (--x=) does count as a value.
@@ -19,7 +19,7 @@
 //   - The value in force is the value from the strongest source, which coordsvc uses.
 //   - An origin is the exact place that set a value: a flag, a variable, or a line of a file.
 //   - A section is a top-level group of settings, such as kafka.
-//   - A named cluster is an additional Kafka cluster in the clusters section. It inherits the settings that it doesn't
+//   - A named cluster is an additional Kafka cluster in the clusters section. It inherits most settings that it doesn't
 //     set itself from the kafka section (clusters.go).
 //   - The terminal settings, such as server and token, tell the command-line client which service or cluster to query
 //     (terminal.go).

@@ -38,7 +38,8 @@ func (l *Loaded) warnAboutValue(s *Setting, v located) {
 	}
 }
 
-// holdsOneSecret reports whether a setting names a file with a password or a token for Kafka.
+// holdsOneSecret reports whether the setting at path names a file that contains a single password or token for the login
+// to Kafka.
 func holdsOneSecret(path string) bool {
 	if path == jaasFile || strings.HasPrefix(path, kerberosGroup) {
 		return false

@@ -20,7 +20,7 @@ type Entry struct {
 // Name returns the path in the settings file.
 func (e Entry) Name() string { return pathIn(e.Cluster, e.Path) }
 
-// Keys returns the keys in the settings file that lead to the value.
+// Keys returns the nested YAML keys of the setting, such as ["kafka", "tls", "enabled"].
 func (e Entry) Keys() []string {
 	keys := strings.Split(e.Path, ".")
 	if e.Cluster != "" {
@@ -48,7 +48,8 @@ func (l *Loaded) Entries() []Entry {
 
 func (l *Loaded) entry(s *Setting) Entry {
 	value := s.format(&l.Settings)
-	// Show the protocol prefix of a named cluster's brokers, because it affects what the cluster inherits.
+	// Put a prefix such as SASL_SSL:// back on the brokers of a named cluster. The prefix decides whether the cluster
+	// inherits the TLS and SASL settings, so the user needs to see it.
 	if s.Path == brokersSetting && l.Cluster != "" && l.Kafka.Protocol != "" {
 		value = l.Kafka.Protocol + "://" + strings.ReplaceAll(value, ",", ","+l.Kafka.Protocol+"://")
 	}

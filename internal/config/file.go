@@ -108,7 +108,7 @@ func parseFile(table []*Setting, path, folder string, text []byte) *fileReader {
 	return r
 }
 
-// section reads a mapping: a group of settings, or the whole file with the path "".
+// section reads a YAML mapping that holds the group of settings at path. If path is "", the mapping is the whole file.
 func (r *fileReader) section(path string, node ast.Node) {
 	node = plainyaml.WithoutComment(node)
 	switch node.(type) {
@@ -143,12 +143,12 @@ func (r *fileReader) section(path string, node ast.Node) {
 	}
 }
 
-// maxMistakes stops the reader early if the file is not a settings file at all. Every unknown key costs time, because
-// the reader searches for a similar name to suggest.
+// maxMistakes is the number of mistakes after which the reader gives up, because the file is probably not a settings file
+// at all. Every unknown key costs time, because the reader searches for a similar name to suggest.
 const maxMistakes = 100
 
-// pair reads one key with its value or group. seen maps the earlier keys of the group to their lines, to detect
-// duplicates.
+// pair reads one YAML key and its value, which may be a nested group of settings. parent is the path of the enclosing
+// group. seen maps the earlier keys of that group to their lines, to detect duplicates.
 func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[string]int) {
 	line := plainyaml.Line(pair.Key)
 	key, ok := plainyaml.KeyText(pair.Key)
@@ -231,7 +231,7 @@ func (r *fileReader) addValue(s *Setting, line int, value raw) {
 }
 
 // rejectDottedKey reports a key such as kafka.brokers, which must be written as nested keys. If both forms were allowed,
-// a file could set a value twice without a duplicate key.
+// a file could set the same setting in both ways, and the check for duplicate keys would miss it.
 func (r *fileReader) rejectDottedKey(path, key string, line int) {
 	section, name, _ := strings.Cut(key, ".")
 	if strings.HasPrefix(path, section+"."+section+".") { // kafka.brokers inside kafka, or inside a cluster

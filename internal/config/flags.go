@@ -9,8 +9,9 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Flags holds the flags that one command offers for the settings. The command embeds Fields in its kong struct. kong
-// only collects the raw strings, so that this package can parse and check flags in the same way as every other source.
+// Flags holds the command-line flags for the settings of one command. The command passes the result of the method Fields
+// to kong, the flag parser. kong only collects the raw strings, so that this package can parse and check flags in the
+// same way as values from the file and the environment.
 type Flags struct {
 	settings []*Setting
 	fields   reflect.Value
@@ -53,7 +54,8 @@ func newFlags(table []*Setting, sections []string) *Flags {
 	return f
 }
 
-// Fields returns the struct for kong. Put it into a field of type any with the tag embed:"".
+// Fields returns a pointer to a generated struct with one field for each flag. To register the flags with kong, store the
+// pointer in a field of type any that has the tag embed:"".
 func (f *Flags) Fields() any { return f.fields.Interface() }
 
 // values returns the values of the flags that were given on the command line.
@@ -92,7 +94,7 @@ type flagText []string
 func (t *flagText) Decode(ctx *kong.DecodeContext) error {
 	var text string
 	if err := ctx.Scan.PopValueInto("value", &text); err != nil {
-		// kong's error quotes the next argument, which may be the secret.
+		// If the flag takes a secret, replace kong's error. It quotes the next argument, which may be that secret.
 		if slices.ContainsFunc(table, func(s *Setting) bool { return s.Secret && s.Flag() == ctx.Value.Name }) {
 			return fmt.Errorf("it needs a value; if the value begins with a dash, write --%s=VALUE", ctx.Value.Name)
 		}

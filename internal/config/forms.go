@@ -3,9 +3,10 @@ package config
 import "maps"
 
 // This file describes the syntax of values as regular expressions, because a JSON schema can't call our parsers. The
-// expressions match what parse.go, size.go and package spelling accept. The Helm chart must handle all these forms too.
+// expressions match the usual spellings that parse.go, size.go and package spelling accept. The Helm chart must handle
+// these spellings too.
 
-// forms returns the $defs of the JSON schema: one definition for each type, which all settings of that type refer to.
+// forms returns the $defs of the JSON schema: the shared definitions of the types boolean, duration and size.
 func forms() object {
 	return object{
 		"boolean": stringSchema(anyCase("true", "t", "1", "yes", "y", "on", "false", "f", "0", "no", "n", "off")).
@@ -29,8 +30,8 @@ const (
 	numberForm  = `([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][-+]?[0-9]+)? *%?`
 )
 
-// stringSchema returns a schema for strings that match the pattern form. Like [spelling.Plain], it allows spaces and one
-// pair of quotes around the value.
+// stringSchema returns a schema for strings that match the regular expression in the argument form. Like
+// [spelling.Plain], it allows spaces and one pair of quotes around the value.
 func stringSchema(form string) object {
 	return object{
 		"pattern": `^\s*["']?\s*(` + form + `)\s*["']?\s*$`,

@@ -11,8 +11,9 @@ import (
 
 const jaasFile = "kafka.sasl.jaas-file"
 
-// addJAAS adds the settings from the JAAS file to given, with the lowest precedence. client is the parsed properties
-// file, or an empty File if there is none.
+// addJAAS reads the JAAS file, if one is set, and adds its settings to the map given, with the lowest precedence. That
+// map holds the values found so far, by setting path. client is the parsed properties file, or an empty File if there is
+// none.
 func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []error {
 	named := given[jaasFile]
 	if named == nil {
@@ -44,8 +45,8 @@ func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []
 	}
 
 	overridden := overriddenIn(file, given)
-	// If the properties file sets security.protocol, that decides whether to log in, so the JAAS file must not turn on
-	// GSSAPI.
+	// If the properties file sets security.protocol, that config decides whether to use SASL, so the JAAS file must not
+	// turn on GSSAPI. The file has a value for kafka.tls.enabled exactly if it sets security.protocol.
 	overridden["kafka.sasl.mechanism"] = client.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)
@@ -61,8 +62,8 @@ func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []
 	return nil
 }
 
-// javaOptionWarnings warns about Java options in KAFKA_OPTS that this cluster's Kerberos login may depend on, because
-// coordsvc ignores that variable.
+// javaOptionWarnings returns a warning for each Kerberos option in KAFKA_OPTS that this cluster's login may need. Kafka's
+// own tools read that variable, but coordsvc ignores it.
 func (l *Loaded) javaOptionWarnings() []string {
 	if l.Kafka.SASL.Mechanism != "GSSAPI" {
 		return nil

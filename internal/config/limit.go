@@ -14,9 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// Limit describes the allowed values of a setting. Documents and schemas show it.
+// Limit describes and checks the allowed values of a setting. The generated documentation and JSON schema show it too.
 type Limit struct {
-	// Min and Max are inclusive, and written like the value. "" means no limit.
+	// Min and Max are inclusive bounds, in the same syntax as the setting's value, such as "10ms". "" means no bound.
 	Min, Max string
 	// OneOf lists the allowed values; nil allows all.
 	OneOf []string
@@ -25,8 +25,8 @@ type Limit struct {
 
 	// words maps alternative words, in lower case, to the values in OneOf.
 	words map[string]string
-	// separators are the characters that separate the entries of a list in addition to
-	// commas and line ends. No entry may contain them.
+	// separators lists the characters that separate the entries of a list, in addition to commas and line breaks. An
+	// entry can't contain them.
 	separators string
 	// spell normalizes a value before it is checked. It applies only if OneOf is nil, and defaults to spelling.Plain.
 	spell func(text string) string
@@ -119,7 +119,7 @@ func durationRange(low, high time.Duration) Limit {
 	}
 }
 
-// oneOf allows the values in any case, and with or without the dashes in them.
+// oneOf allows only the given values. Letter case, dashes and underscores don't matter.
 func oneOf(values ...string) Limit {
 	return Limit{
 		OneOf: values,
@@ -132,14 +132,14 @@ func oneOf(values ...string) Limit {
 	}
 }
 
-// or returns a copy of the limit that also accepts the keys of words, as synonyms for the allowed values. The keys must
-// be in lower case.
+// or returns a copy of the limit that also accepts synonyms. words maps each synonym, in lower case, to the allowed value
+// that it stands for.
 func (l Limit) or(words map[string]string) Limit {
 	l.words = words
 	return l
 }
 
-// asWritten is the spell function for free text, such as a name. It keeps quotes and spaces, which are part of the
+// asWritten is the Limit.spell function for free text, such as a name. It keeps quotes and spaces, which are part of the
 // value.
 func asWritten(text string) string { return text }
 
@@ -217,8 +217,8 @@ func httpURL() Limit {
 	}
 }
 
-// saslExtensions allows the names and values of RFC 7628, section 3.1. The name auth is reserved
-// for the token.
+// saslExtensions allows a list of name=value pairs with the syntax of RFC 7628, section 3.1. It rejects the name "auth",
+// which is reserved for the token.
 func saslExtensions() Limit {
 	return Limit{
 		Syntax: "name=value, ...",

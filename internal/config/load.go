@@ -17,8 +17,8 @@ const ConfigEnv = EnvPrefix + "CONFIG"
 
 // Sources tells Load where to read the settings from, and which of them the command needs.
 type Sources struct {
-	// File is the path of the settings file from the flag --config. If it is empty, Load uses
-	// the variable COORDSVC_CONFIG. If both are empty, there is no file, except with Personal.
+	// File is the path of the settings file from the flag --config. If it is empty, Load uses the variable
+	// COORDSVC_CONFIG. If both are empty, Load reads no file, unless Personal is true.
 	File string
 	// Personal makes Load look for $XDG_CONFIG_HOME/coordsvc/config.yaml if neither File nor COORDSVC_CONFIG is set.
 	Personal bool
@@ -30,8 +30,9 @@ type Sources struct {
 	Listens bool
 	// Require lists the settings that the command needs, for example kafka.brokers.
 	Require []string
-	// OneCluster is true if the command uses only one cluster. Load then doesn't report mistakes in the named clusters,
-	// so that a mistake in another cluster can't stop the command. Select and Check report them instead.
+	// OneCluster is true if the command uses only one cluster. Load then doesn't report mistakes in the settings of the
+	// clusters section, so that an unrelated cluster can't stop the command. Select and Check report the mistakes of the
+	// chosen cluster instead.
 	OneCluster bool
 	// Ignore lists the sections that the command doesn't use, for example kafka. Load skips their values.
 	Ignore []string
@@ -60,15 +61,15 @@ type Loaded struct {
 	checkDeferred bool    // Load leaves the checks of this named cluster to Check
 	mistakes      []error // the mistakes in this named cluster that Check reports
 
-	terminal []located // every value of the terminal settings, from which Terminal chooses
+	terminal []located // every value of the command-line client's own settings; see Terminal
 	brokers  []located // every value of kafka.brokers, including overridden values
 }
 
 // Redacted replaces the value of a secret.
 const Redacted = redact.Mark
 
-// Load reads the settings. The error joins all mistakes, each an *Error. Load returns the valid
-// settings even then, so that a command can print them together with the mistakes.
+// Load reads the settings. The error joins the mistakes that it found, each an *Error. Load returns the valid settings
+// even then, so that a command can print them together with the mistakes.
 func Load(sources Sources) (*Loaded, error) {
 	return load(table, sources)
 }
@@ -168,8 +169,9 @@ type located struct {
 	origin Origin
 }
 
-// applyValues sets a setting to the last of the given values, which comes from the strongest source. It validates the
-// overridden values too, because they take effect as soon as somebody removes the override.
+// applyValues stores the value of the setting s. The argument given lists its values from the lowest precedence to the
+// highest, so the last valid one wins. applyValues validates the overridden values too, because they take effect as soon
+// as somebody removes the override.
 func (l *Loaded) applyValues(s *Setting, given []located) []error {
 	var mistakes []error
 	if err := l.reset(s.Path); err != nil {

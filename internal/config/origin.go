@@ -5,7 +5,7 @@ import "fmt"
 // A Source is a kind of place that sets values, such as the environment. A greater Source overrides a lesser one.
 type Source int
 
-// The sources, from the weakest to the strongest.
+// These are the sources, from the lowest precedence (weakest) to the highest (strongest).
 const (
 	SourceDefault    Source = iota
 	SourceProperties        // the file of kafka.properties-file or kafka.sasl.jaas-file
@@ -36,8 +36,8 @@ func (o Origin) String() string {
 
 // Error is one mistake in the settings.
 type Error struct {
-	// Setting is the path of the setting, or the name that does not exist. It is empty if the
-	// mistake concerns the whole file.
+	// Setting is the path of the setting, or the unknown name that the user wrote. It is empty if Origin alone locates
+	// the mistake, as for a file that can't be read.
 	Setting string
 	Origin  Origin
 	Reason  string

@@ -17,8 +17,8 @@ const propertiesFile = "kafka.properties-file"
 const maxProperties = 1 << 20
 
 // relatedSettings lists groups of settings that must come from the same source, because a user name from one source
-// doesn't fit the password from another. If the properties file sets the first setting of a row, and a stronger source
-// sets any setting of that row, the file's values for the whole row are ignored.
+// doesn't fit the password from another. A row applies if the properties file sets its first setting. The file's values
+// for the whole row are then ignored if a flag, a variable or the settings file sets any setting in the row.
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
@@ -31,8 +31,9 @@ var relatedSettings = [][]string{
 	{"kafka.tls.key-file", "kafka.tls.cert-file"},
 }
 
-// addProperties adds the settings from the properties file and the JAAS file to given, with the lowest precedence.
-// clusters are the named clusters, which may inherit the properties file.
+// addProperties reads the properties file and the JAAS file, and adds their settings to the map given, with the lowest
+// precedence. That map holds the values found so far, by setting path. clusters are the named clusters, which may inherit
+// the properties file.
 func (l *Loaded) addProperties(given map[string][]located, clusters []namedCluster) []error {
 	named := given[propertiesFile]
 	if named == nil {
@@ -95,8 +96,8 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 	return mistakes
 }
 
-// overriddenIn returns the paths of the settings in file that must be ignored, because a stronger source sets a related
-// setting.
+// overriddenIn returns the paths of the settings to ignore in a Kafka client file, because a source with higher
+// precedence sets a related setting. The map given holds the values from those sources.
 func overriddenIn(file *clientfile.File, given map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
@@ -106,8 +107,8 @@ func overriddenIn(file *clientfile.File, given map[string][]located) map[string]
 			}
 		}
 	}
-	// The principal is left out of this list on purpose. If another source sets only the principal, the file's keytab
-	// must still apply, or the login would use the default ticket cache.
+	// A keytab or a ticket cache from another source replaces the file's Kerberos login. A principal from another source
+	// deliberately doesn't: the file's keytab must still apply, or the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || given[stronger] != nil
@@ -116,9 +117,9 @@ func overriddenIn(file *clientfile.File, given map[string][]located) map[string]
 	return overridden
 }
 
-// variablesFor returns the environment variables of Strimzi's OAuth client that should override the properties file.
-// They apply only if the login is incomplete without them. Otherwise variablesFor only warns about them, because a
-// variable must not change a login that already works.
+// variablesFor returns the environment variables of Strimzi's OAuth client that should override the properties file. It
+// returns them only if the OAuth settings are incomplete without them. Otherwise it warns that they are ignored, because
+// a variable must not change a login that already works.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {
@@ -147,8 +148,9 @@ func isRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// inlineSecret turns a file setting such as kafka.sasl.password-file into kafka.sasl.password with the secret itself, if
-// the table has such a setting. It is for a properties file that is a pipe, and so can't be read again.
+// inlineSecret handles a secret in a properties file that is a pipe, and so can't be read again later. It replaces a
+// setting such as kafka.sasl.password-file with kafka.sasl.password, whose value is the secret itself. If there is no
+// such counterpart, it returns the setting unchanged.
 func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)

@@ -5,8 +5,8 @@ import (
 	"net"
 )
 
-// A brokenRule records a mistake: the setting at path contradicts another setting, or needs one that is not set. The
-// message must name the other setting.
+// A brokenRule is a callback that records a mistake: the setting at path contradicts another setting, or needs one that
+// is not set. The message must name the other setting.
 type brokenRule func(path, format string, args ...any)
 
 // checkRules checks the settings against each other. It assumes that each setting is valid on its own.

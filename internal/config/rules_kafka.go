@@ -23,9 +23,9 @@ func (l *Loaded) isNonDefault(path string) bool {
 	return s != nil && s.format(&l.Settings) != s.Default
 }
 
-// rejectUnused reports a mistake if the setting at path is set. The caller has found that the setting would have no
-// effect. A value from a Kafka client file or an inherited value is silently reset instead, because it is often meant
-// for another client or cluster.
+// rejectUnused is called for a setting that would have no effect, and reports a mistake if it is set anyway. If the value
+// comes from a Kafka client file or is inherited from the kafka section, rejectUnused silently resets it instead, because
+// such a value is often meant for another client or cluster.
 func (l *Loaded) rejectUnused(broken brokenRule, path, format string, args ...any) {
 	switch {
 	case !l.isNonDefault(path):
@@ -161,8 +161,9 @@ func (l *Loaded) needs(broken brokenRule, path, other string) {
 	}
 }
 
-// requireOneOf reports a mistake unless exactly one of the settings first and second is set. what names the thing that
-// needs them in the message, such as "a token endpoint".
+// requireOneOf reports a mistake unless exactly one of the two settings first and second is set. If neither is set, the
+// mistake is reported for the setting at path, and its message begins with the argument what, as in "a token endpoint
+// needs X or Y".
 func (l *Loaded) requireOneOf(broken brokenRule, path, what, first, second string) {
 	switch one, other := l.isNonDefault(first), l.isNonDefault(second); {
 	case one && other:

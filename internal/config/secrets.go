@@ -46,8 +46,9 @@ func (s *Setting) withoutSecret(err error, value raw) error {
 
 var plainName = regexp.MustCompile(`^[\pL\d_. -]*$`)
 
-// mayBeSecret reports whether an unknown key may be a secret, or part of a secret. That happens because YAML reads
-// password=SECRET as a single key, and reads RET in {password: SEC,RET} as a key without a value.
+// mayBeSecret reports whether an unknown YAML key may be a secret or part of one, so that an error must not show it. A
+// secret can become a key by accident: YAML reads password=SECRET as a single key, and it reads RET in {password:
+// SEC,RET} as a key without a value.
 //
 // A key with a value is safe to show if it looks like a name, or if it is close to a known key. A key without a value
 // must meet both conditions.
@@ -70,7 +71,8 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 const keyNotShown = "the line has a key that is not a setting; it is not shown, because it may be a secret: write name: value, and put a secret in single quotes"
 
 // shownVariable returns the name of an unknown environment variable, for an error message. If the user forgot the "=",
-// the name includes the value, which may be a secret. So an odd-looking name is cut off after its known part.
+// the name includes the value, which may be a secret. So if it doesn't look like a name, shownVariable keeps only the
+// longest known variable name at its start, or just EnvPrefix.
 func shownVariable(table []*Setting, name string) string {
 	if redact.IsName(name) && !strings.Contains(name, " ") {
 		return name
@@ -87,16 +89,19 @@ func shownVariable(table []*Setting, name string) string {
 // isPath reports whether the setting names a file.
 func (s *Setting) isPath() bool { return strings.HasSuffix(s.Path, "-file") }
 
-// hasKerberosType reports whether the value may begin with a type, such as FILE: or KEYRING:.
+// hasKerberosType reports whether the setting names a Kerberos keytab or ticket cache. Such a name may begin with a type,
+// such as FILE: or KEYRING:.
 func (s *Setting) hasKerberosType() bool { return s.Path == kerberosKeytab || s.Path == kerberosCache }
 
 const continuesOnNextLine = "the value continues on the next line, which is not shown; check the indentation, or put the value in quotes"
 
-// hideSecret redacts a text setting whose value is valid, but may be a misplaced secret. v is the raw value that has
-// just been assigned to the setting.
+// hideSecret keeps a misplaced secret out of the output. It is called after the raw value v has been assigned to the
+// setting s, and handles two cases.
 //
-// For a file setting, hideSecret changes the value itself. That is safe because redact.Path only changes paths that
+// If s names a file, hideSecret redacts the stored path itself. That is safe because redact.Path only changes paths that
 // don't exist: opening the redacted path fails in the same way, and the error doesn't show the secret.
+//
+// If the value is unquoted YAML that spans several lines, hideSecret makes Entries show only its first line.
 func (l *Loaded) hideSecret(s *Setting, v located) {
 	delete(l.shown, s.Path)
 	value, isText := s.field(&l.Settings).(*string)

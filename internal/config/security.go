@@ -1,7 +1,7 @@
 package config
 
-// A need describes a setting that is useless or dangerous without another setting. It is a mistake if the first setting
-// is given and the other one is missing.
+// A need is a rule that one setting requires another. The rule is broken if both of its flags are true: given says that
+// the setting is in use, and missing says that the required setting is not. reason is the error message.
 type need struct {
 	setting string
 	given   bool

@@ -182,7 +182,7 @@ type Admin struct {
 	KeyPartitionsInterval time.Duration // 0 turns off the periodic check
 }
 
-// Limits has the limits for all callers together.
+// Limits holds the limits that protect the service from overload.
 type Limits struct {
 	MaxCallsInFlight int
 	MaxCallsMemory   Size // 0 derives the limit from GOMEMLIMIT at startup

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Setting is one row of the table.
+// Setting describes one setting. The variable table below lists them all.
 type Setting struct {
 	// Path is the setting's place in the YAML file, for example kafka.dial-timeout. The
 	// names of the flag and of the environment variable follow from it.
@@ -21,7 +21,8 @@ type Setting struct {
 	Aliases []string
 	// Example is a typical value, for settings without a default.
 	Example string
-	// Required is true if a command that uses the setting cannot start without it.
+	// Required marks the setting as required in the documentation. Load enforces this only if the command lists the
+	// setting in Sources.Require.
 	Required bool
 	// Secret is true if no error, log or document may show the value.
 	Secret bool
@@ -31,8 +32,8 @@ type Setting struct {
 	// and variable still work, with a warning.
 	Formerly string
 
-	// field returns a pointer to the value in the settings: a *string, *bool, *int,
-	// *float64, *Size, *time.Duration or *[]string. This type is the type of the setting.
+	// field returns a pointer to this setting's field in Settings: a *string, *bool, *int, *float64, *Size,
+	// *time.Duration or *[]string. The pointer's type decides how values are parsed.
 	field func(*Settings) any
 }
 

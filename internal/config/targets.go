@@ -5,15 +5,16 @@ import (
 	"strings"
 )
 
-// A Target is a service or a list of brokers that a setting names.
+// A Target is something that the settings tell a command to connect to: a coordsvc service, or a list of brokers.
 type Target struct {
 	// Brokers has addresses as host:port. It is empty for a service.
 	Brokers []string
 	Origin  Origin
 }
 
-// OverriddenTargets returns the brokers and services that appear in the settings, but that the command doesn't use. The
-// command uses t.Server if it is set, and otherwise kafka.brokers.
+// OverriddenTargets returns the brokers and coordsvc services that appear in the settings, other than the one in effect.
+// The one in effect is t.Server if it is set, and otherwise kafka.brokers. The brokers of named clusters are always
+// included.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings

@@ -13,16 +13,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// This file handles the terminal settings, which tell the command-line client which service or cluster to query. The
-// service accepts them in its settings file and environment, but doesn't use them.
+// This file handles the terminal settings: those that only the command-line client uses, such as server and token. They
+// say which service or cluster to query. The service accepts them in its settings file and environment, but ignores them.
 
-// A Choice is the value and the origin of one terminal setting. The zero Choice means that the setting is not set.
+// A Choice is the value and the origin of one setting in [Terminal]. The zero Choice means that the setting is not set.
 type Choice struct {
 	Value  string
 	Origin Origin
 }
 
-// Terminal holds the terminal settings, which tell a command which service or cluster to query.
+// Terminal holds the settings that only the command-line client uses. They say which service or cluster to query.
 type Terminal struct {
 	// Server is the URL of a coordsvc service. If it is empty, the commands connect to Kafka directly.
 	Server Choice
@@ -38,7 +38,7 @@ type Terminal struct {
 
 const allowPlainToken = "allow-plain-token"
 
-// terminalTable lists the terminal settings. Its rows fill in only the fields that fromFile and fromEnviron need.
+// terminalTable lists the settings in [Terminal]. Its rows fill in only the fields that fromFile and fromEnviron need.
 var terminalTable = func() (rows []*Setting) {
 	for _, path := range []string{"server", "token", "token-file", "ca-file", "cert-file", "key-file", "cluster"} {
 		rows = append(rows, &Setting{Path: path, Secret: path == "token", field: func(*Settings) any { return new(string) }})
@@ -58,17 +58,18 @@ func isGroup(node ast.Node) bool {
 	return len(pairs) > 0
 }
 
-// similarServiceSettings maps a terminal setting to the service setting that the user may have meant instead.
+// similarServiceSettings maps a setting of the command-line client to the service's setting with a similar name, which
+// the user may have meant instead.
 var similarServiceSettings = map[string]string{
 	"token": "auth.token-file", "token-file": "auth.token-file",
 	"ca-file": "tls.client-ca-file or kafka.tls.ca-file", "cert-file": "tls.cert-file", "key-file": "tls.key-file",
 }
 
-// keepTerminal saves the values of the terminal settings for [Loaded.Terminal].
+// keepTerminal saves the settings of the command-line client, such as server and token, for [Loaded.Terminal].
 //
-// If auth.token-file loses its indentation, it becomes the terminal setting token-file, and the service would silently
-// run without authentication. So when a service starts, keepTerminal warns about such settings, unless server is set
-// too.
+// If listens is true, which means that the service is starting, it also warns about those that look like a misplaced
+// setting of the service. For example, auth.token-file becomes the client's token-file if it loses its indentation, and
+// the service would silently run without authentication. There is no warning if the setting "server" is set too.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
 		similar := similarServiceSettings[s.Path]
@@ -87,8 +88,9 @@ func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistake
 	return mistakes
 }
 
-// Terminal resolves the terminal settings, and so decides whether a command queries a service or Kafka. flags holds the
-// values of the command's flags, keyed by the path of their setting. The error is an *Error.
+// Terminal returns the settings of the command-line client, which decide whether a command queries a service or Kafka.
+// flags holds the values of the command's flags, keyed by the path of their setting. The error is an *Error, or joins
+// several.
 func (l *Loaded) Terminal(flags map[string]string) (*Terminal, error) {
 	values := slices.Clone(l.terminal)
 	for path, text := range flags {
@@ -121,8 +123,8 @@ func notInFile(v located) bool { return !inFile(v) }
 
 func sameURL(a, b string) bool { return strings.TrimRight(a, "/") == strings.TrimRight(b, "/") }
 
-// strongest builds a Terminal from the last value of each setting. values must be ordered from the weakest source to the
-// strongest.
+// strongest builds a Terminal in which each setting has its value with the highest precedence. values must be ordered
+// from the lowest precedence to the highest.
 func strongest(values []located) *Terminal {
 	t := new(Terminal)
 	for i, choice := range t.choices() {
@@ -138,8 +140,9 @@ func strongest(values []located) *Terminal {
 	return t
 }
 
-// chooseServerOrBrokers decides between a service and a direct connection to Kafka. It clears t.Server and t.Cluster if
-// the brokers come from a stronger source. Without a server, it also clears the token and the TLS files.
+// chooseServerOrBrokers decides between a service and a direct connection to Kafka. If the brokers come from a source
+// with higher precedence than t.Server, it clears t.Server. If no server is left, it clears the token and the TLS files,
+// and also t.Cluster if the brokers take precedence over it.
 func (l *Loaded) chooseServerOrBrokers(t *Terminal) error {
 	brokers := l.Origin(brokersSetting)
 	if file := l.Origin(propertiesFile); brokers.Source == SourceProperties || file.Source == SourceFlag && brokers.Source != SourceFlag {

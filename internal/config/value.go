@@ -119,7 +119,7 @@ func (s *Setting) parse(value raw) (any, error) {
 	}
 }
 
-// format returns the setting's value in from, in a form that assign accepts.
+// format returns this setting's value in the given Settings, as text that the method assign can parse.
 func (s *Setting) format(from *Settings) string {
 	switch field := s.field(from).(type) {
 	case *string:
