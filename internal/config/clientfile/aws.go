@@ -21,7 +21,8 @@ func (t *translator) aws(module string) {
 		t.setInline(aws+"role-session-token-file", option("awsRoleSessionToken"))
 	}
 	if profile || role {
-		// Only mark the option as used: with a profile or a role, coordsvc never falls back to other credentials.
+		// This call only marks the option as used, so that it gets no warning. Its value doesn't matter: if a profile or
+		// a role is set, coordsvc never falls back to other credentials.
 		t.find(option("awsAddDefaultProviders"))
 	}
 	if profile && role {

@@ -3,8 +3,9 @@
 // Kafka's tools take as --command-config, and those of librdkafka and kcat. ReadJAAS reads the
 // Kerberos login in a JAAS file.
 //
-// It ignores configs that a lookup doesn't need, but a login that coordsvc doesn't support is an error. Any other TLS or
-// login config that goes unused gets a warning (unused.go), and so does a value that looks like a mistake (doubts.go).
+// It ignores configs that a lookup doesn't need, but a login that coordsvc doesn't support is an error. Other unused TLS
+// and login configs get a warning unless they are harmless (unused.go). So does a value that looks like a mistake
+// (doubts.go).
 //
 // Secrets and certificates that are written in the file itself are not copied into the settings. For a password, Read
 // sets kafka.sasl.password-file to the path of the properties file. The code that opens that path later gets the
@@ -16,5 +17,5 @@
 //   - A login is the SASL configuration of a client.
 //   - An option is a name=value pair of the login module in sasl.jaas.config. Options become entries too.
 //   - A reference is a placeholder such as ${file:PATH:KEY}, which one of Kafka's config providers resolves.
-//   - A dialect is the syntax of either the Java client or librdkafka.
+//   - A dialect says which client knows a config: the Java client, librdkafka, or both.
 package clientfile

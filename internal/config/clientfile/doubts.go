@@ -12,8 +12,8 @@ var (
 	nextSetting  = regexp.MustCompile(`(bootstrap\.servers|client\.id|security\.protocol|(sasl|ssl)\.[a-z.]+)\s*=`)
 )
 
-// doubtAbout returns a warning if an entry's value looks like a mistake, or "". It is only a warning, because Kafka's
-// clients use such a value as it is, and so does coordsvc.
+// doubtAbout returns the text of a warning if an entry's value looks like a mistake, and otherwise "". Such a value is
+// not an error, because Kafka's clients use it as it is, and so does coordsvc.
 func doubtAbout(e entry) string {
 	isPath := strings.HasSuffix(e.key, ".location")
 	switch {

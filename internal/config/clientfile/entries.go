@@ -17,14 +17,17 @@ import (
 
 const jaasConfig = "sasl.jaas.config"
 
-// optionPrefix is prepended to the name of a login module's option to store it as an entry. It contains spaces, so it
-// can't collide with a name in the file.
+// optionPrefix lets the options of the login module share one map with the file's configs: an option is stored under this
+// prefix plus its name. The prefix contains spaces, so it can't collide with the name of a config.
 const optionPrefix = jaasConfig + " option "
 
 func option(name string) string { return optionPrefix + name }
 
-// find returns the first of the named entries that has a value, with its references resolved, and marks it as used. The
-// other named entries count as used only if they have the same value.
+// find takes alternative names for one config, and returns the first of these entries that has a value. It resolves
+// placeholders such as ${env:NAME} in the value, and records any mistake or warning about it.
+//
+// find marks the entry as used, so that it gets no warning about unused configs. It marks the alternatives too if they
+// have the same value.
 func (t *translator) find(names ...string) (entry, bool) {
 	i := slices.IndexFunc(names, t.has)
 	if i < 0 {
@@ -63,7 +66,8 @@ func (t *translator) fail(at entry, format string, args ...any) {
 	}
 }
 
-// maxMessages limits the number of mistakes, and of warnings. No real client file has this many TLS and login configs.
+// maxMessages limits how many mistakes and how many warnings are kept. No real client file has this many TLS and login
+// configs.
 const maxMessages = 100
 
 func (t *translator) warn(at entry, format string, args ...any) {
@@ -77,8 +81,8 @@ func (t *translator) set(path, value string, from entry) {
 	t.file.Settings = append(t.file.Settings, Setting{Path: path, Value: value, Key: key, Line: from.line, Variable: from.variable})
 }
 
-// The next three functions translate the first of the named entries to the setting at path. They report whether there
-// was such an entry.
+// setValue sets the coordsvc setting at path to the value of the first entry in names that has one. It reports whether
+// there was such an entry.
 
 func (t *translator) setValue(path string, names ...string) bool {
 	e, ok := t.find(names...)
@@ -88,8 +92,9 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline translates a secret or a certificate that is written inline. It points the file setting at path to the
-// properties file itself, and keeps the value for File.Text.
+// setInline is like setValue, but for a secret or a certificate that is written in the properties file itself. path is a
+// setting that names a file, such as kafka.sasl.password-file. setInline sets it to the name of the properties file, and
+// keeps the entry's value for File.Text.
 func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {
@@ -99,7 +104,8 @@ func (t *translator) setInline(path string, names ...string) bool {
 	return ok
 }
 
-// setLocation translates the path of a file. As in Kafka's clients, a relative path starts at the working directory.
+// setLocation is like setValue, but for an entry that names a file. As in Kafka's clients, a relative file name starts at
+// the working directory.
 func (t *translator) setLocation(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if ok {
@@ -108,7 +114,8 @@ func (t *translator) setLocation(path string, names ...string) bool {
 	return ok
 }
 
-// absolute returns the absolute path, so that errors show where the file was expected.
+// absolute returns the absolute path, so that errors show where the file was expected. It leaves a value that may be a
+// misplaced secret unchanged (see redact.Join).
 func absolute(path string) string {
 	if dir, err := os.Getwd(); err == nil && !filepath.IsAbs(path) {
 		return redact.Join(dir, path)
@@ -116,8 +123,9 @@ func absolute(path string) string {
 	return path
 }
 
-// readOptionalFile returns the content of the file that an entry names. An unreadable file gets only a warning, so that
-// the rest of the properties file still loads. A file that is too large is a mistake.
+// readOptionalFile returns the content of the file that an entry names, and whether it could be read. An unreadable file
+// gets only a warning, so that the rest of the properties file still loads. A file that is too large is recorded as a
+// mistake.
 func (t *translator) readOptionalFile(e entry) ([]byte, bool) {
 	path := absolute(e.value)
 	content, err := reload.Read(path)

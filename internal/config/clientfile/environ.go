@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// This file has the environment variables of Strimzi's OAuth library. For the option
-// oauth.client.id, the library takes OAUTH_CLIENT_ID, then the variable oauth.client.id, and only
-// then the option in the file.
+// This file handles the environment variables of Strimzi's OAuth library, which override the options of the login module.
+// For example, the library looks for oauth.client.id first in the variable OAUTH_CLIENT_ID, then in a variable named
+// oauth.client.id, and only then in the file.
 
-// strimziOptions lists the options that decide who logs in, or which server is trusted. The SASL extensions matter too,
-// but their names vary, so they are found by the prefix strimziExtension.
+// strimziOptions lists the options of Strimzi's OAuth library that decide who logs in, or which server is trusted. The
+// options for SASL extensions are missing, because their names vary. They are found by the prefix strimziExtension.
 var strimziOptions = []string{
 	"oauth.token.endpoint.uri", "oauth.client.id", "oauth.client.secret", "oauth.scope", "oauth.audience",
 	"oauth.access.token", "oauth.access.token.location", "oauth.refresh.token", "oauth.refresh.token.location",
@@ -43,9 +43,10 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Keep a variable if it differs from the file, unless the file doesn't set the option and the variable only asks
-		// for what coordsvc does anyway. An empty value is the same as an unset option, except for the endpoint
-		// identification algorithm, where it turns off the host name check.
+		// Keep a variable only if it changes the login:
+		//   - Its value must differ from the file's. An empty value equals an unset option, except for the endpoint
+		//     identification algorithm, where it turns off the host name check.
+		//   - If the file doesn't set the option, the value must also differ from what coordsvc does anyway.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})
@@ -54,8 +55,9 @@ func (f *File) Variables(environ []string) []Variable {
 	return found
 }
 
-// useVariables overrides options with t.variables, and records which options can be overridden. It does nothing unless
-// the file uses Strimzi's callback handler.
+// useVariables replaces options of the login module with the values of the environment variables in t.variables. Before
+// that, it saves the file's own values for File.Variables. It does nothing unless the file uses Strimzi's callback
+// handler.
 func (t *translator) useVariables() {
 	if !t.isStrimzi() {
 		return

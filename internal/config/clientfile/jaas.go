@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// login is the value of sasl.jaas.config: the class that logs in, and its options.
+// login is a parsed JAAS login module, such as the value of sasl.jaas.config: a Java class and its options.
 type login struct {
 	class   string
 	options map[string]string
@@ -18,8 +18,8 @@ type login struct {
 
 var className = regexp.MustCompile(`^[A-Za-z_$][\w$]*(\.[A-Za-z_$][\w$]*)+$`)
 
-// parseJAAS reads CLASS FLAG name=value ... ; as Kafka does. Its errors never quote the text,
-// which contains the password.
+// parseJAAS parses the value of sasl.jaas.config, which has the form "CLASS FLAG name=value ... ;". Its errors never
+// quote the text, which contains the password.
 //
 // Kafka truncates or rejects an unquoted value that contains anything but letters, digits, "-", "_", "$" and ".".
 // parseJAAS is more lenient, and reads the whole value.
@@ -79,7 +79,7 @@ func (s *jaasScanner) module() (*login, error) {
 	}
 }
 
-// jaasScanner reads the text from left to right.
+// jaasScanner reads the text of a JAAS configuration from left to right.
 type jaasScanner struct {
 	rest    string
 	written string // the value of the last option, with its quotes and escapes
@@ -143,7 +143,7 @@ func (s *jaasScanner) option() (name, value string, err error) {
 }
 
 // escapes maps the letter after a backslash to the control character that it stands for. Any other character after a
-// backslash stands for itself.
+// backslash stands for itself, unless it begins an octal escape.
 var escapes = map[byte]byte{'a': 7, 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t', 'v': 11}
 
 // quoted reads a text in quotes with the escapes of Java's StreamTokenizer.

@@ -12,7 +12,8 @@ import (
 // clientBlock is the name of the block that Kafka's client uses.
 const clientBlock = "KafkaClient"
 
-// ReadJAAS returns the settings of Krb5LoginModule in the block KafkaClient of a JAAS file, and all mistakes.
+// ReadJAAS translates the Kerberos login in a JAAS file to coordsvc's settings. It reads the Krb5LoginModule in the
+// file's KafkaClient block. The second result lists the mistakes in the file.
 func ReadJAAS(content []byte) (*File, []*Error) {
 	text, err := decode(content)
 	if err != nil {

@@ -32,12 +32,12 @@ func (t *translator) kerberos() {
 	t.kinitCommand()
 }
 
-// kerberosModule translates the options of Krb5LoginModule. module is the entry that contains the login module, and
-// gives messages their line.
+// kerberosModule translates the options of Krb5LoginModule. The argument module is the entry that contains the login
+// module. It supplies the line number for messages.
 func (t *translator) kerberosModule(module entry) {
 	t.setValue(kerberos+"principal", option("principal"))
 
-	// In each pair of names, the first is Sun's and the second is IBM's.
+	// Sun's and IBM's Krb5LoginModule name their options differently. Below, Sun's name comes first, and IBM's follow.
 	useKeytab := t.isTrue(option("useKeyTab"), option("useDefaultKeytab")) || t.has(option("useKeytab"))
 	if useKeytab && !t.kerberosFile(keytabFile, option("keyTab"), option("useKeytab")) {
 		t.set(kerberos+"use-default-keytab", "true", module)
@@ -63,7 +63,8 @@ func (t *translator) isTrue(names ...string) bool {
 	return isTrue
 }
 
-// warnWithout warns about an option that is unused because another option does not turn it on.
+// warnWithout warns if the option called name is set but unused. The argument needed is the boolean option that would
+// turn it on, such as useKeyTab for keyTab.
 func (t *translator) warnWithout(name, needed string) {
 	if t.has(option(name)) && !t.used[option(name)] {
 		t.used[option(name)] = true
@@ -75,7 +76,7 @@ func (t *translator) librdkafkaKerberos() {
 	const principal = "sasl.kerberos.principal"
 	hasKeytab := t.kerberosFile(keytabFile, librdkafkaKeytab)
 	if !hasKeytab && t.entries[principal].value == "kafkaclient" {
-		t.used[principal] = true // librdkafka passes this default only to kinit, and logs in as the owner of the cache
+		t.used[principal] = true // librdkafka's default principal is only for kinit; the ticket cache decides who logs in
 		return
 	}
 	t.setValue(kerberos+"principal", principal)
@@ -97,8 +98,8 @@ func (t *translator) serviceName() {
 // configured keytab.
 var usualKinitWord = regexp.MustCompile(`^((.*/)?(kinit|true)|:|\|\||-[RVkt]+|"?%\{sasl\.kerberos\.(keytab|principal)\}"?)$`)
 
-// kinitCommand warns if librdkafka's kinit command may get its ticket differently than coordsvc does. The warning
-// doesn't quote the command, which may contain a password.
+// kinitCommand warns if librdkafka's sasl.kerberos.kinit.cmd is set to an unusual command, because coordsvc doesn't run
+// it and may log in differently. The warning doesn't quote the command, which may contain a password.
 func (t *translator) kinitCommand() {
 	const name = "sasl.kerberos.kinit.cmd"
 	t.used[name] = true
@@ -129,8 +130,8 @@ var (
 	otherType = regexp.MustCompile(`^(KEYRING|KCM|API|DIR|MEMORY|MSLSA):`)
 )
 
-// KerberosPath returns the path in the name of a keytab or a ticket cache, without FILE: or file://.
-// If the name has another type, such as KEYRING:, it returns the name and false.
+// KerberosPath returns the file path of a keytab or a ticket cache, by removing a prefix such as FILE: or file:// from
+// its name. If the prefix says that it is not a file, as KEYRING: does, KerberosPath returns the name and false.
 func KerberosPath(name string) (path string, isFile bool) {
 	path = fileType.ReplaceAllString(name, "")
 	return path, !otherType.MatchString(path)

@@ -29,10 +29,10 @@ const blanks = " \t\f"
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-// parse returns the entries by name. If a name is repeated, the last entry wins.
+// parse returns the entries of a properties file by name. If a name is repeated, the last entry wins.
 //
-// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. So parse picks the
-// dialect of each line by its name. If both clients know the name, the other names in the file decide.
+// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. parse applies Java's
+// rules to a line, unless only librdkafka knows the line's config or the whole file is for librdkafka.
 func parse(content []byte) (map[string]entry, error) {
 	text, err := decode(content)
 	if err != nil {
@@ -125,8 +125,8 @@ func continues(value string) bool {
 	return (len(value)-len(strings.TrimRight(value, `\`)))%2 == 1
 }
 
-// dropsBackslash reports whether text has a backslash before a letter or a digit that is not listed in escapes. Java
-// silently drops such a backslash, which is never what the user meant.
+// dropsBackslash reports whether Java would silently drop a backslash from text, as in C:\kafka. That happens before a
+// letter or a digit that begins no escape sequence. The argument escapes lists the characters that do begin one.
 func dropsBackslash(text, escapes string) bool {
 	for i := 0; i+1 < len(text); i++ {
 		if text[i] != '\\' {
@@ -140,7 +140,7 @@ func dropsBackslash(text, escapes string) bool {
 	return false
 }
 
-// unescape replaces the escapes of Java. It returns false if one of them is not valid.
+// unescape decodes the backslash escapes of a Java properties file. It returns false if a \u escape is malformed.
 func unescape(value string) (string, bool) {
 	if !strings.Contains(value, `\`) {
 		return value, true

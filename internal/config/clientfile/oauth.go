@@ -59,7 +59,7 @@ func (t *translator) tokenEndpoint() {
 	t.setValue(oauth+"audience", option("oauth.audience"))
 	t.endpointCAs()
 
-	// Strimzi tries the grants in this order.
+	// The cases below are OAuth grant types, in the order in which Strimzi's library tries them.
 	username, password := option("oauth.password.grant.username"), option("oauth.password.grant.password")
 	switch {
 	case t.secret(oauth+"refresh-token-file", "oauth.refresh.token"):
@@ -71,8 +71,8 @@ func (t *translator) tokenEndpoint() {
 	}
 }
 
-// orderedNames returns the names that one setting can have, in order of precedence. The Strimzi option comes first if
-// the file uses Strimzi's callback handler, and last otherwise.
+// orderedNames returns the alternative names of one config in order of precedence, for find. The argument strimzi is the
+// name of Strimzi's option. It comes first if the file uses Strimzi's callback handler, and last otherwise.
 func (t *translator) orderedNames(strimzi string, others ...string) []string {
 	if t.isStrimzi() {
 		return append([]string{option(strimzi)}, others...)
@@ -80,8 +80,9 @@ func (t *translator) orderedNames(strimzi string, others ...string) []string {
 	return append(others, option(strimzi))
 }
 
-// secret translates a Strimzi option that holds a token, and reports whether it is set. The option NAME.location names a
-// file with the token, and takes precedence over the inline option NAME if that file is readable.
+// secret translates a Strimzi option that holds a token to the setting at path, and reports whether it found the token.
+// Strimzi has two forms: the option NAME holds the token itself, and NAME.location names a file with the token. The file
+// wins if it is readable.
 func (t *translator) secret(path, name string) bool {
 	if e, ok := t.find(option(name + ".location")); ok {
 		if _, ok := t.readOptionalFile(e); ok {
@@ -117,7 +118,7 @@ func (t *translator) extensions() {
 	seen := make(map[string]bool)
 	for _, prefix := range []string{option("extension_"), option(strimziExtension)} {
 		for _, name := range t.withPrefix(prefix) {
-			// Skip a value with a comma, because the setting is a comma-separated list.
+			// Skip a value that contains a comma, because kafka.sasl.oauth.extensions is a comma-separated list.
 			if extension := strings.TrimPrefix(name, prefix); !seen[extension] && !strings.Contains(t.entries[name].value, ",") {
 				e, _ := t.find(name)
 				pairs, seen[extension] = append(pairs, extension+"="+e.value), true

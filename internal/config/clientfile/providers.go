@@ -40,11 +40,12 @@ var providers = map[string]func(files *referredFiles, path, key string) (string,
 	},
 }
 
-// maxReferences limits the references in one value, because each may open a file.
+// maxReferences limits the number of ${...} placeholders in one value, because each may open a file.
 const maxReferences = 1000
 
-// resolve replaces the references in an entry's value. If the file doesn't set config.providers, it leaves them as plain
-// text. If a reference can't be resolved, it records a mistake and returns the entry with an empty value.
+// resolve replaces placeholders such as ${file:PATH:KEY} in an entry's value, as Kafka's config providers do. A
+// placeholder stays as it is if the file doesn't configure its provider. If a provider fails, resolve records a mistake
+// and returns the entry with an empty value.
 func (t *translator) resolve(e entry) entry {
 	if t.entries["config.providers"].value == "" {
 		return e
@@ -75,7 +76,8 @@ func (t *translator) resolve(e entry) entry {
 	return e
 }
 
-// referredValue resolves text, which is one reference in e. If that fails, it records a mistake and returns false.
+// referredValue returns the value of text, which is one ${...} placeholder in the entry e. If the provider is unsupported
+// or fails, referredValue records a mistake and returns false.
 func (t *translator) referredValue(e entry, text string) (string, bool) {
 	parts := reference.FindStringSubmatch(text)
 	class := t.entries["config.providers."+parts[1]+".class"]
@@ -101,7 +103,8 @@ func (t *translator) referredValue(e entry, text string) (string, bool) {
 	return value, err == nil
 }
 
-// referredFiles reads the files that references name, up to reload.MaxTotalSize bytes in all.
+// referredFiles reads the files that placeholders such as ${file:PATH:KEY} refer to, up to reload.MaxTotalSize bytes in
+// all.
 type referredFiles struct {
 	size   int
 	parsed map[string]map[string]entry // by path

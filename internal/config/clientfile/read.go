@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/textfile"
 )
 
-// Setting is one of coordsvc's settings.
+// Setting is a coordsvc setting that was translated from a config in the client file.
 type Setting struct {
 	Path  string // for example kafka.brokers
 	Value string
@@ -32,8 +32,7 @@ type File struct {
 	OAuthTruststorePassword string
 
 	texts map[string]string // inline secrets and certificates, by setting path; see Text
-	// overridable holds the options that Strimzi's client also reads from the environment, with their values in the
-	// file.
+	// overridable maps each option that Strimzi's client also reads from the environment to its value in the file.
 	overridable map[string]string
 }
 
@@ -47,8 +46,8 @@ func (f *File) Value(path string) string {
 	return ""
 }
 
-// Text returns a secret or certificates that are written inline in the file. setting is the file setting that they were
-// translated to, such as kafka.sasl.password-file. Text returns "" if that setting has no inline value.
+// Text returns a secret or PEM text that is written in the client file itself, or "" if there is none. The argument is
+// the path of the coordsvc setting that would normally name a file with this text, such as kafka.sasl.password-file.
 func (f *File) Text(setting string) string { return f.texts[setting] }
 
 // Error is a mistake in the file. It never contains a secret.
@@ -69,8 +68,9 @@ func (e *Error) Error() string {
 	return text
 }
 
-// Read translates content, which was read from the file at path, and returns all mistakes in it. The variables come from
-// File.Variables, and override options in the file.
+// Read translates a Kafka client's properties file to coordsvc's settings, and returns the mistakes in the file too.
+// content is the content of the file at path. The optional variables come from File.Variables, and override options in
+// the file.
 func Read(path string, content []byte, variables ...Variable) (*File, []*Error) {
 	entries, err := parse(content)
 	if err != nil {
@@ -85,7 +85,8 @@ func Read(path string, content []byte, variables ...Variable) (*File, []*Error) 
 	return &t.file, t.mistakes
 }
 
-// decodeMistakes converts an error of decode, which means that the file is not readable text, to a list of mistakes.
+// decodeMistakes converts an error from the function decode to a list with one mistake. Such an error means that the file
+// is not readable text.
 func decodeMistakes(err error) []*Error {
 	var line *textfile.LineError
 	if errors.As(err, &line) {
@@ -103,8 +104,8 @@ type translator struct {
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// activePrefixes holds the prefixes of the configs that apply to the file's security protocol and SASL mechanism.
-	// Only unused configs with these prefixes get a warning.
+	// activePrefixes holds the prefixes of the configs that apply to the file's security protocol and SASL mechanism,
+	// such as "ssl." if it uses TLS. warnAboutEntries ignores unused configs without one of these prefixes.
 	activePrefixes []string
 }
 
@@ -164,8 +165,8 @@ func (t *translator) translate() {
 // defaultPort is the port that librdkafka adds to an address without one.
 const defaultPort = ":9092"
 
-// brokers returns the addresses in e without prefixes such as SSL://, which Kafka's clients ignore. Like librdkafka, it
-// adds a missing port, unless the file is for Java.
+// brokers returns the bootstrap addresses in e as a comma-separated list. It removes prefixes such as SSL://, which
+// Kafka's clients ignore. Like librdkafka, it adds a missing port, unless the file is for the Java client.
 func (t *translator) brokers(e entry) string {
 	var addresses []string
 	java := t.hasJavaKey()

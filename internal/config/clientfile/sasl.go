@@ -71,8 +71,9 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the name first, plus the name second if both entries have the same value. It never falls back to
-// second, because a file for both Java and librdkafka must not mix one client's user name with the other's password.
+// orSame returns the entry names to pass to find. The result always has first, and has second too if both entries have
+// the same value, so that second also counts as used. second is never a fallback, because a file for both Java and
+// librdkafka must not mix one client's user name with the other's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
 		return []string{first, second}
@@ -80,9 +81,9 @@ func (t *translator) orSame(first, second string) []string {
 	return []string{first}
 }
 
-// jaas adds the options of the login module to the entries, and reports whether the file has sasl.jaas.config. The
-// module's class must end in one of classes. A prefix is allowed, because some programs shade the Kafka client into
-// their own package.
+// jaas parses sasl.jaas.config, adds the options of its login module to t.entries, and reports whether the file has that
+// config. The argument classes lists the accepted login modules. A class may have an extra prefix, because some programs
+// shade the Kafka client into their own package.
 func (t *translator) jaas(classes ...string) bool {
 	e, ok := t.find(jaasConfig)
 	if !ok {
@@ -114,8 +115,9 @@ func (t *translator) addOptions(found *login, line int) {
 	}
 }
 
-// refuseClasses records a mistake for each named config that sets a custom Java class, because coordsvc can't run it. A
-// class that ends in one of the allowed names is fine, because coordsvc does the same as that class.
+// refuseClasses records a mistake if one of the configs in names is set to a custom Java class, because coordsvc can't
+// run Java code. The argument allowed lists the classes whose behavior coordsvc implements itself. They may have an extra
+// package prefix.
 func (t *translator) refuseClasses(allowed []string, names ...string) {
 	for _, name := range names {
 		if e, ok := t.find(name); ok && !hasAnySuffix(e.value, allowed) {

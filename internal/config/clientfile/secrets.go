@@ -8,10 +8,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// This file keeps secrets out of messages and out of other settings. If a line break or a quote is missing, a value
-// swallows the next config, which may be a secret.
+// This file keeps secrets out of messages and out of other settings. The risk is a missing line break or quote: the next
+// config, which may be a secret, then becomes part of the previous value.
 
-// secretName matches the names of configs and options whose values are never printed: secrets and PEM text.
+// secretName matches the names of configs and options whose values are meant to hold a secret or PEM text.
 var secretName = regexp.MustCompile(`(?i)(password|passphrase|secret|secretaccesskey|token|assertion|jaas\.config|keystore\.key|\.pem|\.certificates|\.chain)$`)
 
 var (
@@ -19,7 +19,8 @@ var (
 	secretOption  = regexp.MustCompile(`(password|clientSecret|SecretAccessKey|SessionToken)\s*=`)
 )
 
-// runsIntoSecret reports whether the value of a non-secret entry has swallowed a config or an option that is a secret.
+// runsIntoSecret reports whether an entry that should hold no secret has text such as "password=" in its value. That
+// happens if a line break or a quote is missing.
 func runsIntoSecret(e entry) bool {
 	beforeQuery, _, _ := strings.Cut(e.value, "?") // a URL may have such names in its query
 	return (secretSetting.MatchString(e.value) || secretOption.MatchString(beforeQuery)) && !secretName.MatchString(e.key)
@@ -29,8 +30,8 @@ const runsIntoSecretReason = "the value runs into another setting that has a sec
 
 var word = regexp.MustCompile(`^[\w-]{1,20}$`)
 
-// shown returns an invalid value for use in a message, if the value is a single word or a class name. Anything else may
-// be a secret, so shown returns the words "in the file" instead.
+// shown returns a rejected value for use in a message such as "the class X is not supported". Only a single word or a
+// class name is safe to show. Anything else may be a secret, so shown returns the words "in the file" instead.
 func shown(value string) string {
 	if (word.MatchString(value) || className.MatchString(value)) && !redact.IsRandom(value) {
 		return value
@@ -38,8 +39,8 @@ func shown(value string) string {
 	return "in the file"
 }
 
-// quoted is like shown, but for the subject of a sentence: it returns the value in quotes, or else the words "the
-// value".
+// quoted returns a rejected value in quotes, to begin a message such as `"X" is not supported`. If the value may be a
+// secret, it returns the words "the value" instead.
 func quoted(value string) string {
 	if shown(value) != value {
 		return "the value"
@@ -66,8 +67,8 @@ func shownVariable(name string) string {
 
 var (
 	plainName = regexp.MustCompile(`^[\w.-]{1,80}$`)
-	// startOfSecret matches the name of a secret config. If the "=" after the name is missing, the second group captures
-	// the secret.
+	// startOfSecret matches a config name that contains a word such as "password". The first group ends with that word.
+	// The second group is any text directly after it, which is the secret itself if the user forgot the "=".
 	startOfSecret = regexp.MustCompile(`^(.*(?:password|passphrase|[sS]ecret(?:AccessKey)?|[tT]oken|assertion))([^.].*)?$`)
 	knownOption   = regexp.MustCompile(`^(aws[A-Z]|oauth\.|ssl\.|sasl\.|client(Id|Secret)$|username$|password$|scope$|(try|use)FirstPass$|(store|clear)Pass$)`)
 )

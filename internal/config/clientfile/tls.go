@@ -37,8 +37,8 @@ func (t *translator) tls(protocol entry) {
 	t.file.KeyPassword = password("ssl.key.password")
 }
 
-// caLocation translates the path of the CA certificates. It skips librdkafka's special value "probe", which means the
-// system's CAs.
+// caLocation is like setLocation, but for the CA certificates. It ignores librdkafka's special value "probe", which means
+// the system's CAs.
 func (t *translator) caLocation(path string, names ...string) {
 	if e, ok := t.find(names...); ok && e.value != "probe" {
 		t.set(path, absolute(e.value), e)
@@ -95,7 +95,7 @@ func (t *translator) version() {
 	}
 }
 
-// revocations translates the file with revoked certificates.
+// revocations translates ssl.crl.location, the file with certificate revocation lists.
 func (t *translator) revocations() {
 	e, ok := t.find("ssl.crl.location")
 	if !ok {

@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// This file warns about every TLS or login config that the translation didn't use. It goes by prefixes rather than by a
-// list of names, so it also catches configs that future Kafka clients add.
+// This file warns about TLS and login configs that coordsvc ignores, unless they are known to be harmless. It recognizes
+// them by prefix rather than by a list of names, so it also catches configs that future Kafka clients add.
 
 // These are the prefixes of the configs for TLS, for any SASL login, for OAUTHBEARER, and for Kerberos.
 var (
@@ -38,8 +38,8 @@ var harmless = regexp.MustCompile(`^(` + strings.Join([]string{
 
 var storeTypes = []string{"jks", "pkcs12", "pem"}
 
-// equivalentValues lists the values with which a config only asks for what coordsvc does anyway, so that it needs no
-// warning. The values are in lower case, and class names have no package.
+// equivalentValues maps a config to the values that match what coordsvc does anyway. Ignoring a config with such a value
+// changes nothing, so it gets no warning. The values are in lower case, and class names have no package.
 var equivalentValues = map[string][]string{
 	"ssl.truststore.type":                           storeTypes,
 	"ssl.keystore.type":                             storeTypes,
@@ -72,7 +72,7 @@ const unsupportedReason = "coordsvc does not support this setting, and connects 
 
 func (t *translator) warnAboutUnused() {
 	if t.mistakes != nil {
-		return // the translation has stopped early
+		return // a mistake may have stopped the translation early, so valid configs would look unused
 	}
 	reason := unsupportedReason
 	if !t.has("security.protocol") {
@@ -83,7 +83,7 @@ func (t *translator) warnAboutUnused() {
 	t.warnAboutSlips()
 }
 
-// warnAboutEntries warns about each unused entry that matters.
+// warnAboutEntries warns about each unused entry that may affect the login or TLS. reason is the text of the warning.
 func (t *translator) warnAboutEntries(reason string) {
 	var unused []entry
 	for e := range maps.Values(t.entries) {
@@ -98,8 +98,8 @@ func (t *translator) warnAboutEntries(reason string) {
 	}
 }
 
-// maxSlipChecks is the most entries that are checked for typos, because comparing names is slow. No real client file has
-// this many.
+// maxSlipChecks is the number of entries above which the check for typos is skipped, because comparing names is slow. No
+// real client file has this many.
 const maxSlipChecks = 2000
 
 // warnAboutSlips warns about typos such as securty.protocol. warnAboutEntries misses them, because they don't begin with
