@@ -11,15 +11,15 @@ import (
 // nextAddressAfter is how long to wait for one address before dialing the next one in parallel, as in RFC 8305.
 const nextAddressAfter = 250 * time.Millisecond
 
-// A Dialer resolves a name first, and starts the timeout of the dial only afterwards.
+// A Dialer resolves a host name and then connects to it. The time spent on DNS doesn't count against the dial timeout.
 type Dialer struct {
 	// Lookup resolves names. If it is nil, Dial gets the unresolved name.
 	Lookup LookupFunc
-	// LookupTimeout limits Lookup. Zero leaves that to the resolver.
+	// LookupTimeout limits Lookup. If it is zero, only the resolver's own timeouts and a backstop of one minute apply.
 	LookupTimeout time.Duration
 	// Dial connects to one address. Nil means a [net.Dialer].
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
-	// Timeout limits the dials to all addresses of a name together. It must be set.
+	// Timeout is the total time for connecting, however many addresses the name has. It must be set.
 	Timeout time.Duration
 }
 

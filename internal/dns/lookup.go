@@ -34,8 +34,8 @@ func (e *Error) Error() string {
 		return "DNS has not resolved " + e.Name + " yet"
 	}
 
-	// Leave out the resolver's own text. It can name a new source port each time, so the log wouldn't recognize repeated
-	// warnings.
+	// Leave out the text of e.Err. It can contain a different source port each time, so the logger couldn't recognize and
+	// suppress repeated warnings.
 	cause := "the name servers are unreachable or returned an error"
 	if failed, ok := errors.AsType[net.Error](e.Err); ok && failed.Timeout() {
 		cause = "no name server responded in time"
@@ -50,8 +50,8 @@ func (e *Error) Unwrap() error { return e.Err }
 // Failed reports whether err's chain has an [Error].
 func Failed(err error) bool { return errors.As(err, new(*Error)) }
 
-// Query calls ask, which is a resolver method, and reports the wait to the [Watch] in ctx. If the name doesn't exist, it
-// returns a [net.DNSError]. Any other failure is an [Error].
+// Query resolves name by calling ask, which is a resolver method such as LookupHost. It records the wait in the [Watch]
+// of ctx. If the name doesn't exist, the error is a [net.DNSError]. Any other failure is an [Error].
 func Query[T any](ctx context.Context, name string, ask func(context.Context, string) (T, error)) (T, error) {
 	watch := watchOf(ctx)
 	watch.add(1, name)
@@ -74,9 +74,9 @@ func Query[T any](ctx context.Context, name string, ask func(context.Context, st
 	return found, &Error{Name: name, Err: err}
 }
 
-// isUnknownToSystemd reports whether a name without a dot got SERVFAIL, which is how systemd-resolved says that it
-// doesn't know such a name. In Go's error, only an undocumented text distinguishes SERVFAIL from an unreachable name
-// server, so a test checks that text.
+// isUnknownToSystemd reports whether a query for a name without a dot got SERVFAIL. That is how systemd-resolved says
+// that such a name doesn't exist. Go's error tells SERVFAIL from an unreachable name server only by an undocumented
+// message, so a test checks that message.
 func isUnknownToSystemd(name string, failed *net.DNSError) bool {
 	isSingleLabel := !strings.ContainsAny(name, ".:") && !strings.Contains(failed.Name, ".") // an SRV query has a longer name
 	return isSingleLabel && failed.IsTemporary && failed.Err == "server misbehaving"

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// WithTimeout is like [context.WithTimeout], but doesn't count the time in which the context's work waits for DNS. A
-// deadline of the parent still applies, and is the only one that the method Deadline reports.
+// WithTimeout is like [context.WithTimeout], but its clock stops while a DNS query that uses the returned context is
+// running. The parent's deadline still applies. The context's Deadline method reports only that deadline, not the
+// timeout.
 func WithTimeout(parent context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	watch := new(Watch)
 	ctx := &timeoutContext{Context: watch.Attach(parent), done: make(chan struct{})}

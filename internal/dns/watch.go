@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// A Watch records how long an operation waits for DNS. Queries find it in their context (see Attach). The zero value is
-// ready to use, and is safe for concurrent use.
+// A Watch records how long an operation waits for DNS. Attach puts it into a context, and [Query] then reports to it. The
+// zero value is ready to use, and is safe for concurrent use.
 type Watch struct {
 	onChange func(waiting bool) // may be nil; called with mu held
 
-	mu        sync.Mutex // lock it before a follower's mu
+	mu        sync.Mutex // lock it before the mu of any Watch in followers
 	names     []string   // the names that are being resolved, oldest first
 	since     time.Time  // when the current wait began
 	total     time.Duration
@@ -34,8 +34,9 @@ func watchOf(ctx context.Context) *Watch {
 	return new(Watch)
 }
 
-// ShareWith reports the queries of w to the Watch in ctx too, until stop is called. Use it while a caller waits for
-// work that several callers share. The context must not derive from w.
+// ShareWith makes the DNS queries that w records count for the Watch in ctx too, until stop is called. For example, if
+// several callers wait for one token fetch, each calls ShareWith on the fetch's Watch, so that its own timeout pauses
+// during the fetch's queries. The Watch in ctx must not be w itself.
 func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	follower := watchOf(ctx)
 
@@ -58,7 +59,8 @@ func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	})
 }
 
-// Pending returns the name in the oldest running query, and when the wait began. The name is "" if no query is running.
+// Pending returns the host name of the oldest running query, and since when queries have been running without a break.
+// The name is "" if no query is running.
 func (w *Watch) Pending() (name string, since time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -70,7 +72,7 @@ func (w *Watch) Pending() (name string, since time.Time) {
 	return w.names[0], w.since
 }
 
-// Total returns how long at least one query has been running.
+// Total returns the total time spent waiting for DNS so far. Time in which several queries overlap counts once.
 func (w *Watch) Total() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
