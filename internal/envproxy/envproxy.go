@@ -26,8 +26,8 @@ type proxy struct {
 	target   *url.URL
 }
 
-// choose returns the proxy for target, or nil if there is none. It prefers upper-case variables such as HTTPS_PROXY
-// itself, because Go versions disagree on whether upper or lower case wins.
+// choose returns the proxy for target, or nil if there is none. If both HTTPS_PROXY and https_proxy are set, the
+// upper-case variable wins. choose implements this rule itself, because Go versions disagree on it.
 func choose(target *url.URL) *proxy {
 	variable := strings.ToUpper(target.Scheme) + "_PROXY"
 	if os.Getenv(variable) == "" {
@@ -52,8 +52,8 @@ func chooseFor(target string) *proxy {
 	return choose(u)
 }
 
-// hasLoginInAddress reports whether part of the proxy's credentials was parsed as its address. That happens if they
-// contain an unescaped character such as "/" or "#".
+// hasLoginInAddress reports whether the proxy's URL was misparsed, so that part of the user name or password ended up in
+// its host or path. That happens if they contain an unescaped character such as "/" or "#".
 func (p *proxy) hasLoginInAddress() bool {
 	return strings.Contains(p.url.Opaque+p.url.Path+p.url.RawQuery+p.url.Fragment, "@")
 }
@@ -101,8 +101,9 @@ func Route(target string) string {
 	return ""
 }
 
-// Exposure checks whether others can read requests to target, because they go over plain HTTP to another machine or
-// through a proxy. If so, it returns the host followed by its [Route], for a warning. Otherwise it returns "".
+// Exposure checks whether others can read requests to the URL target. They can if it uses plain HTTP, and the requests go
+// to another machine or through a proxy. In that case Exposure returns the host followed by its [Route], for use in a
+// warning. Otherwise it returns "".
 func Exposure(target string) string {
 	u, err := url.Parse(target)
 	if err != nil || u.Scheme != "http" {
@@ -119,7 +120,7 @@ func Exposure(target string) string {
 // An Error means that a request failed at the proxy. It wraps no error, so that callers don't mistake a problem with the
 // proxy's certificate for a problem with the server's.
 type Error struct {
-	// Lasting means that a retry fails too, until a setting changes.
+	// Lasting is true if retrying won't help until somebody changes a setting.
 	Lasting bool
 
 	text string
@@ -168,8 +169,9 @@ func Fault(err error) *Error {
 	return p.fault(untrusted, "cannot be used (%s); check the proxy, or correct %s", connect.Err, p.variable)
 }
 
-// Doubt returns advice if a response with this status code may have come from the proxy instead of the server, and
-// otherwise "". That is possible only for http:// targets, because a proxy can't alter a TLS connection.
+// Doubt returns advice for an error message about an unexpected HTTP status from the URL target, if the proxy may have
+// sent that status instead of the server. Otherwise it returns "". Only http:// targets get advice, because a proxy can't
+// alter a TLS connection.
 func Doubt(target string, code int) string {
 	p := chooseFor(target)
 	switch {
