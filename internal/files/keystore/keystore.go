@@ -22,8 +22,8 @@ type Store struct {
 
 const magicJKS, magicJCEKS = "\xfe\xed\xfe\xed", "\xce\xce\xce\xce"
 
-// Is reports whether the content of a file is a store. A single certificate or key in binary
-// form is not a store.
+// Is reports whether the content of a file is a Java keystore or truststore. A single certificate or key in binary form
+// is not.
 func Is(content []byte) bool {
 	if bytes.HasPrefix(content, []byte(magicJKS)) || bytes.HasPrefix(content, []byte(magicJCEKS)) {
 		return true
@@ -58,7 +58,7 @@ func (s Store) Trusted() ([]byte, error) {
 }
 
 // KeyPairs returns each private key with its certificates, in PEM format. It skips keys that the password doesn't
-// decrypt, and fails only if no key is left.
+// decrypt, but returns an error if no key is left.
 func (s Store) KeyPairs() ([][]byte, error) {
 	if isPKCS12(s.Content) {
 		return s.keyPairsPKCS12()
@@ -109,7 +109,7 @@ func (s Store) loadJKS() (*keystore.KeyStore, error) {
 	}
 }
 
-// latin1 returns the bytes of a password as package keystore expects them.
+// latin1 encodes a password with one byte per character, as the keystore-go library expects.
 func latin1(password string) []byte {
 	encoded := make([]byte, 0, len(password))
 	for _, r := range password {

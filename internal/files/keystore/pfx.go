@@ -32,8 +32,8 @@ type macData struct {
 	Rounds int `asn1:"optional,default:1"`
 }
 
-// A plainSafe is a list of bags (PKCS #12's word for entries) that is not encrypted as a whole. Each key in it is
-// encrypted separately.
+// A plainSafe is a list of entries in a PKCS #12 store that is not encrypted as a whole. Its keys are encrypted one by
+// one instead. PKCS #12 calls such a list a safe, and an entry a bag.
 type plainSafe struct {
 	Type asn1.ObjectIdentifier
 	Bags []byte `asn1:"explicit,tag:0"`
@@ -61,8 +61,9 @@ func checkRounds(content []byte) error {
 	return nil
 }
 
-// splitByKey returns a copy of the store for each key, without the other keys. The caller must
-// have verified the password, because the copies get a new MAC.
+// splitByKey splits a PKCS #12 store with several keys into stores with one key each, because package pkcs12 can read
+// only those. Each store keeps all certificates. The caller must have verified the password, because the new stores get a
+// new MAC.
 func splitByKey(content []byte, password string) ([][]byte, error) {
 	var store pfx
 	var safes []asn1.RawValue
@@ -130,7 +131,7 @@ func (p *pfx) sign(password string) error {
 	return nil
 }
 
-// marshal encodes one of the types of this file, which cannot fail.
+// marshal encodes a value as ASN.1. It ignores the error, because encoding the types in this file can't fail.
 func marshal(value any) []byte {
 	der, _ := asn1.Marshal(value)
 	return der

@@ -90,8 +90,9 @@ func (s Store) decodeKeys() (keys []any, certificates []*x509.Certificate, err e
 // already verified the password.
 const severalKeys = "pkcs12: expected exactly one key bag"
 
-// chainOf returns the certificate of a key, followed by its issuers. It leaves out the certificates of other keys,
-// because the TLS client chooses among its keys by the issuers in their chains.
+// chainOf returns the certificate of a key, followed by its issuers. It leaves out the store's other certificates,
+// because the TLS client picks the key whose chain has an issuer that the server accepts. An unrelated certificate could
+// make it pick the wrong key.
 func chainOf(key any, certificates []*x509.Certificate) []*x509.Certificate {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
@@ -118,7 +119,8 @@ func encodeAll(certificates []*x509.Certificate) []byte {
 	return found
 }
 
-// isPKCS12 reports whether content begins with version 3 of the format, the only one in use.
+// isPKCS12 reports whether content looks like a PKCS #12 store: an ASN.1 sequence that begins with the version number 3,
+// the only version in use.
 func isPKCS12(content []byte) bool {
 	var store struct {
 		Version int
