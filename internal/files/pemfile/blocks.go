@@ -31,8 +31,8 @@ func (b block) errorPrefix() string {
 
 var (
 	// boundary matches BEGIN and END lines, even if they are indented, have lost a dash or share a line with other text.
-	// It also matches headings that people write in the same style. The words of a label are limited to 16 characters,
-	// because errors show the label, and a longer word may be key data.
+	// It also matches headings that people write in the same style. Each word of the label after BEGIN or END may have at
+	// most 16 characters, because errors show the label, and a longer word may be part of a private key.
 	boundary = regexp.MustCompile(`(?i)[-–—]+ *(BEGIN|END) +([A-Z0-9]{1,16}\b(?: +[A-Z0-9]{1,16}\b){0,7}) *[-–—]{0,5}`)
 	// data matches the first line of a block's base64 data.
 	data    = regexp.MustCompile(`(?m)^\s*[A-Za-z0-9+/]{32}`)
@@ -42,8 +42,8 @@ var (
 	normalizer = strings.NewReplacer("\x00", "", "\ufeff", "", "\u200b", "", "\u00a0", " ", "\r\n", "\n", "\r", "\n", `\r`, "", `\n`, "\n")
 )
 
-// parse returns the blocks of a file in order. It skips a BEGIN or END line that encloses no data, because such a line
-// is only a heading.
+// parse returns the blocks of a PEM or DER file in order. It ignores an unmatched BEGIN or END line without base64 data
+// next to it, because people write headings in that style.
 func parse(content []byte) ([]block, error) {
 	if isDER(content) {
 		return parseDER(content)

@@ -13,8 +13,8 @@ import (
 
 const labelCRL = "X509 CRL"
 
-// CRLs is a set of certificate revocation lists. It uses the deprecated CRL functions of package x509, because their
-// replacements reject version 1 lists, which OpenSSL writes by default.
+// CRLs is a set of certificate revocation lists. The code uses the deprecated CRL functions of package x509, because the
+// newer functions reject version 1 lists, which OpenSSL writes by default.
 type CRLs []crl
 
 type crl struct {
@@ -75,8 +75,8 @@ func (c CRLs) Check(chain []*x509.Certificate, now time.Time) error {
 	return nil
 }
 
-// status reports whether the certificate is revoked. unknown is nil if a complete, unexpired list covers the
-// certificate, and otherwise says why none does.
+// status reports whether the certificate is revoked. The result unknown is nil if a complete, unexpired list covers the
+// certificate. Otherwise it explains why the lists can't prove that the certificate is valid.
 func (c CRLs) status(certificate, issuer *x509.Certificate, now time.Time) (revoked bool, unknown error) {
 	lists := c.signedBy(issuer)
 	if len(lists) == 0 {

@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// This file decides which certificates and which revocations a list covers (RFC 5280, section 6.3.3).
+// This file decides which certificates a revocation list applies to, and whether it lists all of their revocations (RFC
+// 5280, section 6.3.3).
 
 var (
 	oidReasonCode         = asn1.ObjectIdentifier{2, 5, 29, 21}
@@ -20,7 +21,8 @@ var (
 	oidAuthorityKey       = asn1.ObjectIdentifier{2, 5, 29, 35}
 )
 
-// A scope is the extension issuingDistributionPoint of a list. The zero scope covers all certificates of the CA.
+// A scope says which certificates a revocation list applies to. It is the list's issuingDistributionPoint extension. The
+// zero scope covers all certificates of the CA.
 type scope struct {
 	Point          pointName     `asn1:"optional,tag:0"`
 	OnlyUsers      bool          `asn1:"optional,tag:1"`
@@ -30,8 +32,8 @@ type scope struct {
 	OnlyAttributes bool          `asn1:"optional,tag:5"`
 }
 
-// A distributionPoint is the part of a certificate that names a revocation list for it. We parse it ourselves, because
-// package x509 keeps only the URLs.
+// A distributionPoint is an entry in a certificate that says where its revocation list is published. We parse it
+// ourselves, because package x509 keeps only the URLs.
 type distributionPoint struct {
 	Point       pointName     `asn1:"optional,tag:0"`
 	OnlyReasons asn1.RawValue `asn1:"optional,tag:1"`
@@ -72,7 +74,8 @@ func readExtension(extensions []pkix.Extension, id asn1.ObjectIdentifier, value 
 	return i < 0 || decodes(extensions[i].Value, value)
 }
 
-// covers reports whether a certificate of the issuer belongs to the scope.
+// covers reports whether a revocation list with this scope applies to the certificate. issuer is the name of the CA that
+// issued both.
 func (s scope) covers(certificate *x509.Certificate, issuer pkix.RDNSequence) bool {
 	otherKind := s.OnlyAttributes || s.OnlyUsers && certificate.IsCA || s.OnlyCAs && !certificate.IsCA
 	if otherKind {

@@ -7,8 +7,9 @@ import (
 	"math/big"
 )
 
-// isDER reports whether content is binary (DER) rather than PEM text. DER begins with an ASN.1 sequence tag, 0x30, but
-// that is also the digit 0. So the length byte after it must be non-ASCII, or the sequence must fill the whole file.
+// isDER reports whether content is binary (DER) rather than PEM text. DER begins with the ASN.1 sequence tag 0x30, but so
+// does a text that begins with the digit 0. So isDER also requires that the second byte (the length) is not ASCII, or
+// that the sequence fills the whole file.
 func isDER(content []byte) bool {
 	if len(content) < 2 || content[0] != 0x30 {
 		return false

@@ -25,8 +25,8 @@ func formatHint(content []byte) string {
 	return ""
 }
 
-// listLabels returns the end of an error message that lists the PEM blocks found in a file, such as ", only
-// CERTIFICATE".
+// listLabels returns a suffix such as ", only CERTIFICATE" for an error about a file without the expected kind of PEM
+// block. The suffix names the kinds of blocks that the file does contain.
 func listLabels(blocks []block) string {
 	const maxShown = 5
 	var labels []string

@@ -117,8 +117,8 @@ func certificateOf(key crypto.Signer, chain []block) (*x509.Certificate, error) 
 	return nil, nil
 }
 
-// ordered returns the leaf, then each issuer after the certificate that it signed, then the
-// rest of the chain.
+// ordered returns the DER certificates in the order that TLS requires: the leaf, its issuer, that certificate's issuer,
+// and so on. Certificates that don't fit into this sequence come last.
 func ordered(leaf *x509.Certificate, chain []block) ([][]byte, error) {
 	type link struct {
 		names
