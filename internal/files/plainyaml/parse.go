@@ -16,8 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/textfile"
 )
 
-// MaxSize is far above the size of any file that a person writes. It limits the cost of a
-// wrong path (/dev/zero, a disk image) and the depth of the recursive YAML parser.
+// MaxSize is the size limit of a YAML file, in bytes. It is far above the size of any hand-written file. It limits the
+// cost of a wrong path (/dev/zero, a disk image) and the recursion depth of the YAML parser.
 const MaxSize = 64 << 10
 
 // SyntaxError says in which line the text is not valid YAML, and why.
@@ -70,8 +70,9 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 	return nil, &SyntaxError{at, "not valid YAML: " + explainLine(text, at, withoutQuotedText(syntax.GetMessage()))}
 }
 
-// explainLine returns the reason for a syntax error in line number at. If the line is indented with a tab or contains a
-// no-break space, it says so, because both look like spaces. Otherwise it returns the parser's message.
+// explainLine returns the reason to show for a syntax error. The argument at is the error's line number, and message is
+// the parser's own explanation. If the line is indented with a tab or contains a no-break space, explainLine says that
+// instead, because both look like spaces.
 func explainLine(text string, at int, message string) string {
 	lines := strings.Split(text, "\n")
 	if at < 1 || at > len(lines) {
@@ -102,8 +103,8 @@ func withoutQuotedText(message string) string {
 	return strings.TrimRight(message, ": ")
 }
 
-// Line returns the first line of a node, or 1 if the node does not know it. The line of an
-// empty document is the line of the dashes before it.
+// Line returns the number of the line on which a node begins, or 1 if that is unknown. For an empty document, it is the
+// line of the "---" before it.
 func Line(node ast.Node) int {
 	if doc, ok := node.(*ast.DocumentNode); ok && doc.Body == nil {
 		if doc.Start == nil || doc.Start.Position == nil {
@@ -117,7 +118,8 @@ func Line(node ast.Node) int {
 	return node.GetToken().Position.Line
 }
 
-// Text returns a plain value as written, before YAML interprets it: 010 stays 010.
+// Text returns a scalar value as written, without YAML's type conversions: 010 stays 010. It returns false if the node is
+// not a scalar, or is null.
 func Text(node ast.Node) (string, bool) {
 	switch n := node.(type) {
 	case *ast.StringNode:
@@ -145,8 +147,9 @@ func FirstOfLines(node ast.Node) string {
 	return ""
 }
 
-// rejoinAtColon restores a value such as kafka-1:9092 that the parser has wrongly split into a key and a value. The
-// parser does that in a list inside braces, although YAML requires a space after the colon of a key.
+// rejoinAtColon works around a bug in the parser. In a list inside braces, such as {brokers: [kafka-1:9092]}, the parser
+// splits kafka-1:9092 into a key and a value, although no space follows the colon. rejoinAtColon returns the original
+// text, or false if n is a real mapping.
 func rejoinAtColon(n *ast.MappingNode) (string, bool) {
 	if len(n.Values) != 1 {
 		return "", false
