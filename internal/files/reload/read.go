@@ -12,7 +12,7 @@ const (
 	// MaxFileSize limits the memory that is wasted if a setting names the wrong file. For comparison, a bundle of all
 	// public CAs is 200 KiB.
 	MaxFileSize = 1 << 20
-	// MaxTotalSize limits files that are read together, such as those of a directory.
+	// MaxTotalSize limits the combined size of files that are read together, such as the files in a directory.
 	MaxTotalSize = 8 << 20
 )
 

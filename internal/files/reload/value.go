@@ -29,7 +29,7 @@ func (e *Error) Error() string {
 }
 func (e *Error) Unwrap() error { return e.Err }
 
-// Value is a T made from files. All its methods can be called concurrently.
+// Value holds a T that is parsed from files, and that Check replaces when they change. It is safe for concurrent use.
 type Value[T any] struct {
 	files   []File
 	parse   func(contents [][]byte) (*T, error)
@@ -74,8 +74,8 @@ func (v *Value[T]) Status() Status {
 // Files returns the files that the value is made from.
 func (v *Value[T]) Files() []File { return v.files }
 
-// maxReadings limits how often one Check reads the files. Check reads unusable files again, because it may have read one
-// old and one new file while another program was replacing them.
+// maxReadings limits how many times one call of Check reads the files. If the files are unusable, Check reads them again
+// at once, because it may have seen one old and one new file while another program was replacing them.
 const maxReadings = 3
 
 // Check reads the files again, and replaces the value if they have changed. If nothing has changed since the last Check,
@@ -101,10 +101,10 @@ func (v *Value[T]) Check() (changed bool, err error) {
 	return true, v.status.Err
 }
 
-// replace parses contents and makes the result the current value. Its arguments are the results of readAll. The caller
-// holds mu.
+// replace parses contents and makes the result the current value. Its arguments are the results of readAll, and if err is
+// not nil, it only returns err. The caller holds mu.
 func (v *Value[T]) replace(contents [][]byte, seen digest, err error) error {
-	if err != nil || seen == v.inUse { // seen == inUse: somebody has undone a change
+	if err != nil || seen == v.inUse { // in the second case, the files are back to the version in use
 		return err
 	}
 	made, err := v.parse(contents)
@@ -116,7 +116,8 @@ func (v *Value[T]) replace(contents [][]byte, seen digest, err error) error {
 	return nil
 }
 
-// readAll returns the contents and their digest, or an error and the digest of its text.
+// readAll returns the contents of the files and a digest of them all. If a file can't be read, it returns the error and a
+// digest of the error's message, so that Check can tell whether the error is new.
 func readAll(files []File) ([][]byte, digest, error) {
 	hash := sha256.New()
 	contents := make([][]byte, 0, len(files))

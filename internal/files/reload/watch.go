@@ -17,7 +17,8 @@ type Watched interface {
 	Status() Status
 }
 
-// Watch checks the values periodically until ctx is done, and logs each change. every is the time between checks.
+// Watch reloads the values whose files have changed, and logs each change, until ctx is done. The argument every is the
+// time between checks.
 func Watch(ctx context.Context, every time.Duration, logger *slog.Logger, values ...Watched) {
 	if len(values) == 0 {
 		return
@@ -36,7 +37,7 @@ func Watch(ctx context.Context, every time.Duration, logger *slog.Logger, values
 	}
 }
 
-// Refresh checks a value once and logs a change.
+// Refresh reloads a value if its files have changed, and logs the outcome.
 func Refresh(v Watched, logger *slog.Logger) {
 	changed, err := v.Check()
 	if !changed {
