@@ -1,7 +1,7 @@
 // Package remote is the REST client with which the commands call a coordsvc service when --server is set.
 //
-// A Client has the same methods as the in-process service, and also returns its errors as gRPC statuses. If the service
-// can't be used, the error's message gives the cause in one sentence (failures.go).
+// A Client offers the RPCs that the commands use, with the same signatures as the in-process service. Its errors are gRPC
+// statuses too. If the service can't be used, the error's message gives the cause in one sentence (failures.go).
 package remote
 
 import (
@@ -68,10 +68,10 @@ func (c *Client) TokenURL() string {
 	return c.base.String()
 }
 
-// Close closes the connections.
+// Close closes the idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// maxResponseBytes limits the size of a response. It is enough for the results of explain for 10,000 long keys.
+// maxResponseBytes limits the size of a response. It is large enough for "coordsvc explain" with 10,000 long keys.
 const maxResponseBytes = 256 << 20
 
 // call sends req in the query of a GET or in the body of a POST, and fills resp.
@@ -131,8 +131,8 @@ func (c *Client) newRequest(ctx context.Context, method, path string, req proto.
 	return request, nil
 }
 
-// queryOf encodes req as URL query parameters. It leaves out unset fields, so that an older service rejects an option
-// that it doesn't know only if the user gave it.
+// queryOf encodes req as URL query parameters. It leaves out unset fields, because an older service rejects parameters
+// that it doesn't know. A newer option then causes an error only if the user actually gave it.
 func queryOf(req proto.Message) url.Values {
 	query := url.Values{}
 	for field, value := range req.ProtoReflect().Range {
@@ -161,8 +161,8 @@ func queryValue(field protoreflect.FieldDescriptor, value protoreflect.Value) st
 // lenient ignores unknown fields, so that the client can read the responses of a newer service.
 var lenient = protojson.UnmarshalOptions{DiscardUnknown: true}
 
-// decode parses a JSON response into resp. It rejects an object that has only unknown fields, because a response from
-// some other server would then pass for an empty list.
+// decode parses a JSON response into resp. It rejects an object that has only unknown fields. Otherwise, JSON from a
+// server that isn't coordsvc would look like a valid, empty response.
 func decode(body []byte, resp proto.Message) error {
 	if err := lenient.Unmarshal(body, resp); err != nil || proto.Size(resp) > 0 {
 		return err

@@ -55,9 +55,9 @@ func temporaryFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, true, format, args...)
 }
 
-// settingsFailure returns an error for a failure that suggests a wrong setting, such as the URL, so a retry won't help.
-// The error is retriable only if the service has responded before. In that case the settings are right, and a proxy is
-// probably responding while the service is down.
+// settingsFailure returns the error for a failure that is probably caused by a wrong setting, such as the URL. The error
+// is normally not retriable. It is retriable if the service has responded to this client before, because then the
+// settings are right, and a proxy is probably responding while the service is down.
 func (c *Client) settingsFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, c.answered.Load(), format, args...)
 }

@@ -36,8 +36,9 @@ func (c *Client) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) 
 	return get[coordsvcv1.ListKeysResponse](ctx, c, "/v1/keys", req)
 }
 
-// OkToStop calls the RPC of that name. An old service, whose response has no topics field, checks only the internal
-// topics. Its reasons not to stop are still valid, but its SAFE can't be trusted, so OkToStop returns an error instead.
+// OkToStop calls the RPC of that name. An old version of the service checks only Kafka's internal topics, and its
+// response has no topics field. If such a service says SAFE, OkToStop returns an error, because the answer can't be
+// trusted. Any other answer is still valid, and gets a warning.
 func (c *Client) OkToStop(ctx context.Context, req *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
 	resp, err := get[coordsvcv1.OkToStopResponse](ctx, c, "/v1/brokers:okToStop", req)
 	if err != nil || resp.GetTopics() != nil {
@@ -55,8 +56,9 @@ func (c *Client) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*
 	return get[coordsvcv1.IsWholeResponse](ctx, c, "/v1/cluster:isWhole", req)
 }
 
-// ListBrokers returns the brokers. It polls until the service has tried to connect to each of them, or until the
-// timeout. It leaves out bootstrap addresses that the service never needed, because nothing is known about them.
+// ListBrokers returns the brokers. It polls until the service has tried to connect to each of them, or until the timeout.
+// Once the service knows a broker by its id, ListBrokers leaves out the bootstrap addresses that it never tried, because
+// nothing is known about them.
 func (c *Client) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	untried := func(b *coordsvcv1.Broker) bool { return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED }
 	named := func(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
@@ -90,10 +92,11 @@ func get[T any, M message[T]](ctx context.Context, c *Client, path string, req p
 	return resp, nil
 }
 
-// settlePoll is the pause between two calls to a service that has just started.
+// settlePoll is the pause before getSettled repeats a call.
 const settlePoll = 100 * time.Millisecond
 
-// getSettled repeats a GET until settled returns true for the response, or until the client's timeout has passed.
+// getSettled repeats a GET until the function settled accepts the response, or until the client's timeout has passed. It
+// gives a service that has just started the time to connect to Kafka.
 func getSettled[T any, M message[T]](ctx context.Context, c *Client, path string, req proto.Message, settled func(M) bool) (M, error) {
 	for deadline := time.Now().Add(c.timeout); ; {
 		resp, err := get[T, M](ctx, c, path, req)

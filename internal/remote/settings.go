@@ -64,8 +64,9 @@ func newToken(settings *config.Terminal) (*token, error) {
 	return t, nil
 }
 
-// current returns the token to send. It reads the token file again, because --wait and watch can run for longer than a
-// token is valid. While the file is unusable, it returns the token that was read at the start.
+// current returns the token to send. It reads the token file again each time, because a command such as watch, or one
+// with --wait, can run for longer than a token is valid. While the file is unusable, it returns the token that was read
+// at the start.
 func (t *token) current() string {
 	if t.file != "" {
 		content, _ := readFile(t.file)
@@ -142,7 +143,7 @@ func readChoice(choice config.Choice) (reload.File, []byte, error) {
 	return file, content, nil
 }
 
-// maxFileBytes is enough for all CAs of an operating system.
+// maxFileBytes limits the size of a token, certificate or key file. It is enough for an operating system's CA bundle.
 const maxFileBytes = 4 << 20
 
 // readFile returns the content of a file of at most maxFileBytes. Its errors don't contain the path, which may be a

@@ -13,14 +13,15 @@ import (
 )
 
 const (
-	// responseSlack is the time for the network, on top of the time that the service may take.
+	// responseSlack is how much longer the client waits for a response than the service may take, to allow for the
+	// network.
 	responseSlack = 2 * time.Second
 	// transferTime is the extra time for transferring a large call and its response over a slow link.
 	transferTime = 2 * time.Minute
 	maxRedirects = 5
 )
 
-// A DialFunc opens a connection to the service or to its proxy. Nil means real sockets.
+// A DialFunc opens a connection to the service or to its proxy. If it is nil, the client dials over the real network.
 type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
 func (c *Client) newHTTPClient(secure *tls.Config, dial DialFunc) *http.Client {
@@ -37,7 +38,7 @@ func (c *Client) newHTTPClient(secure *tls.Config, dial DialFunc) *http.Client {
 		}
 	}
 
-	overtime := c.timeout / 5 // a verdict may take this much longer than its timeout
+	overtime := c.timeout / 5 // ok-to-stop and is-whole may run about this much longer than their timeout
 	transport := &http.Transport{
 		TLSClientConfig: secure, ForceAttemptHTTP2: true,
 		TLSHandshakeTimeout: stepTimeout, ResponseHeaderTimeout: c.timeout + overtime + responseSlack,
@@ -67,8 +68,9 @@ func (c *Client) checkRedirect(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// A watchedConn detects that the server is a gRPC server, whose first bytes are an HTTP/2 SETTINGS frame. Without it,
-// net/http would log these bytes or return one of several errors, depending on which side writes first.
+// A watchedConn detects that the user gave the URL of a gRPC port instead of the REST port. A gRPC server begins by
+// sending an HTTP/2 SETTINGS frame. Without this check, net/http would log these bytes or return one of several errors,
+// depending on which side writes first.
 type watchedConn struct {
 	net.Conn
 
