@@ -1,5 +1,5 @@
-// Package keytext examines and shows text from callers. It finds keys that are probably a mistake
-// and characters that a reader cannot see, and it shortens long text for messages.
+// Package keytext checks and prints keys (group ids and transactional ids) and other text from callers. It finds keys
+// that are probably a mistake and characters that a reader cannot see, and it shortens long text for messages.
 package keytext
 
 import (
@@ -15,7 +15,7 @@ import (
 type Warning struct {
 	// First is the index of the first key with this problem, and Count is the number of keys that have it.
 	First, Count int
-	// Problem completes a sentence that begins with a key, as in "has quotes". Advice says what to do about it.
+	// Problem says what is odd about the key, such as "has quotes". Advice says what to do about it.
 	Problem, Advice string
 }
 
@@ -32,12 +32,12 @@ func (w Warning) Text(key string) string {
 }
 
 const (
-	// ListAdvice is the advice for a key that looks like several.
+	// ListAdvice is the advice for a key that looks like a list of keys, or like a comment or header in such a list.
 	ListAdvice = "coordsvc treats it as one key. To look up several keys, pass them as separate arguments or on separate lines"
 	asIs       = "coordsvc looks up the keys as they are; "
 )
 
-// An oddity is a sign that a key is a mistake, with the text of its warning.
+// An oddity is one sign that a key is a mistake, such as quotes around it. It holds the test and the warning's text.
 type oddity struct {
 	is              func(key string) bool
 	problem, advice string
@@ -81,7 +81,8 @@ func warningsOf(keys []string, kinds []oddity) []Warning {
 	return slices.DeleteFunc(warnings, func(w Warning) bool { return w.Count == 0 })
 }
 
-// ListWarnings is Warnings for the lines of a list, which may have comments, or begin with a header.
+// ListWarnings is like Warnings, for keys that were read one per line. It also warns about lines that look like a
+// comment, and about a first line that looks like a table header.
 func ListWarnings(lines []string) []Warning {
 	warnings := warningsOf(lines, listOddities)
 	if len(lines) > 1 && isHeader(lines[0]) && !isRow(lines[0]) {
