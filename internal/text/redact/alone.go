@@ -10,12 +10,13 @@ import (
 	"unicode"
 )
 
-// This file detects a secret that was given by mistake as a name, a path or another value. No "password=" marks such a
-// secret, so it can be recognized only by what it looks like.
+// This file detects a secret that the user gave by mistake in place of a name, a path or another value. Such a secret has
+// no "password=" in front of it, so it can be recognized only by what it looks like.
 
 const word = `((\p{Lu}+|\p{Lu}?\p{Ll}+(\p{Lu}{1,3}\p{Ll}+)*\p{Lu}*)\d{0,4}|\d{1,4})`
 
-// words is compiled at its first use, because its Unicode classes are large and most commands never need it.
+// words matches a name that consists of ordinary words. It is compiled at its first use, because its Unicode classes are
+// large and most commands never need it.
 var words = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^` + word + `([ ._-]+` + word + `)*$`)
 })
@@ -55,9 +56,10 @@ var (
 )
 
 // Path returns a file path in a form that is safe to show, because users sometimes give a secret where a path is
-// expected. A path that exists is returned unchanged. Otherwise, Path replaces the part that doesn't exist with Mark,
-// unless the text clearly is a path: it ends in a known extension such as .pem, or it is a directory followed only by
-// plain names.
+// expected. A path that exists is returned unchanged. Otherwise, Path replaces the part that doesn't exist with Mark.
+//
+// Text that clearly is a path only goes through [Text]. That applies if it ends in a known extension such as .pem, or if
+// it begins with a directory and the rest looks like ordinary file names.
 func Path(path string) string {
 	if path == "" || exists(path) {
 		return path
@@ -84,8 +86,8 @@ func Path(path string) string {
 // PathAdvice is the text to append to an error about a path that Path has redacted.
 const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
 
-// Join is like filepath.Join, but returns name alone if the file doesn't exist and name may be a secret. With a
-// directory in front, the secret could pass for a path, and Path would show it.
+// Join is like filepath.Join, but returns name alone if the file doesn't exist and name may be a secret. With a directory
+// in front, the secret could look like a real path, and [Path] would not redact it.
 func Join(dir, name string) string {
 	if path := filepath.Join(dir, name); exists(path) || Path(name) == name {
 		return path
