@@ -32,7 +32,7 @@ func Quote(text string) string {
 	}
 }
 
-// Line returns the words as a command. If a word has a zero byte, Line returns "".
+// Line quotes the words and joins them into a command line. If a word has a zero byte, Line returns "".
 func Line(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {
