@@ -16,8 +16,9 @@ var (
 	driveWithoutSlash = regexp.MustCompile(`(^|/)[A-Za-z]:[^/\\]`)
 )
 
-// Doubt returns a warning if a value that is used verbatim looks like a mistake, and otherwise "". It must not become an
-// error, because a real password can look like anything. The warning never contains the value.
+// Doubt returns the text of a warning if a value has quotes around it or looks like an unexpanded variable, and otherwise
+// "". It is for values that coordsvc uses verbatim, such as passwords. Callers must not turn the warning into an error,
+// because a real password can look like anything. The warning never contains the value.
 func Doubt(value string) string {
 	switch {
 	case inQuotes.MatchString(value):
@@ -29,7 +30,7 @@ func Doubt(value string) string {
 	}
 }
 
-// IsPlaceholder reports whether a value looks as if another program should have replaced it.
+// IsPlaceholder reports whether a value looks like a placeholder that was never filled in, such as ${NAME} or <password>.
 func IsPlaceholder(value string) bool { return placeholder.MatchString(value) }
 
 // PathDoubt is like Doubt for the path of a file.

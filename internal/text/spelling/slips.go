@@ -29,7 +29,8 @@ func NewTyped(name string) *Typed {
 // Folded is a name in lower case, without separators and invisible characters.
 type Folded string
 
-// Fold prepares a candidate for comparisons with several typed names.
+// Fold returns name in lower case, without separators and invisible characters. To compare one candidate with many names,
+// fold it once and call [Typed.SlipsTo].
 func Fold(name string) Folded {
 	folded := make([]byte, 0, len(name))
 	for _, r := range name {
@@ -51,7 +52,7 @@ func Fold(name string) Folded {
 // don't count. The number is exact only if ok is true.
 func (t *Typed) Slips(candidate string) (slips int, ok bool) { return t.SlipsTo(Fold(candidate)) }
 
-// SlipsTo is Slips for a folded candidate.
+// SlipsTo is like Slips, for a candidate that has already gone through [Fold].
 func (t *Typed) SlipsTo(candidate Folded) (slips int, ok bool) {
 	a := t.folded
 	b := candidate
@@ -63,7 +64,8 @@ func (t *Typed) SlipsTo(candidate Folded) (slips int, ok bool) {
 	return slips, slips <= t.limit
 }
 
-// A slip is one kind of typo. Its fields say how many bytes it covers in each of the two names, so {1, 0} is a deletion.
+// A slip is one kind of typo in a comparison of two names, a and b. Its fields say how many bytes of each name the typo
+// affects. For example, {1, 0} means that one byte of a is missing from b.
 type slip struct{ a, b int }
 
 var (
@@ -71,13 +73,13 @@ var (
 	allSlips = []slip{{1, 0}, {0, 1}, {1, 1}, swap}
 )
 
-// fits reports whether the names are long enough for the slip.
+// fits reports whether a and b each have at least as many bytes as this kind of typo affects.
 func (s slip) fits(a, b Folded) bool { return s.a <= len(a) && s.b <= len(b) }
 
 func swapped(a, b Folded) bool { return a[0] == b[1] && a[1] == b[0] }
 
-// countSlips returns the number of slips between a and b, or 3 if there are more than two. The caller must have removed
-// their common prefix and suffix, so that one slip must be at the very start, and a second slip at the very end.
+// countSlips returns the number of typos between a and b, or 3 if there are more than two. The caller must have removed
+// their common prefix and suffix. The first typo is then at the very start, and a second one can only be at the very end.
 func countSlips(a, b Folded) int {
 	switch longer := max(len(a), len(b)); {
 	case longer <= 1:
@@ -94,7 +96,7 @@ func countSlips(a, b Folded) int {
 	return 3
 }
 
-// differAtEnd reports whether one slip at the end turns a into b.
+// differAtEnd reports whether a single typo at the end turns a into b.
 func differAtEnd(a, b Folded) bool {
 	for _, last := range allSlips {
 		same := len(a) - last.a

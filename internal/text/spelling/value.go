@@ -45,8 +45,8 @@ func Bool(text string) (value, ok bool) {
 	return value, ok
 }
 
-// durationUnits are the units that Duration accepts in addition to Go's, in the
-// singular.
+// durationUnits lists the units that Duration accepts if time.ParseDuration rejects the text. Each may also have a plural
+// "s".
 var durationUnits = map[string]time.Duration{
 	"ms": time.Millisecond, "msec": time.Millisecond, "milli": time.Millisecond, "millisecond": time.Millisecond,
 	"s": time.Second, "sec": time.Second, "second": time.Second,
