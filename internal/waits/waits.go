@@ -1,6 +1,6 @@
 // Package waits records what a call waits for, so that its log line, its span and its timeout error can name the longest
-// wait. Code that may block calls [Begin], which costs almost nothing unless the context has a [Record]. Lookups have no
-// Record, so they stay cheap.
+// wait. Code that may block calls [Begin], which costs almost nothing unless the context has a [Record]. Plain
+// coordinator lookups get no Record, so that they stay cheap.
 package waits
 
 import (
@@ -15,13 +15,13 @@ type Cause string
 
 // These are the causes of a wait. Each text completes the phrase "waited for".
 const (
-	Turn       Cause = "its turn"
+	Turn       Cause = "its turn" // the server limits how many calls run at once
 	SharedRead Cause = "a read shared with other calls"
 	Memory     Cause = "memory"
 	Connection Cause = "a connection"
-	Ping       Cause = "a ping"
-	Quota      Cause = "a quota"
-	Lane       Cause = "an earlier request"
+	Ping       Cause = "a ping"             // the pool checks that a connection still works
+	Quota      Cause = "a quota"            // the broker is throttling the connection
+	Lane       Cause = "an earlier request" // the pool limits concurrent requests that can block a broker's thread
 	Response   Cause = "a response"
 )
 
