@@ -26,7 +26,9 @@ type controlPlane struct {
 	ports     []func() // each function releases one reserved port
 }
 
-// build runs tools/kubernetes/build, which builds the named tools unless they exist already, and returns their directory.
+// build runs the script tools/kubernetes/build, and returns the directory with the binaries that it has built. The
+// argument name is a Kubernetes version such as "1.37", or "kwok" or "crds". The script reuses the results of earlier
+// runs.
 func build(ctx context.Context, name string) (folder string, err error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(repository, "tools", "kubernetes", "build"), name)
 	cmd.Stderr = os.Stderr
@@ -37,8 +39,9 @@ func build(ctx context.Context, name string) (folder string, err error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// startControlPlane starts Kubernetes from the binaries in the directory programs, with nodes that kwok simulates. It
-// keeps its files in dir. The caller must stop the control plane, even if startControlPlane returns an error.
+// startControlPlane starts Kubernetes, with nodes that the tool kwok simulates. The arguments programs and kwok are the
+// directories with the binaries, and dir receives keys, data and logs. The caller must stop the control plane, even if
+// startControlPlane returns an error.
 func startControlPlane(ctx context.Context, dir, programs, kwok string, nodes int) (*controlPlane, error) {
 	c := &controlPlane{programs: programs, dir: dir}
 	for _, start := range []func(context.Context) error{
@@ -210,8 +213,8 @@ current-context: test
 
 func (c *controlPlane) kubeconfig() string { return filepath.Join(c.dir, "kubeconfig") }
 
-// eventually calls try until it succeeds. It fails with try's last error after the time within, and fails early if one
-// of the control plane's programs exits.
+// eventually calls try until it succeeds. The argument within is the timeout, after which the error wraps try's last
+// error. It fails early if one of the control plane's programs exits.
 func (c *controlPlane) eventually(ctx context.Context, within time.Duration, try func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()

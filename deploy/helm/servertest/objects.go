@@ -40,7 +40,7 @@ func (o *object) ready() bool {
 	})
 }
 
-// get lists the objects of a namespace that have the labels.
+// get lists the objects of the given kinds in a namespace that match the label selector labels.
 func (c *controlPlane) get(ctx context.Context, namespace, kinds, labels string) ([]object, error) {
 	out, err := c.kubectl(ctx, "-n", namespace, "get", kinds, "-l", labels, "-o", "json")
 	if err != nil {
@@ -53,7 +53,8 @@ func (c *controlPlane) get(ctx context.Context, namespace, kinds, labels string)
 	return list.Items, nil
 }
 
-// A watch counts the ready Pods that match a label selector after every event, until it is stopped.
+// A watch follows the Pods that match a label selector. It records the fewest that were ready at once, and the most
+// that existed at once.
 type watch struct {
 	plane  *controlPlane
 	cmd    *exec.Cmd
@@ -66,7 +67,7 @@ type watch struct {
 	most   int             // the highest number of Pods that existed at once, ready or not
 }
 
-// watchPods starts a watch, and returns it once the number of ready Pods has reached all.
+// watchPods starts a watch, and waits until it has seen all Pods ready. The argument all is the expected number of Pods.
 func (c *controlPlane) watchPods(ctx context.Context, namespace, labels string, all int) (*watch, error) {
 	w := &watch{plane: c, pods: map[string]bool{}, done: make(chan struct{}), fewest: -1}
 	w.cmd = exec.CommandContext(ctx, filepath.Join(c.programs, "kubectl"), "--kubeconfig", c.kubeconfig(), "-n", namespace,
@@ -119,8 +120,8 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// seen waits until the watch has seen all Pods ready, and then no more than few of them. The wait is needed because
-// events arrive with a delay.
+// seen waits until the watch has seen the number of ready Pods drop to the argument few, or lower. Only drops after all
+// Pods were first ready count. The wait is needed because events arrive with a delay.
 func (w *watch) seen(ctx context.Context, few int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
@@ -147,7 +148,7 @@ func (w *watch) stop() (fewest, most int, err error) {
 	return w.fewest, w.most, err
 }
 
-// resources are the kinds of objects that a server can list.
+// resources names the kinds of objects that the API server can list, split into namespaced and cluster-scoped kinds.
 type resources struct{ namespaced, cluster string } // comma-separated lists
 
 func (c *controlPlane) resources(ctx context.Context) (resources, error) {
@@ -161,8 +162,8 @@ func (c *controlPlane) resources(ctx context.Context) (resources, error) {
 			return r, err
 		}
 		names := slices.DeleteFunc(strings.Fields(out.stdout), func(name string) bool {
-			// Skip events, which outlive their objects, and componentstatuses, which probes ports that no program here
-			// listens on.
+			// Skip events, because they outlive the objects that they describe. Skip componentstatuses, because listing
+			// them probes ports that no program here listens on.
 			return name == "events" || name == "events.events.k8s.io" || name == "componentstatuses"
 		})
 		*kind.list = strings.Join(names, ",")

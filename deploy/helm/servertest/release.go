@@ -40,7 +40,7 @@ func (r *release) render(ctx context.Context) (string, error) {
 // acceptStrictly validates the objects with a server-side dry run, and returns how many there are. It treats warnings
 // as errors, because Pod Security only warns about a Deployment whose Pods it would refuse.
 func (c *controlPlane) acceptStrictly(ctx context.Context, namespace, objects string) (n int, err error) {
-	// Really create the service accounts, because the server accepts a Pod only if its service account exists.
+	// Create the service accounts for real, because even a dry run rejects a Pod whose service account doesn't exist.
 	if accounts := serviceAccounts(objects); accounts != "" {
 		if _, err := c.kubectlInput(ctx, accounts, "-n", namespace, "apply", "-f", "-"); err != nil {
 			return 0, err
@@ -121,8 +121,8 @@ func (r *release) test(ctx context.Context) (int, error) {
 
 var succeeded = regexp.MustCompile(`(?m)^Phase: +Succeeded$`)
 
-// wanted returns how many Pods the release should have. With an autoscaler, that is its minReplicas, because it gets no
-// metrics here. Otherwise it is the Deployment's replicas.
+// wanted returns how many Pods the release should have, which is normally the Deployment's replicas. If the release has
+// an autoscaler, it returns minReplicas, because without a metrics server the autoscaler never scales up.
 func (r *release) wanted(ctx context.Context) (int, error) {
 	objects, err := r.get(ctx, r.namespace, "deployments,horizontalpodautoscalers", "app.kubernetes.io/instance="+r.name)
 	if err != nil {
