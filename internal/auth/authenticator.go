@@ -25,8 +25,8 @@ type Config struct {
 	// TokenFile is the path of the file of bearer tokens, or empty if there is no such file.
 	TokenFile string
 	OIDC      OIDC
-	// PolicyFile says which caller may look up which keys. If it is empty, every caller may
-	// look up every key.
+	// PolicyFile is the path of the file that says which caller may look up which keys. If the path is empty, every
+	// caller may look up every key.
 	PolicyFile string
 	// Clusters lists the names of the Kafka clusters, which the policy's rules may refer to.
 	Clusters []string
@@ -103,7 +103,7 @@ type SettingError struct {
 func (e *SettingError) Error() string { return e.Setting + ": " + e.Err.Error() }
 func (e *SettingError) Unwrap() error { return e.Err }
 
-// load parses a file, and registers it with a, so that Run reloads the file when it changes. It returns nil if path is
+// load parses a file, and adds it to a.watched, so that Run reloads the file when it changes. It returns nil if path is
 // empty.
 func load[T any](a *Authenticator, setting, path string, parse func([]byte) (*T, error)) (*reload.Value[T], error) {
 	if path == "" {
@@ -154,8 +154,9 @@ func (a *Authenticator) Run(ctx context.Context, every time.Duration, logger *sl
 	running.Wait()
 }
 
-// Errors returns the current error of each setting that Run keeps up to date, or nil for a setting that works. An error
-// means that a changed file cannot be used, or that the issuer's keys cannot be fetched.
+// Errors returns the state of the files and the issuer keys that Run keeps up to date, keyed by the name of the
+// setting. The value is nil if the setting works. Otherwise it says why a changed file cannot be used, or why the
+// issuer's keys cannot be fetched.
 func (a *Authenticator) Errors() map[string]error {
 	errs := map[string]error{}
 	for _, v := range a.watched {
@@ -271,15 +272,16 @@ func (a *Authenticator) KeyFilter(caller Caller, cluster string, keyType coordsv
 // calls find only when the filter is first used, because most calls never use the filter.
 func prefixFilter(find func() []string) func(name string) bool {
 	shortest := sync.OnceValue(func() []string { return shortestPrefixes(find()) })
-	return func(name string) bool { // must be fast, because a list of keys calls it for every key in the cluster
+	return func(name string) bool { // must be fast, because listing keys calls it for every key in the cluster
 		prefixes := shortest()
 		at, found := slices.BinarySearch(prefixes, name)
 		return found || at > 0 && strings.HasPrefix(name, prefixes[at-1])
 	}
 }
 
-// shortestPrefixes sorts the prefixes, and drops every prefix that begins with another prefix. The result allows a
-// binary search, because the only prefix that can match a name is the last one that does not sort after the name.
+// shortestPrefixes sorts the prefixes, and drops the redundant ones: "ab" is dropped if "a" is present. prefixFilter
+// can then use a binary search, because a name can match only the nearest prefix at or before its place in the sorted
+// list.
 func shortestPrefixes(prefixes []string) (kept []string) {
 	for _, prefix := range slices.Sorted(slices.Values(prefixes)) {
 		if kept == nil || !strings.HasPrefix(prefix, kept[len(kept)-1]) {

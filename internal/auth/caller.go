@@ -7,8 +7,8 @@ import (
 
 // A Caller is a client whose credentials were accepted. If no credentials are required, every client is the zero Caller.
 type Caller struct {
-	// Names lists the name from the token first, and then the names from the certificate. Each name begins with its
-	// kind: token:, jwt: or cert:.
+	// Names lists the name from the bearer token, if any, and then the names from the client certificate. Each name has
+	// a prefix that shows where it came from: "token:", "jwt:" or "cert:".
 	Names []string
 }
 
@@ -20,7 +20,7 @@ func (c Caller) String() string {
 	return c.Names[0]
 }
 
-// Kind says what a refusal means for the caller.
+// Kind classifies a RefusalError.
 type Kind int
 
 // The kinds of refusals.
@@ -64,8 +64,7 @@ func refuse(kind Kind, cause, format string, args ...any) *RefusalError {
 	return &RefusalError{Kind: kind, Cause: cause, Message: fmt.Sprintf(format, args...)}
 }
 
-// A pattern matches one name exactly. If it ends in a star, it matches every name that begins with the text before the
-// star.
+// A pattern is either an exact name, or a prefix followed by *, which matches every name with that prefix.
 type pattern string
 
 func (p pattern) matches(name string) bool {

@@ -49,7 +49,8 @@ func (a *CAs) StillTrust(chains [][]*x509.Certificate) bool {
 	return a.verify(chains)
 }
 
-// verify reports whether the client certificate has another valid chain, such as one to a CA whose certificate was renewed.
+// verify builds a new chain from the client certificate to the current CAs, and reports whether it is valid. This can
+// succeed although the chains from the handshake are outdated, for example if the CA's certificate was renewed.
 func (a *CAs) verify(chains [][]*x509.Certificate) bool {
 	if len(chains) == 0 || len(chains[0]) == 0 {
 		return false
@@ -66,8 +67,9 @@ func (a *CAs) verify(chains [][]*x509.Certificate) bool {
 	return err == nil
 }
 
-// ExpiredSubject returns the subject of the expired CA that an error message of package x509 refers to, or "". The
-// message doesn't say which certificate has expired, so ExpiredSubject finds the CA by the expiry time in the message.
+// ExpiredSubject returns the subject of the CA that an x509 "certificate has expired" message is about, or "" if no CA
+// matches. The message in text doesn't name the certificate, so ExpiredSubject looks for a CA with the expiry time in
+// the message.
 func (a *CAs) ExpiredSubject(text string) string {
 	for _, certificate := range a.byDER {
 		if strings.HasSuffix(text, " is after "+certificate.NotAfter.Format(time.RFC3339)) {

@@ -1,8 +1,7 @@
-// Package auth finds out who is calling, and whether the caller may look up the keys. It does not depend on gRPC or
-// HTTP: it takes the Credentials of a call, and returns a Caller or a RefusalError.
+// Package auth finds out who is calling coordsvc, and which coordinator keys (such as group ids) that caller may look
+// up. It does not depend on gRPC or HTTP: it takes the Credentials of a call, and returns a Caller or a RefusalError.
 //
-// Authentication has two layers. A call must pass every layer that is configured, so adding a layer never lets more
-// callers in:
+// Authentication has two layers, and a call must pass each layer that is configured:
 //
 //	certificate   The TLS handshake verifies it, and this package compares its names with the allowed
 //	              subjects (subjects.go).

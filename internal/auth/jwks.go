@@ -13,7 +13,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// publicKeys are the keys of an issuer that can verify signatures (RFC 7517).
+// publicKeys are the JSON Web Keys (RFC 7517) that verify the signatures of an issuer's tokens.
 type publicKeys []jose.JSONWebKey
 
 // minRSABits is the smallest RSA key size that NIST SP 800-131A allows.
@@ -65,11 +65,12 @@ func isStrong(key jose.JSONWebKey) bool {
 	}
 }
 
-// choose returns the only key that fits the key id and the algorithm in a token's header. Keys for different algorithms
-// may share an id. If the token has no key id, the algorithm alone must identify the key. We never try several keys,
-// because anybody could then make us verify many signatures.
+// choose returns the key that matches the key id and the algorithm in a token's header. Both are compared, because keys
+// for different algorithms may share an id. If the token has no key id, the algorithm alone must identify the key. If
+// several keys match, choose refuses the token, because trying them all would let anybody make us verify many
+// signatures.
 //
-// known is false if the token's key is not among keys, in which case the issuer may have published it since the last fetch.
+// The result known is false if the token's key seems to be missing, so that fetching the issuer's keys again may help.
 func (keys publicKeys) choose(header jose.Header) (key jose.JSONWebKey, known bool, refusal *RefusalError) {
 	var named, fitting publicKeys
 	for _, k := range keys {

@@ -22,17 +22,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
-// keySet keeps the public keys of an OIDC issuer. It fetches them in the background: at startup, every
-// keyTimes.refresh, and when a token names an unknown key. Anybody can send a token with an unknown key, so such a
-// token starts a fetch only if the last fetch ended at least keyTimes.cooldown ago. While the issuer is down, the last
-// keys stay in use.
+// keySet keeps the public keys of an OIDC issuer. It fetches them in the background: at startup, at regular intervals,
+// and when a token names an unknown key. Anybody can send such a token, so it starts a fetch only if keyTimes.cooldown
+// has passed since the last fetch. While the issuer is down, the old keys stay in use.
 type keySet struct {
 	issuer     string
 	roots      func() *x509.CertPool // nil: the CAs of the system
 	times      keyTimes
 	lookupHost dns.LookupFunc
 
-	current atomic.Pointer[publicKeys] // nil before the first fetch
+	current atomic.Pointer[publicKeys] // nil until a fetch has succeeded
 	waiting atomic.Int64               // calls that wait for a fetch
 	wake    chan struct{}              // starts a fetch early
 
@@ -53,7 +52,8 @@ type keyTimes struct {
 var defaultKeyTimes = keyTimes{refresh: 5 * time.Minute, cooldown: 10 * time.Second, retry: time.Second, timeout: 5 * time.Second}
 
 const (
-	// maxWaiting limits how many calls may wait for a fetch, because those calls are not authenticated yet.
+	// maxWaiting limits how many calls may wait for a fetch of the keys. Those calls are not authenticated yet, so
+	// without a limit anybody could pile them up.
 	maxWaiting = 64
 	// maxDocument limits a response of the issuer, in bytes.
 	maxDocument = 1 << 20
@@ -63,11 +63,12 @@ func newKeySet(issuer string, roots func() *x509.CertPool, times keyTimes) *keyS
 	return &keySet{
 		issuer: issuer, roots: roots, times: times, lookupHost: dns.LookupHost,
 		wake:    make(chan struct{}, 1),
-		pending: make(chan struct{}), // run begins with a fetch
+		pending: make(chan struct{}), // pending from the start, because the run method fetches at once
 	}
 }
 
-// find returns the key for a token with this header. If the key is unknown, it waits for one fetch.
+// find returns the key that verifies a token with this header. If the key is unknown, find asks for a fetch of the
+// issuer's keys and waits for it, unless the last fetch was too recent.
 func (s *keySet) find(ctx context.Context, header jose.Header) (jose.JSONWebKey, *RefusalError) {
 	key, known, refusal := s.lookup(header)
 	if known {
@@ -106,8 +107,8 @@ func (s *keySet) lookup(header jose.Header) (key jose.JSONWebKey, known bool, re
 	return keys.choose(header)
 }
 
-// requestFetch asks for a fetch, and returns a channel that is closed when the fetch ends. It returns nil during the
-// cooldown after a fetch, and after run has returned.
+// requestFetch asks the run goroutine to fetch the keys, and returns a channel that is closed when the fetch ends. It
+// returns nil if the last fetch ended less than times.cooldown ago, or if the goroutine has exited.
 func (s *keySet) requestFetch() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -129,7 +130,7 @@ func (s *keySet) status() error {
 	return s.err
 }
 
-// run fetches keys until ctx is done.
+// run fetches the keys at once, and then periodically and on request, until ctx is done.
 func (s *keySet) run(ctx context.Context, logger *slog.Logger) {
 	defer s.end()
 	retry := s.times.retry
@@ -185,7 +186,7 @@ func (s *keySet) releaseWaiters() {
 		s.pending = nil
 	}
 	select {
-	case <-s.wake: // drop the request for a fetch, which the fetch that just ended has served
+	case <-s.wake: // discard a queued wake-up, because the fetch that it asked for has just happened
 	default:
 	}
 }

@@ -64,9 +64,9 @@ func looksLikeJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
 // subject verifies a token, and returns its sub claim.
 //
-// It checks the claims before the signature, because an expired token should cost neither a signature check nor a fetch
-// of keys. If it has accepted the token before, it checks only the claims again, because the token may have expired
-// since.
+// The claims are checked before the signature, so that an expired token costs neither a signature check nor a fetch of
+// keys. For a token in the cache v.verified, the signature check is skipped, but the claims are checked again, because
+// the token may have expired.
 func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalError) {
 	if claims, ok := v.verified.get(token, v.keys.current.Load()); ok {
 		return claims.Subject, v.check(claims)
@@ -90,7 +90,9 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 		return "", refusal
 	}
 
-	keys := v.keys.current.Load() // read before find, so that the token isn't cached under newer keys that lack its key
+	// Load the key set before calling find. If a fetch replaces the set meanwhile, the token is then cached for the old
+	// set, and not for a new one that may lack the token's key.
+	keys := v.keys.current.Load()
 	key, refusal := v.keys.find(ctx, header)
 	if refusal != nil {
 		return "", refusal
@@ -129,7 +131,8 @@ func (v *verifier) check(claims jwt.Claims) *RefusalError {
 	return nil
 }
 
-// checkIssuer validates the issuer's URL. It requires HTTPS, because anyone who can pose as the issuer can sign tokens.
+// checkIssuer validates the issuer's URL. It requires HTTPS, except for loopback addresses, because an attacker who
+// poses as the issuer could publish their own keys and then forge tokens.
 func checkIssuer(issuer string) error {
 	u, err := url.Parse(issuer)
 	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {

@@ -14,18 +14,18 @@ import (
 )
 
 // policy says which keys each caller may look up, and which topic names it may see. It denies everything that no rule
-// allows.
+// allows. This is an example of a policy file:
 //
-//	hide-other-clusters: true          # left out: every caller sees every cluster
+//	hide-other-clusters: true          # default: every caller sees every cluster
 //	rules:
 //	  - callers: ["token:payments", "cert:spiffe://prod.example/payments/*"]
-//	    clusters: [prod-eu]              # left out: every cluster
-//	    key-types: [GROUP, TRANSACTION]  # left out: every type
-//	    prefixes: ["payments-"]          # "" is every key
-//	    topic-prefixes: ["payments-"]    # left out: no topic
+//	    clusters: [prod-eu]              # default: every cluster
+//	    key-types: [GROUP, TRANSACTION]  # default: every type
+//	    prefixes: ["payments-"]          # "" allows every key
+//	    topic-prefixes: ["payments-"]    # default: no topic
 type policy struct {
 	rules []rule
-	// hideOtherClusters lets a caller see only the clusters that its rules apply to.
+	// hideOtherClusters hides a cluster from a caller unless some rule applies to both of them.
 	hideOtherClusters bool
 }
 
@@ -83,7 +83,8 @@ func (p *policy) authorize(caller Caller, cluster string, keyType coordsvcv1.Key
 	return denied
 }
 
-// parsePolicy parses a policy file, whose rules may refer only to the given clusters. Its errors include the line number.
+// parsePolicy parses a policy file, whose rules may refer only to the given clusters. An error in a rule includes the
+// line number.
 func parsePolicy(content []byte, clusters []string) (*policy, error) {
 	tree, mistake := plainyaml.Parse(content)
 	if mistake != nil {
@@ -114,9 +115,9 @@ func mistakeAt(node ast.Node, format string, args ...any) error {
 	return fmt.Errorf("line %d: %s", plainyaml.Line(node), fmt.Sprintf(format, args...))
 }
 
-// withoutSecret returns invalid text for an error message: quoted if it looks like a name, and redacted otherwise. The
-// text may be a secret, because people write a caller's token instead of its name, or confuse the policy with the token
-// file.
+// withoutSecret formats a rejected value from the policy file for an error message. It quotes the value if it looks
+// like a name, and redacts it otherwise. The value may be a secret, because people write a caller's token instead of
+// its name, or confuse the policy file with the token file.
 func withoutSecret(text string) string {
 	if redact.IsName(strings.NewReplacer(":", "-", "/", "-", "@", "-").Replace(strings.TrimRight(text, "*-:/"))) {
 		return clip(text)
@@ -124,7 +125,8 @@ func withoutSecret(text string) string {
 	return redact.Mark
 }
 
-// mapping reads a YAML mapping, and passes the value of each key to that key's function in fields.
+// mapping reads a YAML mapping. For each entry, it calls the function that fields has for the entry's name. Unknown and
+// repeated names are errors.
 func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) error) error {
 	node = plainyaml.WithoutComment(node)
 	if node == nil {

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// warnings returns a warning for each prefix or caller with a star that looks like a wildcard but is matched literally.
-// Such stars must not become wildcards, because an existing rule would then grant more than before.
+// warnings returns a warning for each * in the policy that looks like a wildcard but is matched literally: any * in a
+// key prefix, and a * in the middle of a caller's name. Don't turn these into wildcards, because existing rules would
+// then grant more access.
 func (p *policy) warnings() []string {
 	var found []string
 	for i, r := range p.rules {

@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// subjects lists the allowed names of client certificates. A SPIFFE id is compared with the certificate's URIs, and any
-// other name with its DNS names and its common name.
+// subjects lists the allowed names of client certificates. Each entry is compared with the certificate's URIs, DNS
+// names and common name. An entry that is a SPIFFE id (spiffe://...) can match only a URI.
 type subjects []pattern
 
 func parseSubjects(entries []string) (subjects, error) {
@@ -38,8 +38,8 @@ func parseSubjects(entries []string) (subjects, error) {
 	return list, nil
 }
 
-// checkSPIFFE validates a SPIFFE id. It requires a complete trust domain, because spiffe://prod* would match other
-// trust domains too.
+// checkSPIFFE validates a SPIFFE id from the list of allowed names. It requires a slash after the trust domain, because
+// spiffe://prod* would also match other trust domains, such as spiffe://prod.evil.example.
 func checkSPIFFE(id string) error {
 	u, err := url.Parse(id)
 	switch {
@@ -68,7 +68,7 @@ func namesOf(leaf *x509.Certificate) []string {
 	for _, uri := range leaf.URIs {
 		names = append(names, uri.String())
 	}
-	// Only a URI can be a SPIFFE id, so skip other names that look like one.
+	// Skip a DNS name or common name that contains "://", so that it can't pose as a SPIFFE id.
 	for _, name := range append(slices.Clone(leaf.DNSNames), leaf.Subject.CommonName) {
 		if name = normalName(name); name != "" && !strings.Contains(name, "://") && !slices.Contains(names, name) {
 			names = append(names, name)
@@ -87,8 +87,8 @@ func spiffeIDs(leaf *x509.Certificate) []string {
 	return ids
 }
 
-// names returns the names in a connection's verified client certificate, each with the prefix cert:. It refuses the
-// call if s is not empty and allows none of the names.
+// names returns the names in a connection's verified client certificate, each with the prefix "cert:". If there is a
+// list of allowed subjects, it refuses the call unless at least one name is on that list.
 func (s subjects) names(state *tls.ConnectionState) ([]string, *RefusalError) {
 	if state == nil || len(state.VerifiedChains) == 0 || len(state.PeerCertificates) == 0 {
 		// The TLS handshake already refuses a connection without a certificate, so this is only a safeguard.

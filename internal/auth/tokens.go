@@ -19,7 +19,7 @@ import (
 // Two lines may have the same name, so that both the old and the new token work while a token is being rotated. Empty
 // lines and lines that begin with # are ignored.
 //
-// Only digests are kept, so that a memory dump does not contain tokens.
+// The struct holds only SHA-256 digests, to keep the tokens themselves out of memory dumps.
 type tokens struct {
 	digests [][sha256.Size]byte
 	names   []string // names[i] is the caller with the token digests[i], such as token:ci
@@ -29,12 +29,12 @@ const (
 	// minTokenLength is long enough that nobody can guess a random token: 16 characters of
 	// base64 have 96 bits.
 	minTokenLength = 16
-	// maxTokenLength is far more than a JWT needs. It limits the work for invalid tokens.
+	// maxTokenLength limits the work that an invalid token can cause. It is in bytes, and far more than a JWT needs.
 	maxTokenLength = 16 << 10
 	maxNameLength  = 128
 )
 
-// parseTokens reads a token file. Errors name the line, but never quote it.
+// parseTokens parses a token file. An error in a line gives the line number, but never the text, which may be a token.
 func parseTokens(content []byte) (*tokens, error) {
 	text, err := textfile.Decode(content)
 	if err != nil {
@@ -94,7 +94,7 @@ func isInvalidInName(r rune) bool {
 	return !isLetter && !isDigit && r != '.' && r != '-' && r != '_'
 }
 
-// isBearerToken reports whether text is a b64token of RFC 6750, section 2.1.
+// isBearerToken reports whether text has the syntax of a bearer token (b64token in RFC 6750, section 2.1).
 func isBearerToken(text string) bool {
 	text = strings.TrimRight(text, "=")
 	return text != "" && !strings.ContainsFunc(text, func(r rune) bool {

@@ -7,8 +7,8 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// verifiedTokens caches the JWTs whose signatures were valid, because clients send the same token for minutes, and
-// verifying it costs more than the lookup itself. Only tokens that the issuer has signed are added, so strangers cannot
+// verifiedTokens caches the JWTs whose signatures were valid. Clients send the same token for minutes, and checking a
+// signature costs more than a coordinator lookup. Only tokens that the issuer has signed are added, so strangers cannot
 // fill the cache. Each successful fetch of the issuer's keys invalidates the cache.
 type verifiedTokens struct {
 	mu     sync.Mutex
@@ -16,7 +16,7 @@ type verifiedTokens struct {
 	claims map[[sha256.Size]byte]jwt.Claims
 }
 
-// maxVerified limits the number of cached tokens, which keeps the cache to a few hundred KiB.
+// maxVerified limits the number of cached tokens, which keeps the cache to a few hundred KiB. A full cache is emptied.
 const maxVerified = 1024
 
 func (v *verifiedTokens) get(token string, keys *publicKeys) (jwt.Claims, bool) {
