@@ -19,14 +19,16 @@ const propertiesSetting = "kafka.properties-file"
 // contents holds what loadReloadable has read: the content of each file, keyed by the setting that names the file.
 type contents struct {
 	bySetting map[string][]byte
-	// client is the parsed properties file, which holds the passwords for the other files. It is nil if there is none.
+	// client is the parsed Kafka client config (kafka.properties-file), or nil if there is none. It holds the passwords
+	// of keystores and private keys.
 	client *clientfile.File
 }
 
 // loadReloadable reads the files, and builds a value from them with parse. It returns a function that reads the files
 // again and returns the current value, or the last good value if the files have become unusable.
 //
-// If an entry of files has the path of the properties file, it stands for a secret or a certificate inside that file.
+// A secret or a certificate can also be written inline in the Kafka client config (kafka.properties-file). Its entry in
+// files then has the path of that config, and parse gets only the inline value.
 func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
 	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
 	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })
@@ -83,7 +85,8 @@ func tokenIn(setting, path string) secretFile {
 	return secretFile{File: reload.File{Setting: setting, Path: path}, read: textfile.Token}
 }
 
-// secret returns a function that returns the current secret in the file. If f has no path, the function returns fixed.
+// secret returns a function that returns the current secret in the file. If no file is configured, that function always
+// returns the argument fixed.
 func (f secretFile) secret(kafka *config.Kafka, fixed string, logger *slog.Logger) (func() string, error) {
 	if f.Path == "" {
 		return func() string { return fixed }, nil

@@ -7,8 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// A grant holds the credentials for logging in at the token endpoint: as the owner of a refresh token (RFC 6749,
-// section 6), as a user (section 4.3), or as the client itself (section 4.4).
+// A grant holds the credentials for requesting an access token from the OAuth token endpoint. coordsvc logs in with a
+// refresh token (RFC 6749, section 6), with a user's password (section 4.3), or with only the client's own credentials
+// (section 4.4).
 type grant struct {
 	settings *config.KafkaOAuth
 	// Each of these functions returns the current secret, or "" if that secret is not configured.
@@ -33,7 +34,10 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 			return nil, err
 		}
 	}
-	g.sharedRefreshToken() // registers g now, so that the shared token survives if other grants' files change
+
+	// Register g in refreshTokens now. Otherwise a refresh token that g shares with other clusters would be forgotten if
+	// their files changed before g's first request.
+	g.sharedRefreshToken()
 	return g, nil
 }
 

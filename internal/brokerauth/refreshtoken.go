@@ -2,9 +2,9 @@ package brokerauth
 
 import "sync"
 
-// A refreshToken tracks a refresh token from a file, and the latest token that the endpoint has issued to replace it.
-// An endpoint may accept each refresh token only once, and revoke the grant if a token is reused (RFC 6749, sections 6
-// and 10.4).
+// A refreshToken tracks a refresh token from a file, and the latest replacement that the token endpoint has issued for
+// it. We must always send the latest one, because an endpoint may accept each refresh token only once, and revoke our
+// access if an old one is reused (RFC 6749, sections 6 and 10.4).
 type refreshToken struct {
 	endpoint, fromFile string
 
@@ -12,16 +12,17 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens holds the refresh token that each grant used last. It is global so that clusters can share a token: a
-// command sets up each of its clusters independently, and some of them twice.
+// refreshTokens holds the refresh token that each grant used last. It is global because several grants may start from
+// the same token, and must then share its replacements. That happens because a command creates a separate grant for
+// each cluster, and for some clusters two.
 var refreshTokens = struct {
 	sync.Mutex
 
 	byGrant map[*grant]*refreshToken
 }{byGrant: map[*grant]*refreshToken{}}
 
-// sharedRefreshToken returns the refreshToken for the current content of the grant's file, or nil if the grant doesn't
-// use a refresh token. Grants with the same endpoint and the same token in their files get the same refreshToken.
+// sharedRefreshToken returns the refreshToken that tracks the token now in g's refresh token file, or nil if g has no
+// such file. Grants get the same refreshToken if they have the same endpoint and their files contain the same token.
 func (g *grant) sharedRefreshToken() *refreshToken {
 	fromFile := g.refreshToken()
 	if fromFile == "" {

@@ -19,8 +19,8 @@ const (
 	crlFile  = "kafka.tls.crl-file"
 )
 
-// TLS returns a function that returns the configuration for a new connection. It returns
-// nil if TLS is off.
+// TLS returns a function that provides the current TLS configuration for a new broker connection. The function is nil
+// if TLS is off.
 func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
 	settings := &kafka.TLS
 	if !settings.Enabled {
@@ -31,7 +31,7 @@ func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
 	cert, key := reload.File{Setting: certFile, Path: settings.CertFile}, reload.File{Setting: keyFile, Path: settings.KeyFile}
 	current, err := loadReloadable(&kafka, append(caFiles(ca), cert, key, crl), logger, func(found contents) (cfg *tls.Config, err error) {
 		version := versions[settings.Version]
-		cfg = &tls.Config{ServerName: settings.ServerName, MinVersion: version, MaxVersion: version} // the default is TLS 1.2
+		cfg = &tls.Config{ServerName: settings.ServerName, MinVersion: version, MaxVersion: version} // 0 means TLS 1.2 or later
 		if ca.Path != "" {
 			if cfg.RootCAs, err = found.roots(ca, logger); err != nil {
 				return nil, err
@@ -68,9 +68,8 @@ func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
 // versions maps the values of kafka.tls.version to the constants of package tls.
 var versions = map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13}
 
-// verifyBrokers configures how cfg verifies the brokers' certificates. It adds a check of its own where package tls
-// falls short: that package doesn't check revocation lists, and can't skip the host name check without skipping the
-// chain too.
+// verifyBrokers configures how cfg verifies the brokers' certificates. It sets VerifyConnection for two things that
+// crypto/tls can't do: checking revocation lists, and verifying the certificate chain without checking the host name.
 func verifyBrokers(cfg *tls.Config, settings *config.KafkaTLS, revoked pemfile.CRLs) {
 	cfg.InsecureSkipVerify = settings.InsecureSkipVerify || settings.SkipHostNameCheck // the function TLS logs a warning about this
 	if settings.InsecureSkipVerify || !settings.SkipHostNameCheck && revoked == nil {
@@ -98,7 +97,7 @@ func verifyBrokers(cfg *tls.Config, settings *config.KafkaTLS, revoked pemfile.C
 	}
 }
 
-// verifyChain verifies certificates without a host name.
+// verifyChain verifies the certificate chain that a broker has sent, without checking the host name.
 func verifyChain(sent []*x509.Certificate, roots *x509.CertPool) ([][]*x509.Certificate, error) {
 	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
 	for _, certificate := range sent[1:] {

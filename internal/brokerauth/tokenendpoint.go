@@ -66,8 +66,8 @@ func newTokenEndpoint(kafka *config.Kafka, logger *slog.Logger) (*tokenEndpoint,
 	return e, err
 }
 
-// fetch requests an access token, which takes only one request if the authentication style is known. During the backoff
-// after an outage, it sends nothing and returns the last error. Its errors contain no secrets.
+// fetch requests an access token from the endpoint. While it is backing off after an outage of the endpoint, it sends
+// nothing and returns the last error. Its errors contain no secrets.
 func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	if err := e.backoff.Err(); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	ctx, cancel := dns.WithTimeout(ctx, timeout)
 	defer cancel()
 	form, secrets := e.grant.form(refresh.current)
-	request := clientcredentials.Config{ // also serves the other grants, because form can override grant_type
+	request := clientcredentials.Config{ // works for the other grant types too, because form overrides grant_type
 		ClientID: e.settings.ClientID, ClientSecret: e.grant.clientSecret(), EndpointParams: form,
 		TokenURL: e.settings.TokenEndpointURL, Scopes: strings.Fields(e.settings.Scope),
 	}
@@ -119,19 +119,20 @@ func (e *tokenEndpoint) client() *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialContext = dns.Dialer{Lookup: e.lookupHost, Timeout: fetchTimeout}.DialContext
 	envproxy.Use(transport)
-	transport.DisableKeepAlives = true // a token lives much longer than a connection
+	transport.DisableKeepAlives = true // an idle connection would be closed long before the next fetch
 	if e.roots != nil {
 		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: e.roots()}
 	}
 	return &http.Client{
 		Transport: transport,
-		// A redirect would send the secret to another server.
+		// Don't follow redirects, which could send the client secret to another server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
 
-// authenticate sends the token request in the authentication style that worked last. If no style is known, it tries the
-// header, which the standard requires, and then the body, which some endpoints support instead.
+// authenticate sends the token request with the client's id and secret. Endpoints expect these either in the
+// Authorization header or in the body, and e.style remembers which worked last. If that isn't known, authenticate tries
+// the header first, because the standard requires endpoints to support it.
 func (e *tokenEndpoint) authenticate(ctx context.Context, request clientcredentials.Config) (*oauth2.Token, error) {
 	send := func(style oauth2.AuthStyle) (*oauth2.Token, error) {
 		request.AuthStyle = style
@@ -175,8 +176,9 @@ const invalidClient = "invalid_client"
 // 6749, section 5.2; RFC 8707).
 var errorsAfterClientAuth = []string{"invalid_grant", "invalid_scope", "invalid_target", "unsupported_grant_type", "server_error", "temporarily_unavailable"}
 
-// mayDependOnStyle reports whether a failed request could succeed in the other authentication style. Many endpoints
-// don't send the right error code, so it reports true for every error response that has no other clear cause.
+// mayDependOnStyle reports whether a token request may have failed because the client's id and secret were in the wrong
+// place (header or body). Many endpoints don't send the right error code for that, so it reports true for every error
+// response that has no other clear cause.
 func mayDependOnStyle(err error) bool {
 	var refused *oauth2.RetrieveError
 	if !errors.As(err, &refused) || refused.Response == nil || slices.Contains(errorsAfterClientAuth, refused.ErrorCode) {

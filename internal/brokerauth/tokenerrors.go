@@ -17,8 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// explain turns the error of a token request into an error for users. It removes the request's secrets, because the
-// oauth2 library's error contains the whole response, in which the endpoint may have repeated them.
+// explain turns the error of a token request into an error for users. It redacts clientSecret and the other secrets of
+// the request, because the endpoint may echo them in its response, which the oauth2 library copies into its error.
 func (e *tokenEndpoint) explain(err error, clientSecret string, others ...string) error {
 	const maxText = 300
 	hide := e.secretReplacer(clientSecret, others)
