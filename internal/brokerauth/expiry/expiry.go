@@ -4,12 +4,12 @@ package expiry
 
 import "time"
 
-// Until returns the time that is left until t, by whichever clock leaves less. If t has no monotonic reading, only the
-// wall clock counts.
+// Until returns the time left until t. It measures by both the wall clock and the monotonic clock, and returns the
+// smaller result. If t has no monotonic reading, only the wall clock counts.
 func Until(t time.Time) time.Duration {
 	byWallClock := time.Until(t.Round(0))
 	return min(time.Until(t), byWallClock)
 }
 
-// HasPassed reports whether either clock has reached t.
+// HasPassed reports whether the wall clock or the monotonic clock has reached t.
 func HasPassed(t time.Time) bool { return Until(t) <= 0 }
