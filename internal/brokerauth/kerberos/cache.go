@@ -40,15 +40,15 @@ func cachePath(name string, c *conf) (string, error) {
 	case found[1] == "DIR":
 		primary, _ := reload.Read(filepath.Join(found[2], "primary")) // names the current cache; the default is tkt
 		return filepath.Join(found[2], cmp.Or(firstWord(string(primary)), "tkt")), nil
-	case given == "" && existing(usual) != nil: // fall back on the file that Java uses, which ignores default_ccache_name
+	case given == "" && existing(usual) != nil: // krb5.conf names a type that we can't read, so use the default file, as Java does
 		return usual, nil
 	default:
 		return "", fmt.Errorf("the ticket cache has the type %s, and coordsvc reads only files; run kinit -c FILE, and put that path into KRB5CCNAME or %s", found[1], cacheSetting)
 	}
 }
 
-// readCache returns the ticket-granting ticket in a ticket cache. It fails if the ticket has expired, or if it belongs
-// to a principal other than wanted.
+// readCache returns the ticket-granting ticket in a ticket cache. It fails if the ticket has expired, or if the cache's
+// owner doesn't match the configured principal, which is the argument wanted.
 func readCache(path string, wanted principal) (*ticket, error) {
 	fail := func(problem string) error {
 		return fmt.Errorf("the ticket cache %s %s; run kinit -c with this path, or set %s", redact.Path(path), problem, keytabSetting)

@@ -26,7 +26,7 @@ type Client struct {
 	tickets   tickets
 	backoff   outage.Backoff
 	dns       resolver
-	resolving dns.Watch // records the DNS waits of all fetches together, because they share one login
+	resolving dns.Watch // one Watch for all tickets, because each may be waiting for the same login's DNS queries
 }
 
 // New returns a Client, after reading krb5.conf and the keytab. It doesn't contact a KDC, and the ticket cache need not
@@ -124,8 +124,8 @@ func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, e
 	return &pool.KerberosLogin{Principal: t.owner.String(), Token: token, Answer: t.lastToken, Refused: func() { c.tickets.forget(id, t) }}, err
 }
 
-// noResponseError returns the error for a caller that stopped waiting for a fetch. It names the KDCs that the fetch may
-// be waiting for.
+// noResponseError returns the error for a caller whose context ended while it waited for a ticket. The error names the
+// KDCs of the client's realm and the broker's realm, because we don't know which of them is slow.
 func (c *Client) noResponseError(owner principal, host string) error {
 	conf := c.conf.Load()
 	realms := slices.Compact([]string{owner.realm, conf.realmsOf(host, owner.realm)[0]})
@@ -136,7 +136,8 @@ func (c *Client) noResponseError(owner principal, host string) error {
 	return &kdcError{code: noResponse, realm: strings.Join(realms, " or "), addrs: slices.Compact(addrs)}
 }
 
-// fetchUnlessPaused is like fetch, but during the backoff after an outage, it returns the last error without asking a KDC.
+// fetchUnlessPaused is like fetch, but backs off after a KDC outage. During that pause, it returns the last error
+// without asking a KDC.
 func (c *Client) fetchUnlessPaused(current credentials, host string) (*ticket, error) {
 	if err := c.backoff.Err(); err != nil {
 		return nil, err
@@ -173,7 +174,7 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 			case errors.Is(err, errUnknownServer), errors.Is(err, errNoTrust), hasCode(err, noKDC):
 				unknown = cmp.Or(unknown, err)
 				continue
-			case err != nil && !isOutage(err): // log in again next time, as the KDC may have changed the key of tgt
+			case err != nil && !isOutage(err): // the KDC may no longer accept tgt, so log in again next time
 				c.tickets.forget(slotID{owner: current.owner}, tgt)
 			}
 			return t, err

@@ -55,7 +55,7 @@ func existing(paths ...string) (found []string) {
 	return found
 }
 
-// firstWord returns the first word of a value, which drops any comment that follows it.
+// firstWord returns the first word of a value from krb5.conf, so that a comment after the value is ignored.
 func firstWord(value string) string {
 	if fields := strings.Fields(value); len(fields) > 0 {
 		return fields[0]
@@ -63,7 +63,7 @@ func firstWord(value string) string {
 	return ""
 }
 
-// expand replaces the parameters that MIT Kerberos allows in a path.
+// expand replaces the common placeholders that MIT Kerberos allows in a path, such as %{uid}.
 func expand(path string) string {
 	uid := strconv.Itoa(os.Getuid())
 	return strings.NewReplacer("%{uid}", uid, "%{euid}", uid, "%{USERID}", uid, "%{TEMP}", os.TempDir(), "%{username}", os.Getenv("USER")).Replace(path)

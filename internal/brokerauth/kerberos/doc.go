@@ -4,6 +4,7 @@
 //	client.go   runs the steps from reading the files to creating a token for one broker
 //	conf.go     finds the settings that coordsvc needs in krb5.conf, which profile.go parses
 //	hosts.go    lists the host names that a broker's principal may have
+//	resolver.go makes and caches DNS queries
 //	keytab.go   reads the keys of one principal from a keytab
 //	cache.go    reads the ticket that kinit has saved
 //	tickets.go  caches tickets, and fetches each ticket once for all connections

@@ -46,8 +46,8 @@ func hasCode(err error, code int32) bool {
 	return ok && e.code == code
 }
 
-// Error explains the codes that mean the same for every request. explainLogin and unknownServer explain the codes that
-// are specific to a login or to a broker's principal.
+// Error returns a message with advice for the code. Some codes need more context, so callers replace those errors with
+// the result of explainLogin or unknownServer.
 func (e *kdcError) Error() string {
 	kdc := "the KDC of " + e.realm
 	switch e.code {
@@ -108,7 +108,7 @@ func explainLogin(err error, k *keys) error {
 	}
 }
 
-// After these errors, another name or realm of the broker may still work.
+// These errors mean that one guess at the broker's principal was wrong. Another host name or realm may still work.
 var (
 	errUnknownServer = errors.New("the KDC does not know the broker's principal")
 	errNoTrust       = errors.New("there is no cross-realm trust")

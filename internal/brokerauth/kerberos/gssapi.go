@@ -11,10 +11,10 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-// This file creates the two tokens that the client sends in SASL GSSAPI (RFC 4752). The section numbers in its comments
-// refer to RFC 4121.
+// This file creates the two tokens that the client sends in SASL GSSAPI (RFC 4752).
 
-// apRequestPrefix precedes the AP-REQ in the first token. It is the OID of Kerberos 5 and the token id (section 4.1).
+// apRequestPrefix begins the first GSSAPI token, and is followed by the AP-REQ message that carries the ticket. It
+// consists of the OID of Kerberos 5 and the token id (RFC 4121, section 4.1).
 var apRequestPrefix = []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02, 0x01, 0x00}
 
 var errUnusableTicket = errors.New("coordsvc cannot use its ticket's session key; get a new ticket with an AES key")
@@ -23,7 +23,7 @@ var errUnusableTicket = errors.New("coordsvc cannot use its ticket's session key
 // refuses a token that it has seen before.
 func (t *ticket) firstToken() (token []byte, err error) {
 	err = withoutPanic(func() error {
-		const sizeOfBindings = 16 // the channel bindings, which we leave zero (section 4.1.1)
+		const sizeOfBindings = 16 // the channel bindings, which we leave zero (RFC 4121, section 4.1.1)
 		flags := make([]byte, 4+sizeOfBindings+4)
 		flags[0] = sizeOfBindings
 		flags[4+sizeOfBindings] = gssapi.ContextFlagInteg
@@ -41,8 +41,9 @@ func (t *ticket) firstToken() (token []byte, err error) {
 // layer that Kafka implements, because Kafka relies on TLS to protect the connection.
 const noSecurityLayer = 1
 
-// lastToken answers the broker's offer of security layers by choosing noSecurityLayer (section 4.2.6.2). It first
-// verifies the offer, which proves that the broker knows the ticket's session key.
+// lastToken returns the client's final GSSAPI token. The argument offer is the broker's token that lists the security
+// layers that it supports, and the reply chooses noSecurityLayer (RFC 4121, section 4.2.6.2, has the format). lastToken
+// first verifies the offer's checksum, which proves that the broker knows the ticket's session key.
 func (t *ticket) lastToken(offer []byte) (token []byte, err error) {
 	var wrapped gssapi.WrapToken
 	verified := false

@@ -13,7 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
-// givenNameAfter is how long DNS may take to expand a short host name before coordsvc tries the short name itself.
+// givenNameAfter is how long coordsvc waits for DNS to expand a broker's short host name, such as kafka1. After that,
+// it asks the KDC for a principal with the short name.
 const givenNameAfter = 2 * time.Second
 
 // namesOf returns the host names that a broker's principal may have, the most likely name first. The sequence is lazy,
@@ -42,7 +43,7 @@ func (c *conf) namesOf(host string, q *queries) iter.Seq[string] {
 
 	var sources []func() []string
 	switch mode := c.first("libdefaults", "dns_canonicalize_hostname"); {
-	case net.ParseIP(host) != nil: // Kafka's Java client does a reverse lookup regardless of this setting
+	case net.ParseIP(host) != nil: // for an IP address, Kafka's Java client does a reverse lookup in every mode
 		sources = append(sources, given, reverse)
 	case isOff(mode):
 		sources = append(sources, given)
@@ -75,9 +76,9 @@ func reverseNames(addr string, q *queries) []string {
 }
 
 // completedNames returns the fully qualified names that DNS has for host. It tries both a reverse lookup, as Java does,
-// and a forward lookup, as MIT Kerberos does. Like Java, it accepts only names that consist of host and a domain,
-// because a forged DNS response could otherwise choose any principal. If it returns an error, some names may be
-// missing.
+// and a forward lookup, as MIT Kerberos does. Like Java, it accepts only names that begin with host and a dot, because
+// a forged DNS response could otherwise make us authenticate to any principal. If it returns an error, some names may
+// be missing.
 func completedNames(ctx context.Context, host string, r resolver) (completed []string, err error) {
 	var canonical string
 	var forwardErr error

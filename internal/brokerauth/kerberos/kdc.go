@@ -22,16 +22,18 @@ import (
 const (
 	// kdcTimeout limits one request to one KDC. It begins after the name of the KDC is resolved.
 	kdcTimeout = 5 * time.Second
-	// oneAtATime is a value for ask's nextAfter, which means that the next KDC is asked only after the previous one has
-	// failed.
+	// oneAtATime can be passed to kdcList.ask as nextAfter. It makes ask try the next KDC only after the previous one
+	// has failed.
 	oneAtATime time.Duration = 0
 	// nextKDCAfter is how long one KDC may be silent before the next one gets the request too.
 	nextKDCAfter = 500 * time.Millisecond
-	// replicaAfter replaces nextKDCAfter while we wait for a primary KDC, which may be in a distant data center.
+	// replicaAfter is like nextKDCAfter, but applies when the silent KDC is a primary. It is longer because the primary
+	// may be in a distant data center.
 	replicaAfter = time.Second
-	// maxReply is the size of the largest reply in bytes. Even a ticket with many groups is far smaller.
+	// maxReply limits a KDC's reply over TCP, in bytes. Even the ticket of an account in many Active Directory groups
+	// is far smaller.
 	maxReply = 1 << 20
-	// maxDatagram is the size of the largest reply over UDP in bytes.
+	// maxDatagram limits a KDC's reply over UDP, in bytes.
 	maxDatagram = 1 << 16
 )
 
@@ -58,8 +60,9 @@ func (c *conf) kdcsOf(realm string, q *queries) *kdcList {
 	return list
 }
 
-// kdcsForLogin is like kdcsOf, but puts the primary KDCs first, because a replica may not have a new key yet. kinit
-// instead asks the primary after a replica has refused the key, but that makes a wrong key count as two failed logins.
+// kdcsForLogin is like kdcsOf, but puts the primary KDCs first, because a new key may not have reached the replica KDCs
+// yet. We don't try a replica first and then the primary, as kinit does, because a wrong key would then count as two
+// failed logins.
 func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list := c.kdcsOf(realm, q)
 	list.primaries = c.primaryKDCs(realm)
@@ -142,7 +145,8 @@ func (l *kdcList) askInTurn(request []byte, nextAfter time.Duration) ([]byte, er
 	return nil, failure
 }
 
-// nextTurn returns a channel that fires when the KDC after addr should get the request too, or nil for never.
+// nextTurn returns a channel that fires when we have waited long enough for the KDC at addr, and should also ask the
+// next KDC. It returns nil if nextAfter is oneAtATime.
 func (l *kdcList) nextTurn(addr string, nextAfter time.Duration) <-chan time.Time {
 	switch {
 	case nextAfter == oneAtATime:

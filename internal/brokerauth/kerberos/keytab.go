@@ -26,7 +26,8 @@ type principal struct{ name, realm string }
 
 func (p principal) String() string { return p.name + "@" + p.realm }
 
-// isPrintable reports whether a name is safe to show in a message. In a damaged file, a name can include bytes of a key.
+// isPrintable reports whether a principal's name or realm is safe to show in a message. If a keytab or a ticket cache
+// is corrupt, what we parse as a name can include bytes of a secret key.
 func isPrintable(name string) bool {
 	const longest = 255 // characters
 	isHidden := func(r rune) bool { return r == utf8.RuneError || !unicode.IsGraphic(r) }
@@ -159,8 +160,9 @@ var typeNames = map[int32]string{
 	etypeID.AES128_CTS_HMAC_SHA256_128: "aes128-cts-hmac-sha256-128",
 }
 
-// keyForKDC is like firstOf, but returns an error if the keytab has none of the encryption types that the KDC uses.
-// keyTypes must not be empty. The error doesn't start a refusalPause, because the KDC has not counted a failed login.
+// keyForKDC is like firstOf, but returns an error if the keytab has no key for any of keyTypes. Those are the
+// encryption types that the KDC uses, and there must be at least one. This error doesn't make coordsvc pause its logins
+// (see refusalPause), because the KDC has not counted a failed login.
 func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 	key, found := k.firstOf(keyTypes)
 	if found {
@@ -171,8 +173,9 @@ func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 		k.owner, name, keytabSetting)
 }
 
-// types returns the encryption types to offer the KDC. The keytab's types come first, because the KDC picks the first
-// type that the principal has a key for. The other AES types follow, because the KDC may use them for the session key.
+// types returns the encryption types to offer the KDC in a login. Those that the keytab has keys for come first,
+// because the KDC encrypts its reply with the first offered type that it has a key for. The other AES types follow,
+// because the KDC may use them for the session key.
 func (k *keys) types() []int32 {
 	var own, others []int32
 	for _, t := range append(slices.Clone(aesTypes), etypeID.RC4_HMAC) {

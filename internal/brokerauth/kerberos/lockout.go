@@ -8,11 +8,12 @@ import (
 	"time"
 )
 
-// This file keeps an old keytab from locking the account, which would also lock out its other users.
+// This file limits failed logins with an outdated keytab. Too many of them make the KDC lock the account, which also
+// locks out every other program that uses it.
 
-// refusalPause is how long coordsvc waits before it tries a refused key again. A typical policy locks the account after
-// five failed logins, and resets the count only after 30 minutes without a failure. If three instances of coordsvc
-// share the account, they are sure to leave 30 quiet minutes only if each instance waits for more than 90 minutes.
+// refusalPause is how long coordsvc waits before it logs in again with a key that the KDC has refused. A typical KDC
+// locks the account after five failed logins, and resets that count after 30 minutes without a failure. The pause is
+// more than three times as long, so that such a gap occurs even if three instances of coordsvc share the account.
 const refusalPause = 2 * time.Hour
 
 // A loginHistory records whether the KDCs have refused a key, and when.
@@ -26,8 +27,8 @@ type loginHistory struct {
 // key.
 var loginHistories sync.Map
 
-// loginHistoryOf returns the history of the keys at the given KDCs. Equal keys share one history, even if they come
-// from different keytabs.
+// loginHistoryOf returns the loginHistory for logins with k at the given KDCs, and creates it if necessary. Equal keys
+// share one history, even if they come from different keytabs.
 func loginHistoryOf(k *keys, kdcs []string) *loginHistory {
 	digest := sha256.New()
 	fmt.Fprintln(digest, k.owner, k.version, slices.Sorted(slices.Values(kdcs)))

@@ -38,7 +38,8 @@ func (l *kdcList) logIn(k *keys) (*ticket, error) {
 	if _, err := k.keyForKDC([]int32{reply.EncPart.EType}); err != nil {
 		return nil, err
 	}
-	// Use the key version that the KDC names, because keytabs from ktutil often have the right key under a wrong version.
+	// Relabel our keys with the key version in the KDC's reply, because keytabs made with ktutil often have the right
+	// key under a wrong version number.
 	table := k.withVersion(uint32(reply.EncPart.KVNO)).table
 	owner := krbcredentials.New(k.owner.name, k.owner.realm).WithKeytab(table)
 	if _, err := reply.DecryptEncPart(owner); err != nil {
@@ -76,10 +77,11 @@ func (l *kdcList) askWithPreauth(request *messages.ASReq, k *keys) ([]byte, erro
 		return nil, l.failure(wrongKey)
 	}
 	request.PAData = append(request.PAData, types.PAData{PADataType: patype.PA_ENC_TIMESTAMP, PADataValue: proof})
-	return send(oneAtATime) // each KDC would count a wrong key as a failed login
+	return send(oneAtATime) // not in parallel, because each KDC would count a wrong key as a failed login
 }
 
-// encryptedTimestamp proves that we have the key (RFC 4120, section 5.2.7.2).
+// encryptedTimestamp returns the current time, encrypted with key. It proves to the KDC that we have the key
+// (pre-authentication, RFC 4120, section 5.2.7.2).
 func (k *keys) encryptedTimestamp(key types.EncryptionKey) ([]byte, error) {
 	now, err := types.GetPAEncTSEncAsnMarshalled()
 	if err != nil {
@@ -92,7 +94,8 @@ func (k *keys) encryptedTimestamp(key types.EncryptionKey) ([]byte, error) {
 	return encrypted.Marshal()
 }
 
-// acceptedTypes returns the encryption types that a KDC lists in its pre-authentication hints, or offered if it lists none.
+// acceptedTypes returns the encryption types that a KDC lists when it demands pre-authentication. The argument hints is
+// the data of that error. If the KDC lists no types, the result is the argument offered.
 func acceptedTypes(hints []byte, offered []int32) (accepted []int32) {
 	var all types.PADataSequence
 	_ = all.Unmarshal(hints) // the hints are optional

@@ -26,7 +26,8 @@ type profile struct {
 	files, bytes int
 }
 
-// These limits bound the work for a broken or hostile file. maxFiles also stops includes that multiply at each level.
+// These limits bound the work for a broken or hostile krb5.conf. maxFiles counts all files that are read, because
+// nested includes could otherwise make their number grow exponentially.
 const (
 	maxFiles = 200
 	maxDepth = 8   // levels of nested braces
@@ -89,7 +90,8 @@ type position struct {
 
 var directive = regexp.MustCompile(`^(include|includedir|module)\s+([^=\s].*)$`)
 
-// readLine parses one line. Its errors never quote the line, because the path may lead to a file with secrets by mistake.
+// readLine parses one line. Its errors never quote the line, because the user may have named a file with secrets
+// instead of a krb5.conf.
 func (p *profile) readLine(at *position, line, dir string) error {
 	if found := directive.FindStringSubmatch(line); found != nil {
 		return p.include(found[1], found[2], dir)

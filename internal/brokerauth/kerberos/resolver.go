@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
-// A resolver has the methods of [net.Resolver] that find KDCs and complete the name of a broker.
+// A resolver has the methods of [net.Resolver] that we need to find KDCs, and to find a broker's fully qualified host name.
 type resolver interface {
 	LookupHost(ctx context.Context, host string) ([]string, error)
 	LookupAddr(ctx context.Context, addr string) ([]string, error)
@@ -23,8 +23,8 @@ func (systemResolver) LookupHost(ctx context.Context, host string) ([]string, er
 	return dns.LookupHost(ctx, host)
 }
 
-// queries makes the DNS queries for one fetch of a ticket, and caches their results. A fetch sends several requests to
-// the same KDC, so without the cache, a slow name server would delay every one of them.
+// queries makes the DNS queries that are needed to get one ticket, and caches the results for KDCs. Getting a ticket
+// can take several requests to the same KDC, so without the cache, a slow name server would delay each of them.
 type queries struct {
 	resolver resolver
 	watch    *dns.Watch
@@ -33,7 +33,8 @@ type queries struct {
 	records   answers[[]*net.SRV] // by realm
 }
 
-// context returns the context for DNS queries. It is never canceled, because a fetch can outlive the caller that began it.
+// context returns the context for DNS queries. It is never canceled, because several connections may be waiting for the
+// ticket, so the work must go on even if the one that started it gives up.
 func (q *queries) context() context.Context { return q.watch.Attach(context.Background()) }
 
 func (q *queries) addressesOf(ctx context.Context, kdc string) ([]string, error) {

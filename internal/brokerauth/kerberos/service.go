@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// trustPrefix begins the name of a realm's ticket-granting service. A ticket for krbtgt/REALM is valid at the KDCs
-	// of REALM.
+	// trustPrefix begins the server name in a ticket-granting ticket. With a ticket for krbtgt/REALM, a client can ask
+	// the KDCs of REALM for other tickets.
 	trustPrefix = "krbtgt/"
-	// maxRealms limits the referrals for one ticket, because KDCs may refer to each other.
+	// maxRealms limits how many realms we ask for one ticket, because KDCs may refer us to each other in a loop.
 	maxRealms = 10
 )
 
@@ -67,7 +67,7 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 	settings := krbconfig.New()
 	settings.LibDefaults.DefaultTGSEnctypeIDs = aesTypes
 	name := types.NewPrincipalName(nametype.KRB_NT_SRV_INST, server)
-	if !strings.HasPrefix(server, trustPrefix) { // a KDC sends a referral only if the request sets both of these
+	if !strings.HasPrefix(server, trustPrefix) { // the KDC refers us to another realm only if both options below are set
 		settings.LibDefaults.Canonicalize = true
 		name.NameType = nametype.KRB_NT_SRV_HST
 	}
@@ -98,9 +98,9 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 	return newTicket(tgt.owner, &reply.KDCRepFields, asked), nil
 }
 
-// sign adds an authenticator to a ticket request, and encodes the request. We build the authenticator ourselves,
-// because gokrb5 puts the realm that issued the ticket in it instead of the client's realm. That fails once referrals
-// reach a third realm.
+// sign encodes a request for a new ticket, and adds an authenticator, which proves that we own the ticket-granting
+// ticket t. We build the authenticator ourselves, because gokrb5's has the realm that issued t instead of the client's
+// realm. The two differ, and the KDC refuses the request, once referrals reach a third realm.
 func (t *ticket) sign(request messages.TGSReq) ([]byte, error) {
 	body, err := request.ReqBody.Marshal()
 	if err != nil {

@@ -80,8 +80,9 @@ type fetch struct {
 	err    error
 }
 
-// get returns a ticket that has not expired, and calls request if it needs a new ticket. Concurrent callers share one
-// call of request, which continues after ctx has ended. While the old ticket is valid, get returns it without waiting.
+// get returns an unexpired ticket, and calls the function request if it needs a new one. Concurrent callers share that
+// call, which continues after ctx has ended. If the cached ticket is due for a refresh but still valid, get returns it
+// at once, and the refresh runs in the background.
 func (t *tickets) get(ctx context.Context, id slotID, request func() (*ticket, error)) (*ticket, error) {
 	old, f := t.begin(id, request)
 	if old != nil {
