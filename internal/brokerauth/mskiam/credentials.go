@@ -43,15 +43,16 @@ type source struct {
 	cfg    *aws.Config // nil before the first load
 }
 
-// inputs holds the things that can change the SDK's configuration at run time. If they change, config loads it again.
+// inputs holds what the SDK's configuration depends on and can change at run time: the region and the versions of the
+// AWS config files. If they change, source.config loads the configuration again.
 type inputs struct {
 	region string
 	files  [2]fileVersion
 }
 
-// config returns the SDK's configuration. The SDK caches the credentials in it for all connections, and renews them
-// before they expire. Access keys from a file never expire, so config loads the configuration again if the files have
-// changed. The first non-empty region that config is called with becomes the default region.
+// config returns the AWS SDK's configuration, which all connections share. It includes the SDK's credential cache,
+// which renews credentials that expire. Access keys from a file never expire, so config reloads the configuration when
+// the AWS config files change. The first non-empty region that is passed in becomes the SDK's default region.
 func (s *source) config(ctx context.Context, region string) (*aws.Config, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,8 +74,8 @@ func (s *source) config(ctx context.Context, region string) (*aws.Config, error)
 	return s.cfg, nil
 }
 
-// requestTimeout limits each request to AWS. The SDK has no timeout of its own, and a request that hangs would block
-// all new connections, because they share it.
+// requestTimeout limits each request to AWS, because the SDK has no timeout of its own. All new broker connections wait
+// for the same request for credentials, so one that hangs would block them all.
 const requestTimeout = 10 * time.Second
 
 func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
@@ -89,7 +90,7 @@ func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 		awsconfig.WithDefaultRegion(region),
 		awsconfig.WithSharedConfigProfile(s.settings.Profile),
 		awsconfig.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(requestTimeout).WithTransportOptions(s.useProxy)),
-		awsconfig.WithDefaultsMode(aws.DefaultsModeStandard), // the mode "auto" would send a request here
+		awsconfig.WithDefaultsMode(aws.DefaultsModeStandard), // "auto" would query the EC2 metadata service while loading
 		awsconfig.WithAPIOptions([]func(*middleware.Stack) error{s.limitRetries}),
 		awsconfig.WithLogger(logging.LoggerFunc(s.log)),
 		awsconfig.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
@@ -125,7 +126,8 @@ func (s *source) useProxy(transport *http.Transport) {
 	}
 }
 
-// route returns words for an error message that name the proxy of the last request, or "" if no proxy was used.
+// route returns a suffix for an error message, which names the proxy that the last request to AWS went through. It
+// returns "" if no proxy was used.
 func (s *source) route() string {
 	if last := s.lastURL.Load(); last != nil {
 		return envproxy.Route(last.String())
@@ -158,7 +160,8 @@ func (s *source) explainLoad(err error) error {
 	return &config.Error{Setting: setting, Reason: reason}
 }
 
-// retrieve returns credentials that are valid now.
+// retrieve gets unexpired credentials from provider. While it is backing off after an AWS outage, it returns the last
+// error instead.
 func (s *source) retrieve(ctx context.Context, provider aws.CredentialsProvider) (aws.Credentials, error) {
 	if err := s.backoff.Err(); err != nil {
 		return aws.Credentials{}, err
@@ -168,7 +171,7 @@ func (s *source) retrieve(ctx context.Context, provider aws.CredentialsProvider)
 		s.backoff.Reset()
 	}
 	switch {
-	case isOutage(err) && ctx.Err() != nil: // the SDK's request goes on, and may still succeed
+	case isOutage(err) && ctx.Err() != nil: // no backoff: only the caller gave up, and the SDK's request may still succeed
 		return aws.Credentials{}, s.explainOutage(err)
 	case isOutage(err):
 		return aws.Credentials{}, s.backoff.Fail(s.explainOutage(err), retryAfter(err))
@@ -219,7 +222,7 @@ func (s *source) explainOutage(err error) error {
 	return fmt.Errorf("%s %w: %w", endpoint, ErrOutage, err)
 }
 
-// explain prefixes an error from the SDK with its likely cause and the fix.
+// explain turns an error from the SDK into an error for users, with the likely cause and the fix if they are known.
 func explain(err error, route string) error {
 	var process *processcreds.ProviderError
 	var refused smithy.APIError
@@ -238,8 +241,8 @@ func explain(err error, route string) error {
 	}
 }
 
-// innermost returns the root cause of err. The errors that wrap it may quote the output of credential_process, which
-// contains the secret key.
+// innermost returns the root cause of err. We drop the errors that wrap it, because they may quote the output of the
+// AWS profile's credential_process command, which contains the secret key.
 func innermost(err error) error {
 	for next := errors.Unwrap(err); next != nil; next = errors.Unwrap(err) {
 		err = next
@@ -247,7 +250,7 @@ func innermost(err error) error {
 	return err
 }
 
-// log passes on the warnings of the SDK.
+// log writes the SDK's warnings to our log, and drops its other messages.
 func (s *source) log(level logging.Classification, format string, args ...any) {
 	if level == logging.Warn {
 		s.logger.Warn("AWS: " + fmt.Sprintf(format, args...))

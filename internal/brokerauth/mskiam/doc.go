@@ -3,7 +3,8 @@
 //
 //	signer.go       chooses the region, and signs a message
 //	credentials.go  gets the AWS credentials, and explains failures
-//	files.go        checks the SDK's files for changes and for their size
+//	retries.go      stops the SDK's own retries during an outage, or after a Retry-After header
+//	files.go        checks whether the AWS config files have changed or are too large
 //
 // Only this package imports the AWS SDK (docs/adr/0011-aws-sdk.md).
 package mskiam

@@ -22,8 +22,9 @@ func (e *finalError) Unwrap() error { return e.error }
 // RetryableError tells the SDK not to retry the request.
 func (*finalError) RetryableError() bool { return false }
 
-// limitRetries adds middleware that stops the SDK's own retries in two cases: if an outage is already known, and if the
-// response has a Retry-After header, which the SDK would ignore. In both cases, s.backoff decides when to try again.
+// limitRetries adds middleware that stops the SDK from retrying a failed request in two cases: if an earlier attempt
+// has already shown that AWS has an outage, or if the response has a Retry-After header, which the SDK would ignore. In
+// both cases, s.backoff decides when to try again.
 func (s *source) limitRetries(stack *middleware.Stack) error {
 	limit := func(ctx context.Context, in middleware.DeserializeInput, next middleware.DeserializeHandler) (middleware.DeserializeOutput, middleware.Metadata, error) {
 		out, metadata, err := next.HandleDeserialize(ctx, in)

@@ -61,8 +61,8 @@ func (s *Signer) Message(ctx context.Context, host string) (string, error) {
 	return sign(ctx, credentials, host, region)
 }
 
-// awsHost matches the host names of AWS, such as b-1.demo.abc123.c2.kafka.eu-west-1.amazonaws.com. A custom part of
-// the name may look like a region too, so the region is the label before AWS's suffix.
+// awsHost matches an AWS host name, such as b-1.demo.abc123.c2.kafka.eu-west-1.amazonaws.com, and captures the region.
+// It takes the region from the end of the name, because the cluster's name ("demo") could look like a region too.
 var awsHost = regexp.MustCompile(`(?i)\.([a-z]+(?:-[a-z]+)+-[0-9]+)(?:\.vpce)?\.(?:amazonaws\.(?:com|com\.cn|eu)|api\.aws|api\.amazonwebservices\.(?:com\.cn|eu))\.?$`)
 
 // regionOf returns the region in the host name of a broker, or "".
