@@ -17,8 +17,8 @@ const (
 	maxRetryAfter = 2 * time.Minute
 )
 
-// A Backoff spaces out the requests to a service during an outage, however many brokers need credentials. The zero
-// value is ready, and it is safe for concurrent use.
+// A Backoff spaces out the requests to a credential service during an outage. All connections to a cluster share one,
+// so that more brokers don't mean more requests. The zero value is ready to use, and it is safe for concurrent use.
 type Backoff struct {
 	mu    sync.Mutex
 	err   error         // why the last attempt failed; nil outside an outage
@@ -36,15 +36,16 @@ func (b *Backoff) Err() error {
 	return nil
 }
 
-// InOutage reports whether the last attempt has failed, even if its pause is over.
+// InOutage reports whether Fail has been called since the last Reset, even if the pause is over.
 func (b *Backoff) InOutage() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.err != nil
 }
 
-// Fail records a failed attempt, and starts a pause that lasts at least retryAfter (see [RetryAfter]). It returns err,
-// with a note if retryAfter has made the pause longer.
+// Fail records a failed attempt, and starts a pause. The argument retryAfter is the pause that the service has asked
+// for (see [RetryAfter]), or 0. If that is longer than the usual pause, Fail uses it, and adds a note about it to the
+// error. It returns the error.
 func (b *Backoff) Fail(err error, retryAfter time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -63,7 +64,7 @@ func (b *Backoff) Fail(err error, retryAfter time.Duration) error {
 	return err
 }
 
-// Reset ends the outage.
+// Reset forgets the failures and ends any pause, so that requests may be sent again.
 func (b *Backoff) Reset() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
