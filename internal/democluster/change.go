@@ -15,8 +15,8 @@ type State struct {
 	Lagging       map[int32][]int32
 }
 
-// Report edits the layout, which changes what the brokers report. Unlike Change, it doesn't open or close any port, so
-// that a test can simulate network failures itself.
+// Report applies the function change to the layout, so that the brokers' responses describe the new layout. Unlike
+// [Cluster.Change], it doesn't open or close any port, so that a test can simulate network failures itself.
 func (c *Cluster) Report(change func(*Layout)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -18,7 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// ClusterID is the id that the brokers report. ok-to-stop and is-whole recognize the demo by it.
+// ClusterID is the cluster id that the brokers report. The commands ok-to-stop and is-whole use it to notice that they
+// are talking to the demo instead of a real cluster.
 const ClusterID = "coordsvc-demo"
 
 // A Cluster is a running simulated cluster. Its Layout changes only through Change and Report.

@@ -46,7 +46,8 @@ func (c *Cluster) isInDamagedPartition(key string) bool {
 	return slices.Contains(c.layout.Damaged, c.layout.partitionOf(key))
 }
 
-// refusal returns NOT_COORDINATOR if the broker can't serve the key, and no error if it can.
+// refusal returns the error code with which broker node answers a request about the key. That is NOT_COORDINATOR if the
+// broker can't serve the key, and NONE otherwise.
 func (c *Cluster) refusal(node int32, t kafkawire.KeyType, key string) kafkawire.ErrorCode {
 	if c.layout.Unused || c.leader(t, key) != node || c.isInDamagedPartition(key) {
 		return kafkawire.ErrNotCoordinator
@@ -100,8 +101,8 @@ func assignment(group kafkawire.ListedGroup, members int) *kafkawire.GroupAssign
 	return &kafkawire.GroupAssignment{Epoch: 1, Members: slices.Repeat([]kafkawire.MemberAssignment{member}, members), Topics: []kafkawire.GroupTopic{{Name: demoTopic}}}
 }
 
-// fetchOffsets responds as if each group had committed offset 0 for partition 0 of demoTopic, and nothing for other
-// partitions.
+// fetchOffsets responds as if the group had committed offset 0 for partition 0 of each requested topic, and nothing for
+// other partitions. A request for all topics gets only demoTopic.
 func (c *Cluster) fetchOffsets(node int32, req *kafkawire.OffsetFetchRequest) kafkawire.Response {
 	resp := &kafkawire.OffsetFetchResponse{GroupID: req.GroupID, ErrorCode: c.refusal(node, kafkawire.KeyTypeGroup, req.GroupID)}
 	if resp.ErrorCode != kafkawire.ErrNone {
@@ -149,7 +150,7 @@ func (c *Cluster) readShareStates(node int32, req *kafkawire.ReadShareGroupState
 	for _, partition := range req.Partitions {
 		key := kafkawire.SharePartition{GroupID: req.GroupID, TopicID: req.TopicID, Partition: partition}
 		code := c.refusal(node, kafkawire.KeyTypeShare, key.String())
-		if topic := c.topics[kafkawire.KeyTypeShare]; code == kafkawire.ErrNone && req.TopicID != topic.TopicID { // user topics have no id here
+		if topic := c.topics[kafkawire.KeyTypeShare]; code == kafkawire.ErrNone && req.TopicID != topic.TopicID { // the demo's user topics have no ids, so only this topic's id is known
 			code = kafkawire.ErrUnknownTopicOrPartition
 		}
 		resp.Partitions = append(resp.Partitions, kafkawire.ShareStateSummary{Partition: partition, ErrorCode: code})

@@ -25,12 +25,12 @@ type Layout struct {
 	// Unused means that no client has used a group or a transaction yet, so the internal topics do not exist.
 	Unused bool
 	// OldPartitions simulates internal topics that were resized while the brokers were running. It is the old partition
-	// count, which the brokers still use to map keys to partitions. Zero means the current count of 50.
+	// count, which the brokers still use to map keys to partitions. Zero means that the topics were not resized.
 	OldPartitions int32
 	// OneReplica gives each partition of the internal topics one replica.
 	OneReplica bool
-	// Damaged lists partitions, of every internal topic, that their leaders could not load. The leaders refuse the keys
-	// in these partitions, and leave them out of their lists.
+	// Damaged lists the numbers of the partitions that their leaders could not load, in all internal topics. A leader
+	// answers NOT_COORDINATOR for the keys in such a partition, and omits them from ListGroups and ListTransactions.
 	Damaged []int32
 	// Down lists the brokers and controllers that are stopped.
 	Down []int32
@@ -46,7 +46,7 @@ type Layout struct {
 	Observers []int32
 	// Listen opens the port of a broker. Default: a free port of 127.0.0.1.
 	Listen func(node int32) (net.Listener, error)
-	// Reopen opens the old address of a broker that Change starts again. Default: [net.Listen].
+	// Reopen listens at a broker's old address when [Cluster.Change] restarts that broker. Default: [net.Listen].
 	Reopen func(network, address string) (net.Listener, error)
 	// Alter is called with each response before the broker sends it, and can change or delay the response. It may be nil.
 	Alter func(node int32, resp kafkawire.Response)
@@ -73,7 +73,8 @@ const (
 
 func rackOf(node int32) string { return string('a' + (node-1)%replicaCount) }
 
-// topics returns the internal topics, indexed by key type, followed by the user topics.
+// topics returns the metadata of all topics. The three internal topics come first, so that a kafkawire.KeyType is the
+// index of its topic. The user topics follow.
 func (l *Layout) topics() []kafkawire.MetadataTopic {
 	all := []kafkawire.MetadataTopic{
 		l.topic("__consumer_offsets", l.Lagging), l.topic("__transaction_state", nil), l.topic("__share_group_state", nil),
@@ -130,7 +131,7 @@ func (l *Layout) elect(index int32, replicas, lagging []int32) kafkawire.Metadat
 	return p
 }
 
-// partitionOf returns the partition in which Kafka stores a key.
+// partitionOf returns the partition of the internal topic that stores a group id or another key, using Kafka's hash.
 func (l *Layout) partitionOf(key string) int32 {
 	var hash int32
 	for _, unit := range utf16.Encode([]rune(key)) {
@@ -153,7 +154,8 @@ func Names(n int) []string {
 	return names
 }
 
-// Large returns a healthy cluster whose topics are spread evenly over its brokers, with three replicas each.
+// Large returns the Layout of a healthy cluster of the given size. Each topic has three replicas, and the topics are
+// spread evenly over the brokers.
 func Large(brokers int32, topics int, partitionsPerTopic int32, groups int) Layout {
 	l := Layout{Brokers: brokers, Groups: Names(groups)}
 	for n := range int32(topics) {

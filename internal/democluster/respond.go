@@ -6,7 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// errUnsupported closes the connection, as Kafka does after a request that it cannot read.
+// errUnsupported makes the broker close the connection, as Kafka does after a request that it cannot read.
 var errUnsupported = errors.New("the demo cluster does not support this request")
 
 func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version, body []byte) (kafkawire.Response, error) {
@@ -70,7 +70,7 @@ func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version,
 	}
 }
 
-// decoded decodes body into req, and returns the result of respond for that request.
+// decoded decodes body into req, passes req to the function respond, and returns its response.
 func decoded[Request kafkawire.Request, Response any](body []byte, v kafkawire.Version, req Request, respond func(Request) Response) (resp Response, err error) {
 	if err := req.Decode(body, v); err != nil {
 		return resp, err

@@ -10,8 +10,8 @@ import (
 // Orders is a healthy topic on brokers 1 to 3.
 var Orders = Topic{Name: "orders", Partitions: 12, Replicas: []int32{2, 3, 1}, MinInSync: 2}
 
-// Scene returns the Layout of the scene with the given name, and panics if there is no such scene.
-// cmd/coordsvc/scenes_test.go lists the answers that coordsvc must give for the scenes.
+// Scene returns a predefined Layout by its name, such as "outage". It panics if the name is unknown.
+// cmd/coordsvc/scenes_test.go lists what coordsvc must answer for these layouts.
 func Scene(name string) Layout {
 	groups, ids := Names(2386), Names(540)
 	lagging := map[int32][]int32{43: {1, 3}, 4: {3}, 9: {3}} // billing-daily is in partition 43
@@ -135,7 +135,8 @@ func denySettings(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// denyQuorum denies all operations on the cluster resource, so that DescribeQuorum and lookups of share partitions fail.
+// denyQuorum simulates that coordsvc has no ACLs on the cluster resource, so DescribeQuorum fails, and so does
+// FindCoordinator for share partitions.
 func denyQuorum(node int32, resp kafkawire.Response) {
 	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
 		m.ClusterOperations = 0
@@ -164,8 +165,8 @@ func playRedpanda(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// playKafka27 makes the brokers offer the APIs of Kafka 2.7. That version has no controller quorum, and enforces
-// min.insync.replicas even for a partition that has fewer replicas than that.
+// playKafka27 edits the ApiVersions response, so that coordsvc takes the brokers for Kafka 2.7. That version has no
+// controller quorum. It also enforces min.insync.replicas even if that is higher than a partition's replica count.
 func playKafka27(_ int32, resp kafkawire.Response) {
 	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
 		i := slices.IndexFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyMetadata })

@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// sickScenes returns the scenes in which Metadata is easy to misread, or makes the cluster look healthier than it is.
+// sickScenes returns more layouts for [Scene], by name. In these, the Metadata response is easy to misread, or makes
+// the cluster look healthier than it is.
 func sickScenes() map[string]Layout {
 	groups := Names(20)
 	dedicated := []int32{7, 8, 9}
@@ -51,8 +52,8 @@ func editPartitions(resp kafkawire.Response, edit func(topic string, p *kafkawir
 	}
 }
 
-// failDiskOfOne simulates a failed disk on broker 1. Two of its replicas go offline: that of the topic scratch, and
-// that of partition 43 of __consumer_offsets, which stores the group billing-daily.
+// failDiskOfOne simulates a failed disk on broker 1. The broker's replicas of the topic "scratch" and of
+// __consumer_offsets-43 go offline. That partition stores the group billing-daily.
 func failDiskOfOne(_ int32, resp kafkawire.Response) {
 	editPartitions(resp, func(topic string, p *kafkawire.MetadataPartition) {
 		switch {
@@ -100,7 +101,8 @@ func cutOffOne(node int32, resp kafkawire.Response) {
 	})
 }
 
-// missTopic makes every other request for a topic's configs fail as if the topic were unknown, beginning with the first.
+// missTopic makes every second DescribeConfigs request for the named topic fail as if the topic were unknown. The first
+// request fails.
 func missTopic(name string) func(int32, kafkawire.Response) {
 	var requests atomic.Int32
 	return func(_ int32, resp kafkawire.Response) {
@@ -123,8 +125,8 @@ func loseQuorum(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// addObserver adds a node to the observers in DescribeQuorum responses. If current is false, the node is five seconds
-// behind.
+// addObserver adds a node to the observers in DescribeQuorum responses. The node is caught up if the argument current
+// is true, and five seconds behind otherwise.
 func addObserver(node int32, current bool) func(int32, kafkawire.Response) {
 	return func(_ int32, resp kafkawire.Response) {
 		quorum, ok := resp.(*kafkawire.DescribeQuorumResponse)
@@ -141,8 +143,9 @@ func addObserver(node int32, current bool) func(int32, kafkawire.Response) {
 	}
 }
 
-// playMigration simulates ZooKeeper-mode brokers that forward controller requests to a KRaft quorum, as they do during
-// a migration. ofQuorum is the error code of the forwarded ListPartitionReassignments request.
+// playMigration simulates brokers in ZooKeeper mode that answer ListPartitionReassignments with the error code
+// ofQuorum. During a migration to KRaft, brokers forward that request to the controller quorum, so coordsvc uses the
+// code to tell whether there is a quorum, and whether it works.
 func playMigration(ofQuorum kafkawire.ErrorCode) func(int32, kafkawire.Response) {
 	const leaderAndIsr = 4
 	return func(_ int32, resp kafkawire.Response) {
@@ -165,7 +168,7 @@ func hideFour(node int32, resp kafkawire.Response) {
 	editPartitions(resp, func(_ string, p *kafkawire.MetadataPartition) { p.OfflineReplicas = []int32{4} })
 }
 
-// hideFourAndTopics is like hideFour, but coordsvc also lacks the permission to describe all topics.
+// hideFourAndTopics is like hideFour, but also simulates that coordsvc is not allowed to describe some topics.
 func hideFourAndTopics(node int32, resp kafkawire.Response) {
 	hideFour(node, resp)
 	if m, ok := resp.(*kafkawire.MetadataResponse); ok && len(m.Topics) == 0 {

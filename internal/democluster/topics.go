@@ -93,8 +93,8 @@ func (c *Cluster) describeCluster() kafkawire.Response {
 	return resp
 }
 
-// describeQuorum describes the controller quorum. If no majority of the voters is up, it returns REQUEST_TIMED_OUT at
-// once, which real Kafka does after a minute.
+// describeQuorum describes the controller quorum. Unless a majority of the voters is up, it returns REQUEST_TIMED_OUT.
+// Real Kafka takes a minute to return that error, but the simulation returns it at once.
 func (c *Cluster) describeQuorum() kafkawire.Response {
 	const now = 1_000_000 // milliseconds
 	voters := c.layout.Voters
