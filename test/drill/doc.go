@@ -1,7 +1,7 @@
-// Package drill checks that coordsvc's answers are true during an outage. From a seed, it picks a random state, which
-// is a cluster configuration with faults, and builds that state on real Kafka. It then compares coordsvc's answers with
-// what an ordinary Kafka client can do. The drill calls this client the witness, which is unrelated to the witnesses of
-// package inspect. The package has only tests. Run it with "make drill".
+// Package drill checks that coordsvc's answers are true during an outage. From a seed, it picks a random "state": a
+// cluster configuration with faults. It builds that state on real Kafka, and compares coordsvc's answers with what an
+// ordinary Kafka client can do. The drill calls this client the "witness" (package inspect uses that word for something
+// else). The package has only tests. Run it with "make drill".
 //
 // # Running the drill
 //
@@ -62,7 +62,7 @@
 // coordsvc gets one second to finish a call, so an answer is wrong only if both brokers had reported the shrunken ISR
 // for longer than that.
 //
-// A repetition of the fault counts only if it could have caught a wrong answer. Each polled command must have answered
-// SAFE or "healthy" before the fault and after the repair, and the calls that were held back must have ended so late
-// that such an answer would have been wrong.
+// A repetition of the fault counts only if it could have caught a wrong answer. That takes two things. Each polled
+// command must have answered SAFE or "healthy" both before the fault and after the repair. And the calls whose
+// responses were held back must have finished at a time when SAFE or "healthy" would have been wrong.
 package drill
