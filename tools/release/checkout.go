@@ -30,7 +30,7 @@ type program struct {
 	licenses []byte // the content of THIRD_PARTY_LICENSES
 }
 
-// version returns the version that `coordsvc version` prints. Go creates it from the tag.
+// version returns the version that `coordsvc version` prints. The go command derives it from the Git tag.
 func (p *program) version() string { return p.info.Main.Version }
 
 // plainVersion returns the version without the v, for file names and packages.
@@ -106,7 +106,7 @@ func (c *checkout) build(t target) (*program, error) {
 	return p, err
 }
 
-// helpFiles are the manual page and the completion scripts, which the program prints.
+// helpFiles are the manual page and the shell completion scripts, as `coordsvc man` and `coordsvc completion` print them.
 type helpFiles struct{ man, bash, zsh, fish []byte }
 
 func (h *helpFiles) read(program string) error {

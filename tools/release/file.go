@@ -20,7 +20,8 @@ type file struct {
 	data []byte
 }
 
-// fromCheckout reads the file name from the checkout, and returns it as a file to be stored at path.
+// fromCheckout reads a file from the checkout. The argument name is its path in the checkout, and path is the path that
+// it gets in the archive, image or package.
 func (c *checkout) fromCheckout(path, name string) (file, error) {
 	data, err := os.ReadFile(filepath.Join(c.dir, name))
 	return file{path, 0o644, data}, err
@@ -70,7 +71,7 @@ func withFolders(files []file) []file {
 	return slices.CompactFunc(all, func(a, b file) bool { return a.path == b.path })
 }
 
-// gzipped compresses data. The header has no name and no time, so that the result never changes.
+// gzipped compresses data. The gzip header has no file name and no timestamp, so that the result is reproducible.
 func gzipped(data []byte, level int) ([]byte, error) {
 	var buf bytes.Buffer
 	w, err := gzip.NewWriterLevel(&buf, level)

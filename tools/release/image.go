@@ -21,7 +21,7 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// uid is the user "nonroot" of distroless images. No distribution uses it for anything else.
+// uid is the user and group id that the container runs as. It is the id of the user "nonroot" in distroless images.
 const uid = "65532"
 
 // rootfs returns all files of the image.
@@ -103,8 +103,8 @@ func labels(src *checkout, version string) map[string]string {
 	}
 }
 
-// image returns the image for one architecture. deploy/image/Containerfile creates the same
-// image with docker or podman, so change both.
+// image returns the container image for one architecture. deploy/image/Containerfile creates the same image with docker
+// or podman, so keep the two in sync.
 func image(src *checkout, program *program) (v1.Image, error) {
 	files, err := rootfs(src, program)
 	if err != nil {
@@ -167,7 +167,7 @@ func writeDockerArchive(dist string, program *program, img v1.Image) error {
 	return tarball.WriteToFile(filepath.Join(dist, "coordsvc-"+version+"-image-"+program.arch+".docker.tar"), ref, img)
 }
 
-// writeLayout writes the index as an OCI image layout in a tar file.
+// writeLayout writes the multi-architecture image in index to a tar file, in the OCI image layout format.
 func writeLayout(path string, src *checkout, index v1.ImageIndex, tag string) error {
 	dir, err := os.MkdirTemp("", "release-")
 	if err != nil {

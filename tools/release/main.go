@@ -4,13 +4,13 @@
 //	go run -C tools/release . all        also the chart, archives, deb, rpm, an SBOM, checksums
 //	go run -C tools/release . rootfs DIR the files of the image for this machine
 //
-// After image or all, platforms such as linux/amd64 limit the files to these platforms.
+// To build for fewer platforms, name them after "image" or "all", as in "all linux/amd64".
 //
 // Releases are reproducible: the same commit and Go version create the same bytes on every machine. That is why the
 // files contain no time other than the commit time, and no name of a user, a host or a directory. The command needs no
 // container engine.
 //
-// It has its own module, so that a build of coordsvc does not need its dependencies.
+// The command has its own Go module, so that its dependencies are not needed to build coordsvc.
 package main
 
 import (
@@ -52,7 +52,7 @@ func run(args []string) error {
 	}
 }
 
-// makeImage writes only the image.
+// makeImage builds the container image, without the other files of a release.
 func makeImage(src *checkout, dist string, platforms []string) error {
 	chosen, err := chooseTargets(imageTargets, platforms)
 	if err != nil {
@@ -78,7 +78,7 @@ func makeAll(src *checkout, dist string, platforms []string) error {
 		if err != nil {
 			return err
 		}
-		// Only a program for this machine can print the manual page and the completion scripts.
+		// The manual page and the completion scripts come from running coordsvc, so build it for this machine too.
 		if slices.Contains(targets, thisMachine) && !slices.Contains(chosen, thisMachine) {
 			if _, err := src.build(thisMachine); err != nil {
 				return err
@@ -120,7 +120,8 @@ func makeRootfs(src *checkout, dir string) error {
 	return nil
 }
 
-// renewed empties dist, calls fill, and logs the new files. Leftover files would otherwise end up in SHA256SUMS.
+// renewed empties the directory dist, calls fill to write the new files, and logs them. It starts from an empty
+// directory because leftover files would end up in SHA256SUMS.
 func renewed(dist string, fill func() error) error {
 	if err := os.RemoveAll(dist); err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 	"github.com/goreleaser/nfpm/v2/rpm"
 )
 
-// docDir is the directory of the documents in a package.
+// docDir is where the deb and rpm packages install the documentation.
 const docDir = "usr/share/doc/coordsvc"
 
 // compression selects gzip's default level. Otherwise nfpm would use level 9, which takes several times as long.
@@ -24,7 +24,8 @@ const compression = "gzip:-1"
 // homepage is the project's URL in the metadata of the packages.
 const homepage = "https://github.com/coordsvc/coordsvc"
 
-// maintainer returns the contact in the packages. The release workflow sets MAINTAINER from a repository variable.
+// maintainer returns the Maintainer field of the deb and rpm packages. The release workflow sets MAINTAINER from a
+// GitHub repository variable.
 func maintainer() string {
 	return cmp.Or(strings.TrimSpace(os.Getenv("MAINTAINER")), "coordsvc <"+homepage+">")
 }

@@ -16,8 +16,8 @@ var (
 	markdownLink = regexp.MustCompile(`(?m)(?:\]\(|^\[[^\]^]+\]: +)([^()\s]+)`)
 )
 
-// pages returns the README, the changelog, the license, and all files that a reader reaches from
-// them by links. The files keep their paths below dir, so that the links work without a network.
+// pages returns the README, the changelog, the license, and all files that they link to, directly or indirectly. Each
+// file's path is dir followed by its path in the repository, so that the relative links work offline.
 func (c *checkout) pages(dir string) ([]file, error) {
 	names := []string{"README.md", "CHANGELOG.md", "LICENSE"}
 	linkedBy := map[string]string{}

@@ -14,7 +14,8 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
-// writeSBOM lists the modules in the programs, as the linker recorded them, and Swagger UI.
+// writeSBOM writes a software bill of materials in CycloneDX format. It lists the Go modules in the programs' build
+// info, and Swagger UI.
 func writeSBOM(dist string, src *checkout, programs []*program) error {
 	main := component(cdx.ComponentTypeApplication, &programs[0].info.Main)
 	components := []cdx.Component{swaggerUIComponent()}
