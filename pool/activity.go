@@ -33,7 +33,7 @@ type activity struct {
 	servedAt          atomic.Int64  // when the last response came on a ready connection
 	dialedAt          atomic.Int64  // when the first dial after respondedAt began
 	connectingAt      atomic.Int64  // when the first dial after servedAt began; 0 once a dial has succeeded
-	longestUnanswered atomic.Int64  // the longest wait that has ended without a response since respondedAt
+	longestUnanswered atomic.Int64  // since respondedAt, the longest wait that ended without a response
 	latency           atomic.Int64  // the average response time, see Took
 	throttledUntil    atomic.Int64  // when the broker's quota stops throttling us
 	clusterServedAt   *atomic.Int64 // like servedAt, but for all brokers of the cluster
@@ -45,8 +45,8 @@ type activity struct {
 	dnsBeforeConnecting atomic.Int64 // the value of resolving.Total at connectingAt
 }
 
-// separateActivity returns an activity that belongs to no broker. Visits, which are short-lived connections that check
-// an address, use it so that they affect neither [Cluster.Ready] nor a broker's health.
+// separateActivity returns an activity that belongs to no broker. It is for the short-lived connections that only check
+// an address, whose responses must affect neither [Cluster.Ready] nor a broker's health.
 func (c *Cluster) separateActivity() *activity {
 	return &activity{clock: c.clock, clusterServedAt: new(atomic.Int64), requests: &c.count.requests}
 }
@@ -80,8 +80,8 @@ func (a *activity) Responded(ready bool) {
 	}
 }
 
-// Took adds the latency of an exchange's first response to the average. A lower value replaces the average at once, but
-// a higher value raises it only slowly, because the request may just have had many keys.
+// Took updates the average latency with d, the time until the first response of an exchange. A lower value replaces the
+// average at once. A higher value raises it only slowly, because the request may just have been large.
 func (a *activity) Took(d time.Duration) {
 	average := a.latency.Load()
 	if took := int64(d); average == 0 || took < average {
@@ -94,13 +94,13 @@ func (a *activity) Took(d time.Duration) {
 // Throttled notes that a client quota throttles us for d. The broker doesn't count as unresponsive during that time.
 func (a *activity) Throttled(d time.Duration) { a.throttledUntil.Store(a.clock.now() + int64(d)) }
 
-// Sent counts requests.
+// Sent adds to the number of requests sent, which is counted per API and version.
 func (a *activity) Sent(key kafkawire.APIKey, v kafkawire.Version, requests int) {
 	a.requests.add(key, v, requests)
 }
 
-// beginDial notes the start of a dial. The caller must call undo if the dial ends for a reason that says nothing about
-// the broker: the pool canceled it, or isLocalFailure is true for its error.
+// beginDial notes the start of a dial. The caller must call undo if the dial's outcome says nothing about the broker.
+// That is the case if the dial was canceled, or failed on our side (see isLocalFailure).
 func (a *activity) beginDial() (undo func()) {
 	now := a.clock.now()
 	if a.unansweredDial() == 0 {
@@ -117,8 +117,8 @@ func (a *activity) beginDial() (undo func()) {
 	}
 }
 
-// unansweredDial returns when the pool began dialing the broker, if no response has arrived since. Otherwise it returns
-// 0.
+// unansweredDial returns the start time of the first dial since the broker's last response, or 0 if there has been no
+// such dial.
 func (a *activity) unansweredDial() int64 {
 	if at := a.dialedAt.Load(); at > a.respondedAt.Load() {
 		return at

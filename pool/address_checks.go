@@ -12,13 +12,14 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file checks which cluster and broker each address leads to. address_problems.go turns the results into problems.
+// This file runs the checks that find out which cluster and which broker each address leads to. address_problems.go
+// reports what is wrong in their results, as [AddressProblem] values.
 
-// checkTimeout limits the wait for an address that doesn't respond to a check. [Cluster.forEach] adds twice the
-// duration of the last successful dial, to allow for a slow link.
+// checkTimeout is how long callers wait for an address check if some addresses don't respond. To allow for a slow link,
+// [Cluster.forEach] waits longer, by twice the duration of the last successful dial.
 const checkTimeout = 500 * time.Millisecond
 
-// A check is a background task that callers can wait for. [Cluster.mu] guards the fields that point to a check.
+// A check is a background task that callers can wait for. Fields of type *check are guarded by [Cluster.mu].
 type check struct {
 	done chan struct{} // closed when the work has ended, or has taken too long
 	end  func()        // closes done, and is safe to call repeatedly
@@ -35,8 +36,8 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach runs f concurrently for each of the brokers, and returns when all have finished. If that takes too long (see
-// checkTimeout), it marks the check k as done, which releases the callers waiting for k. The calls of f keep running.
+// forEach runs f concurrently for each of the brokers, and returns when all calls have finished. If they take too long
+// (see checkTimeout), it ends the check k early so that nobody keeps waiting for k, but lets the calls run on.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
 		if c.IDsDenied() { // allow more time: identifyBy may probe a broker twice, settlePause apart
@@ -73,8 +74,8 @@ func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.CheckBrokerLists(ctx)
 }
 
-// checkBootstrap starts compareBootstrap unless it has been started before, and returns its check. It returns nil if
-// there is only one bootstrap address, and so nothing to compare. The caller holds c.mu.
+// checkBootstrap starts asking the bootstrap addresses for their cluster ids, unless that has begun already. It returns
+// the check to wait for, or nil if there is only one address and so nothing to compare. The caller holds c.mu.
 func (c *Cluster) checkBootstrap() *check {
 	if c.bootstrapCheck == nil && len(c.cfg.Bootstrap) > 1 && !c.closed {
 		c.bootstrapCheck = c.beginCheck(c.compareBootstrap)
@@ -82,8 +83,8 @@ func (c *Cluster) checkBootstrap() *check {
 	return c.bootstrapCheck
 }
 
-// compareBootstrap finds out which cluster each bootstrap address leads to. It learns our own cluster id first, so that
-// no connection to another cluster enters the pool.
+// compareBootstrap finds out which cluster each bootstrap address leads to. If discovery is on, it first learns the id of
+// the cluster that the pool will use, so that the pool can reject connections to any other cluster.
 func (c *Cluster) compareBootstrap(k *check) {
 	if c.cfg.DiscoverBrokers && c.id.id.Load() == nil {
 		if _, err := c.learnBrokers(c.base); err != nil {
@@ -123,7 +124,7 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
 // cluster id. [identity.verify] calls it.
 //
-// It ignores a response from another cluster, unless this is the first response of a bootstrap address. If an address
+// A response from another cluster is recorded only if it is the first response of a bootstrap address. If an address
 // moves to another cluster later, verify rejects its connections, and visits.go reports the move.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
@@ -158,9 +159,9 @@ func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 	}
 }
 
-// recheckBootstrap makes the pool check the bootstrap addresses again, because the cluster may have been recreated. It
-// normally forgets their cluster ids. But if those ids differ, it keeps them so that the problem stays reported, since
-// the pool may now pick a different one of these clusters. The caller holds c.mu.
+// recheckBootstrap makes the pool ask the bootstrap addresses for their cluster ids again, because the cluster may have
+// been recreated. The old ids are cleared, unless they show that the addresses lead to different clusters. That problem
+// must stay reported, because the pool may now pick another of those clusters. The caller holds c.mu.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {
@@ -173,9 +174,9 @@ func (c *Cluster) recheckBootstrap() {
 	c.bootstrapCheck = nil
 }
 
-// CheckAddresses runs CheckBootstrap, and then asks the connected brokers for their node ids, once per connection.
-// Afterwards, [Cluster.AddressProblems] lists every problem that the pool can detect. If no broker is responding,
-// CheckAddresses returns immediately.
+// CheckAddresses looks for addresses that lead to the wrong cluster or broker, which [Cluster.AddressProblems] then
+// lists. It runs CheckBootstrap, and then asks the connected brokers for their node ids, once per connection. If no
+// broker is responding, CheckAddresses returns immediately.
 func (c *Cluster) CheckAddresses(ctx context.Context) {
 	if !c.Ready() {
 		return
@@ -210,7 +211,7 @@ func (c *Cluster) identifyAll(k *check) {
 	c.noteProblems()
 }
 
-// acquireNode is [Cluster.AcquireFor] for a Want with a node id.
+// acquireNode acquires a connection to the broker want.Node, and checks that it doesn't lead to another broker.
 func (c *Cluster) acquireNode(ctx context.Context, want Want) (*Lease, error) {
 	node := *want.Node
 	if err := c.locate(ctx, node); err != nil {
@@ -263,8 +264,8 @@ func (c *Cluster) whyUnreachable(ctx context.Context, node int32) *AddressProble
 	return c.problemOf(node)
 }
 
-// tryAdvertised dials up to maxBackgroundDials discovered brokers that the pool has not tried yet, and waits briefly for
-// the results.
+// tryAdvertised dials brokers that Metadata lists but the pool has not tried yet, to learn whether their advertised
+// addresses work. It dials at most maxBackgroundDials brokers, and waits at most checkTimeout.
 func (c *Cluster) tryAdvertised(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()

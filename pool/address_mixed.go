@@ -15,22 +15,24 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file detects bootstrap addresses that lead to different clusters, in the case that cluster ids can't show it
-// because they are equal or missing. The first hint is that two addresses return broker lists with no address in
-// common. Two listeners of one cluster do that too, so the pool then compares broker configs and topics. It can't
-// detect two clusters that advertise a common address, or a cloned cluster whose configs it is not allowed to read.
+// This file detects bootstrap addresses that lead to different clusters whose cluster ids are equal or missing. The first
+// hint is that two addresses return broker lists with no address in common. Two listeners of one cluster do that too, so
+// the pool then compares broker configs and topics.
+//
+// Two cases go undetected: clusters that advertise a common address, and a cloned cluster whose broker configs the pool
+// is not allowed to read.
 
 const (
-	// compareAgainAfter is how soon the pool repeats a comparison that failed or found a problem. A comparison that
-	// found no problem is repeated after askAgainAfter.
+	// compareAgainAfter is how soon the pool compares the bootstrap addresses' clusters again, if the last comparison
+	// failed or showed different clusters. If it showed one cluster, the longer askAgainAfter applies.
 	compareAgainAfter = 10 * time.Second
 	compareTimeout    = 5 * time.Second
 	// comparePause is the pause between two reads of the topics, which gives a new topic time to reach all brokers.
 	comparePause = 250 * time.Millisecond
 )
 
-// A comparison tracks the check of whether bootstrap addresses that list different brokers lead to different clusters.
-// [Cluster.mu] guards it.
+// A comparison holds the progress and result of one check: whether bootstrap addresses that return different broker lists
+// really lead to different clusters. [Cluster.mu] guards it.
 type comparison struct {
 	addresses []*broker // the addresses being compared, one for each suspected cluster
 	first     *check    // the first comparison of these addresses; callers do not wait for repeats
@@ -48,8 +50,9 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists is the last step of [Cluster.CheckBootstrap]. If bootstrap addresses have returned broker lists with
-// no broker in common, it waits for the first comparison of their clusters. Otherwise it returns immediately.
+// CheckBrokerLists checks whether bootstrap addresses whose broker lists have no broker in common lead to different
+// clusters. It waits for the first result, which [Cluster.AddressProblems] then shows. If there are no such addresses, it
+// returns immediately. [Cluster.CheckBootstrap] calls it as its last step.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -85,8 +88,8 @@ func (c *Cluster) checkBrokerLists() *check {
 	return m.first
 }
 
-// suspectedClusters returns one bootstrap address for each apparent cluster. Two addresses appear to lead to the same
-// cluster if their broker lists overlap. The caller holds c.mu.
+// suspectedClusters groups the bootstrap addresses by the cluster that they seem to lead to, and returns one address per
+// group. Two addresses are in the same group if their broker lists overlap. The caller holds c.mu.
 func (c *Cluster) suspectedClusters() (suspects []*broker) {
 	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.listed) == 0 })
 	slices.SortFunc(all, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
@@ -98,8 +101,8 @@ func (c *Cluster) suspectedClusters() (suspects []*broker) {
 	return suspects
 }
 
-// compare compares the cluster behind the first address with the cluster behind each other address, and records the
-// result in c.comparison.
+// compare checks whether the bootstrap addresses in suspects lead to different clusters, and records the result in
+// c.comparison. It compares the first address with each of the others, and stops at the first difference or error.
 func (c *Cluster) compare(suspects []*broker) {
 	ctx, cancel := context.WithTimeout(Yielding(c.base, nil), compareTimeout)
 	defer cancel()
@@ -175,8 +178,8 @@ type profile struct {
 	topics   map[uint64]bool // one hash per topic, of its name, id and replica assignment
 }
 
-// readProfiles builds a profile for each of two addresses. It fetches the broker list, and calls read to fill in the
-// rest of the profile.
+// readProfiles builds a profile for each of two addresses. For each, it fetches the broker list, and then calls the
+// function read to fill in more fields.
 func (c *Cluster) readProfiles(ctx context.Context, first, second *broker, read func(*profile, context.Context, *Lease) error) (a, b *profile, err error) {
 	one := func(of *broker) (*profile, error) {
 		lease, err := c.acquire(ctx, Want{Addr: of.addr}, math.MaxInt)
@@ -267,19 +270,20 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether the address that list gives for p.node is one of that broker's own listeners.
+// advertises reports whether list has the profile's broker, p.node, at the address of one of that broker's listeners.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether p's node id belongs to a different broker in the other profile. That is the case if the
-// other broker list gives this id an address that is not one of p's listeners. Behind a proxy that rewrites addresses,
-// even p's own list doesn't match p's listeners, and the result is false.
+// contradicts reports whether the two profiles use the node id p.node for different brokers. They do if other's broker
+// list has this id at an address that is not in p.listeners. If even p's own broker list has such an address, a proxy is
+// probably rewriting addresses, so the result is false.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
 
-// differences returns a hash for each difference which suggests that the profiles come from two clusters.
+// differences returns the signs that the profiles come from two clusters, such as a topic that only one profile has. Each
+// sign is a hash, so that the caller can check whether the same sign appears in a second reading.
 func (p *profile) differences(other *profile) map[uint64]bool {
 	if !p.isDisjointFrom(other) || overlap(p.topicIDs, other.topicIDs) { // topic ids are random, so a shared id proves that it is one cluster
 		return nil
@@ -293,9 +297,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// Two listeners of one cluster also return lists with no address in common. But that is not the explanation if the
-	// lists share no node id either. Nor is it if Kafka is too old for cluster ids, because those versions have only
-	// one listener per security protocol.
+	// The broker lists have no address in common, which two listeners of one cluster could explain. But such listeners
+	// would report the same node ids. And Kafka versions without cluster ids allow only one listener per security
+	// protocol. So if the node ids differ or a cluster id is missing, the lists are a sign of two clusters.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -110,9 +110,11 @@ func (p *AddressProblem) continues(old AddressProblem) bool {
 	return p.Kind == old.Kind && slices.Equal(p.Nodes, old.Nodes) && !hasOtherCause
 }
 
-// movedToOtherCluster returns one problem if a bootstrap address now leads to another cluster and none leads to ours,
-// and otherwise nil. The pool keeps using the old cluster. If it switched, a rolling restart script could be told that
-// a broker is safe to stop based on the new cluster, and then stop a broker of the old one. The caller holds c.mu.
+// movedToOtherCluster returns one problem if a bootstrap address now leads to another cluster and none leads to ours.
+// Otherwise it returns nil. The caller holds c.mu.
+//
+// The pool deliberately keeps using the old cluster. If it switched, a rolling restart script could stop a broker of the
+// old cluster because the new cluster looks healthy.
 func (c *Cluster) movedToOtherCluster() []AddressProblem {
 	ours := c.id.id.Load()
 	if ours == nil {
@@ -162,8 +164,8 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// With discovery off, skip addresses that have no open connection. Their cluster id may be out of date, because
-		// in that mode the pool doesn't start over and clear the ids when the cluster is down.
+		// With discovery off, skip addresses that have no open connection. In that mode the pool never clears the stored
+		// cluster ids, so they are out of date if the cluster has been recreated.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}
@@ -195,8 +197,8 @@ func sharedAddress(b *broker) AddressProblem {
 	}
 }
 
-// leadsToWrongBroker reports whether an open connection to the address of a broker leads to another broker. The caller
-// holds c.mu.
+// leadsToWrongBroker reports whether an open connection to b's address has turned out to reach a broker other than the
+// one that advertises this address. The caller holds c.mu.
 func (c *Cluster) leadsToWrongBroker(b *broker) bool {
 	node, found := b.node.Load(), c.leadsTo(b)
 	return node != kafkawire.NoNode && found != kafkawire.NoNode && found != node
@@ -221,7 +223,7 @@ func (c *Cluster) wrongBroker(cn *conn, node, found int32) AddressProblem {
 }
 
 // listedWhileDown is how long Metadata must keep listing an unreachable broker before we conclude that the broker is
-// running. A crashed broker stays listed for only 9 seconds with KRaft, and 18 seconds with ZooKeeper.
+// running. By default, a crashed broker stays listed for only 9 seconds with KRaft, and 18 seconds with ZooKeeper.
 const listedWhileDown = time.Minute
 
 // advertisedUnreachable returns a single problem for the brokers whose advertised address coordsvc has never reached, or
@@ -293,8 +295,8 @@ func (b *broker) isAlias() bool {
 	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
 }
 
-// aliasOf returns the entry of aliases that leads to the broker b, or nil. An alias is a working bootstrap address that
-// no broker advertises. The caller holds c.mu.
+// aliasOf returns the address among aliases that leads to the broker b, or nil. The aliases are working bootstrap
+// addresses that no broker advertises, such as a port-forward. The caller holds c.mu.
 func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
 	for _, e := range aliases {
 		if c.discovered == 1 || c.leadsTo(e) == b.node.Load() {
@@ -304,8 +306,8 @@ func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
 	return nil
 }
 
-// tunnelAdvice returns the advice for brokers whose advertised address is unreachable. It suggests a value for
-// --kafka-address-map, which includes the existing entries, because the flag replaces the whole map. The caller holds
+// tunnelAdvice returns the advice for brokers whose advertised address is unreachable. The advice suggests a value for
+// --kafka-address-map. That value repeats the existing entries, because the flag replaces the whole map. The caller holds
 // c.mu.
 func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	targets := map[string]string{}
@@ -356,7 +358,7 @@ func (c *Cluster) discoveryOffProblem(resp *kafkawire.MetadataResponse, node int
 	}
 }
 
-// maxNamed is how many brokers or addresses a problem's text names at most, because Metadata may list thousands.
+// maxNamed is the maximum number of brokers or addresses in the text of an [AddressProblem]. Metadata may list thousands.
 const maxNamed = 20
 
 func someNodes(nodes []int32) string {

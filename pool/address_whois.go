@@ -11,8 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file finds out which broker responds on a connection. Lookups never need to know this. No Kafka response names
-// its sender, so the pool has three indirect methods. It uses the second and third only if Kafka denies the first.
+// This file finds out which broker is at the other end of a connection, for callers that need one specific broker. No
+// Kafka response names its sender, so the pool has three indirect methods. It uses the second and third only if an ACL
+// denies the first.
 //
 //  1. A broker returns only its own broker configs, and names its id when it refuses to return another broker's. This
 //     works from Kafka 0.11 on, and needs DESCRIBE_CONFIGS on the cluster.
@@ -31,9 +32,9 @@ const checkAgainAfter = 30 * time.Second
 // unexpectedID extracts a broker's own id from the error that Kafka and Redpanda return for another broker's configs.
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
-// identify returns the id of the broker on a lease's connection, or NoNode if it cannot find out. It remembers the
-// result for the connection. The argument expected is the id that the broker should have. Asking for that broker's
-// configs means that Kafka sees no invalid request if the address is right.
+// identify returns the id of the broker on a lease's connection, or NoNode if it cannot find out. It remembers the result
+// for the connection. The argument expected is the id that the broker should have. That id is tried first, so that the
+// broker has no request to reject if the address is right.
 func (c *Cluster) identify(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil
@@ -80,8 +81,8 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	return node
 }
 
-// Identified reports whether the pool knows which broker actually responds at the address of node. It is always true if
-// the cluster has only one broker. It sends no request.
+// Identified reports whether the pool has found out which broker actually responds at the address of node. It is also
+// true if the pool knows at most one broker, because brokers cannot be confused then. It sends no request.
 func (c *Cluster) Identified(node int32) bool {
 	c.mu.Lock()
 	isKnown := slices.ContainsFunc(c.byNode[node], func(b *broker) bool { return c.leadsTo(b) != kafkawire.NoNode })
@@ -113,8 +114,8 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 	return nodes
 }
 
-// describeBroker reads the named configs of a broker. It returns nil if the broker does not offer DescribeConfigs, or
-// if such a request has recently failed or been refused by any broker.
+// describeBroker reads the named configs of a broker. It returns nil and sends nothing if the broker does not offer
+// DescribeConfigs, or if a recent request for a broker's id, to any broker, has failed or been denied.
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {
@@ -163,8 +164,9 @@ func (c *Cluster) askByConfigs(ctx context.Context, l *Lease, expected int32) (i
 	return kafkawire.NoNode, nil
 }
 
-// askByVersions identifies a broker by sending ApiVersions with each node id until the broker accepts one. It tries a
-// nonexistent id first and gives up unless that id is refused, because a proxy may accept every id.
+// askByVersions identifies a broker by sending ApiVersions with one node id after another, until the broker accepts one
+// (KIP-1242). A proxy may accept every id, so askByVersions first sends an id that no broker has, and returns NoNode
+// unless that id is refused.
 func (c *Cluster) askByVersions(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	const withNodeID, nobody = 5, math.MaxInt32
 	id := c.id.id.Load()
@@ -198,9 +200,11 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 	return b.identified.leadsTo
 }
 
-// acquireIdentified acquires a connection and identifies its broker. Some servers close the connection when they get a
-// request that they don't support. So after two lost connections, acquireIdentified pauses identification (see
-// [Cluster.IDsPaused]), and returns a lease whose broker may be unidentified.
+// acquireIdentified acquires a connection, and also returns the id of the broker at its other end, or NoNode.
+//
+// Some servers close the connection when they are asked for their id, because they don't support the request. So after
+// two such failures, the pool stops asking for a while (see [Cluster.IDsPaused]), and the third attempt skips the
+// question.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {
 	for attempt := 1; ; attempt++ {
 		lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)

@@ -8,24 +8,27 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file identifies a broker by the groups or transactional ids (keys) that it coordinates. If a broker answers a
-// request for a key without an error, it serves that key. If it also says that broker 2 coordinates the key, then it is
-// broker 2. Both responses come from the same connection, so this works even if the broker's metadata is stale.
+// This file identifies a broker by the groups or transactional ids (keys) that it coordinates. The pool first probes a
+// key, that is, sends a request that only the key's coordinator answers without an error. If that succeeds, the broker
+// serves the key. If the same broker then says that broker 2 coordinates the key, it must be broker 2. Both responses
+// come from one connection, so this works even if the broker's metadata is stale.
 
 const (
-	// settlePause is the pause between two probes. After a partition has moved, its old leader may briefly go on serving
-	// it while already naming the new leader, and this pause is longer than that.
+	// settlePause is how long identifyBy waits before it double-checks a broker that seems to have the wrong id. Right
+	// after a partition has moved, its old leader may still serve it while already naming the new leader, and so be
+	// mistaken for the new leader. The pause outlasts that moment.
 	settlePause = 500 * time.Millisecond
-	// inferredFor is how much longer a connection may live once probes suggest that it leads to the wrong broker. The pool
-	// checks its replacement again, so if the probes were misleading, the mistake does not last.
+	// inferredFor limits the remaining lifetime of a connection that, judging by the keys it serves, leads to the wrong
+	// broker. That conclusion may be mistaken, and the pool checks again on the next connection.
 	inferredFor = time.Minute
 )
 
 // madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default.
 //
-// Kafka picks a group's partition by the name's Java hash code, modulo 50. The 25 names with one prefix have
-// consecutive hash codes, so they cover 25 partitions. The second prefix shifts the hash codes by 25 × 31, which is 25
-// modulo 50, so its names cover the other 25.
+// Kafka picks a group's partition by the name's Java hash code, modulo 50. The 25 names with one prefix have consecutive
+// hash codes, so they cover 25 partitions. The two prefixes end in 'a' and 'z', which are 25 apart, and Java's hash
+// multiplies that character by 31. So the second prefix adds 25 × 31 = 775 to the hash codes. That is 25 modulo 50, so
+// its names cover the other 25 partitions.
 var madeUpGroups = func() (keys []string) {
 	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
@@ -35,9 +38,10 @@ var madeUpGroups = func() (keys []string) {
 	return keys
 }()
 
-// Identify finds out which broker responds on the connection, by probing a few groups or transactional ids that this
-// broker has listed. There is no need to call it if [Cluster.Identified] is true. If the keys point to a broker other
-// than [Lease.Node], the error wraps a *[AddressProblem]. If they are inconclusive, Identify returns nil.
+// Identify checks that the connection leads to the broker [Lease.Node], by asking the broker about keys that it
+// coordinates. Pass a few groups or transactional ids that this broker has listed. If they show that it is another
+// broker, the error wraps a *[AddressProblem]. If they are inconclusive, Identify returns nil. There is no need to call
+// it if [Cluster.Identified] is true.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
 	seen, err := l.identifyBy(ctx, l.node, t, keys)
 	if err != nil || seen.node == kafkawire.NoNode {
@@ -46,8 +50,8 @@ func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string
 	return l.cluster.requireNode(l, l.node, l.cluster.noteID(l, seen.node))
 }
 
-// askByGroups identifies a broker by probing madeUpGroups. That works only with DESCRIBE on all groups, and only if the
-// broker leads a partition of __consumer_offsets.
+// askByGroups identifies a broker by finding out which of madeUpGroups it coordinates. That needs the DESCRIBE permission
+// on all groups, and works only if the broker leads a partition of __consumer_offsets.
 func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	if c.clock.now() < c.noProbesUntil.Load() {
 		return kafkawire.NoNode, nil
@@ -62,15 +66,16 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	return seen.node, err
 }
 
-// keyEvidence is what probing some keys has shown about a broker's identity.
+// keyEvidence is what [Lease.probeKeys] has learned about a broker's id by asking it about groups or transactional ids.
 type keyEvidence struct {
 	node    int32 // the coordinator that the broker names for the keys that it serves; NoNode if it names none or several
 	refuses bool  // the broker returned NOT_COORDINATOR for at least one key
 	denied  bool  // an ACL denied a probe
 }
 
-// identifyBy identifies a broker by the keys that it serves. If they point to an unexpected broker, it probes again
-// after settlePause and believes the result only if both probes agree, because a partition may just have moved.
+// identifyBy finds out a broker's id from the keys that it coordinates. An id other than expected may only mean that a
+// partition has just moved. So identifyBy then checks again after settlePause, and returns such an id only if both checks
+// agree.
 func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	first, err := l.probeKeys(ctx, expected, t, keys)
 	if err != nil || first.node == expected || first.node == kafkawire.NoNode {
@@ -90,10 +95,12 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	return second, err
 }
 
-// probeKeys finds out which keys the broker serves, and which broker it names as their coordinator. It probes 1 key,
-// then 2, then 4 and so on. It stops once the expected broker is named, or at any error code except NOT_COORDINATOR.
-// Starting small saves requests if the address is right, and an ACL that denies all keys causes only one line in the
-// broker's log.
+// probeKeys finds out which of the keys the broker serves, and then asks the broker who coordinates them. The answer
+// should be the broker's own id.
+//
+// It tries 1 key, then 2, then 4 and so on, and stops once the answer is the expected id, or at any error code except
+// NOT_COORDINATOR. Starting small saves requests if the address is right. It also means that an ACL that denies all keys
+// causes only one line in the broker's log.
 func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32
@@ -134,9 +141,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 	return seen, nil
 }
 
-// coordinators looks up the coordinator of each key, with NoNode for a key that has an error. Pass only keys that the
-// broker is known to serve. For other keys, __consumer_offsets or __transaction_state may not exist yet, and the lookup
-// would create it.
+// coordinators returns the node id of each key's coordinator, or NoNode for a key whose lookup returns an error code.
+// Pass only keys that the broker is known to serve. Otherwise __consumer_offsets or __transaction_state may not exist
+// yet, and the lookup would create that topic.
 func (l *Lease) coordinators(ctx context.Context, t kafkawire.KeyType, keys []string) ([]int32, error) {
 	if len(keys) == 0 {
 		return nil, nil

@@ -14,22 +14,25 @@ import (
 // replaces such connections:
 //
 //  1. The pool tests the connection with a ping before the first request on a lease. A request that is as cheap as a ping
-//     serves as the test itself. Ordinary lookups skip the test, because the Finder asks another broker if one is slow.
+//     serves as the test itself. Ordinary lookups skip the test, because the service retries a slow one elsewhere.
 //  2. If the response is late, the pool sends the same request on a new connection. A slow broker responds on the old
 //     connection first, and a hung broker on neither. In both cases the lease keeps the old connection.
 //  3. If only the new connection gets a response, it replaces the old connection, and the pool closes its other
 //     connections to that broker. The pool also pings the other brokers now, because they are probably behind the same
 //     firewall.
 
-// oldConnGrace is how long the pool still waits for the old connection after the new connection has responded. A broker
-// that was only paused responds on both at about the same time.
+// oldConnGrace is how much longer the pool waits for a response on a silent connection, once the same request has
+// succeeded on a new connection. A broker that was only paused responds on both at about the same time, and then the old
+// connection is kept.
 const oldConnGrace = 50 * time.Millisecond
 
 var errReplaced = errors.New("a new connection has replaced this one")
 
 // needsPing reports whether to ping the broker before a request. The ping detects a hung broker, or a connection that a
-// firewall has dropped, before the request gets stuck there and holds up others of its kind (see [lane]). No ping is
-// needed if the connection got a response within the last two round trips, which saves much time on a slow link.
+// firewall has dropped. Otherwise the request could get stuck, and hold up the requests queued behind it (see [lane]).
+//
+// Ordinary lookups need no ping. Nor does a connection that has already responded during this lease, or within the last
+// two round trips (at most a second). That saves much time on a slow link.
 func (l *Lease) needsPing(kind requestKind) bool {
 	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // as sent to check that an internal topic exists
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
@@ -39,12 +42,14 @@ func (l *Lease) needsPing(kind requestKind) bool {
 	return l.cluster.clock.now()-l.conn.respondedAt >= min(2*l.broker.activity.latency.Load(), int64(time.Second))
 }
 
-// manyBrokers is the cluster size at which the broker list becomes larger than an ApiVersions response.
+// manyBrokers is the number of brokers from which pings use ApiVersions instead of Metadata. At about this size, the
+// broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
-// ping checks that the broker responds on the connection. It normally asks for the broker list, which cutoff.go uses to
-// find brokers that the others no longer list. In a large cluster it sends ApiVersions instead, because fetching the
-// list from every broker would cause quadratic traffic. The lists from the periodic Metadata refresh are enough there.
+// ping checks that the broker responds on the connection. It normally sends Metadata, because cutoff.go compares the
+// brokers' lists to find a broker that has lost contact with the controllers. In a large cluster, fetching the list from
+// every broker would cause quadratic traffic. So there ping sends ApiVersions, and cutoff.go relies on the periodic
+// Metadata refresh.
 func (l *Lease) ping(ctx context.Context) error {
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
@@ -54,8 +59,9 @@ func (l *Lease) ping(ctx context.Context) error {
 	return err
 }
 
-// mayPingWithoutList reports whether a ping may use ApiVersions instead of fetching the broker list. That requires a
-// large cluster, a broker that the other brokers list, and a connection that is known to accept our requests.
+// mayPingWithoutList reports whether a ping may use ApiVersions instead of fetching the broker list. The cluster must be
+// large, and the other brokers must list this broker. The broker must also support ApiVersions, and have accepted our
+// login or another request on this connection.
 func (l *Lease) mayPingWithoutList() bool {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
@@ -81,8 +87,8 @@ func (l *Lease) listBrokers(ctx context.Context) (*kafkawire.MetadataResponse, e
 	return &resp.MetadataResponse, nil
 }
 
-// exchangeOrReplace exchanges one small request. If the response is late, it repeats the request on a new connection.
-// If only the new connection gets a response, the lease continues on that connection.
+// exchangeOrReplace sends one small request and reads its response. If the response is late, it repeats the request on a
+// new connection. If only the new connection gets a response, the lease continues on that connection.
 func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, err error) {
 	c, old := l.cluster, l.conn.Conn
 	trial, endTrial := context.WithCancel(context.WithoutCancel(ctx)) // the caller's deadline must not count as a failed dial
@@ -117,8 +123,9 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew sends a request on a new connection, and returns that connection if the broker responds. Before it returns,
-// it gives the old connection oldConnGrace to respond too. It returns nil if the request fails, or if ctx ends first.
+// tryOnNew repeats a request on a new connection, because the old connection has not responded. If the broker responds,
+// tryOnNew waits oldConnGrace, and then returns the new connection. It returns nil if the request fails or ctx ends
+// first. The caller cancels ctx when the old connection responds after all.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {
@@ -156,7 +163,8 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 	return cn
 }
 
-// dialNow is like dialExtra, but ignores the backoff, and returns the error of a failed dial.
+// dialNow opens a connection that doesn't count toward MaxConnectionsPerBroker, even if the broker's dial backoff has not
+// ended. It records a failure in the broker's health.
 func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	opened := c.clock.now()
 	cn, err := c.connect(ctx, b)
@@ -173,7 +181,8 @@ func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	return cn, err
 }
 
-// replace closes the socket of cn and gives cn the socket of fresh, so that the lease on cn stays valid.
+// replace swaps the silent socket of cn for the working socket of fresh, so that the lease on cn stays valid. It closes
+// the silent socket, and discards the pool's other connections to b.
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()

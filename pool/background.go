@@ -14,7 +14,8 @@ const (
 	unhealthyPingInterval = time.Second
 	// readyFor is how long [Cluster.Ready] stays true after a response. It spans three ping intervals.
 	readyFor = 15 * time.Second
-	// maxBackgroundDials is the maximum number of concurrent background dials.
+	// maxBackgroundDials limits the dials that the pool starts just to keep brokers connected. No such dial starts while
+	// this many dials are in progress.
 	maxBackgroundDials = 16
 	// backgroundDialEvery is the interval between background dials after a burst of maxBackgroundDials. The dials are
 	// paced because Metadata may list thousands of brokers that refuse connections.
@@ -155,9 +156,9 @@ func (c *Cluster) dialIfUnconnected(now int64) int64 {
 	return next
 }
 
-// keepsWarm reports whether the pool tries to keep a connection open to b at all times. It does so for every discovered
-// broker. For a bootstrap address that no broker advertises, it does so only if discovery is off or isn't working, or
-// to recheck a broker list that looks stale (see cutoff.go).
+// keepsWarm reports whether the pool tries to keep a connection open to b at all times. That is true for every discovered
+// broker. A bootstrap address that no broker advertises is kept connected only if discovery is off or isn't working, or
+// while its broker list looks stale (see cutoff.go).
 func (c *Cluster) keepsWarm(b *broker) bool {
 	needsRecheck := b.cutOff && b.health.failedDials == 0
 	return b.discovered || needsRecheck || !c.cfg.DiscoverBrokers || c.onBootstrap()
@@ -172,8 +173,9 @@ func (c *Cluster) onBootstrap() bool {
 	return !slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.discovered && (b.health.connected || b.health.failedDials == 0) })
 }
 
-// wantsPings reports whether to ping the broker. If all its connections are in use, the traffic already shows its
-// health. A healthy bootstrap address that the pool no longer needs gets no pings, so that its connections can expire.
+// wantsPings reports whether the pool should ping b. A ping needs an idle connection, and if all connections are in use,
+// their traffic already shows b's health. A healthy bootstrap address that the pool no longer needs gets no pings, so
+// that its connections can expire.
 func (c *Cluster) wantsPings(b *broker, now int64) bool {
 	if b.idle == 0 || b.pinging {
 		return false
@@ -201,7 +203,7 @@ func (c *Cluster) pingDue(b *broker, now int64) int64 {
 	case !b.health.accepted || b.health.unhealthy(now):
 		every = min(every, unhealthyPingInterval)
 	}
-	if !c.cfg.DiscoverBrokers && len(c.brokers) > 1 { // ping busy brokers too: without discovery, cutoff.go relies on pings
+	if !c.cfg.DiscoverBrokers && len(c.brokers) > 1 { // ping busy brokers too, to get broker lists for cutoff.go
 		return b.pingedAt + int64(every)
 	}
 	return max(b.activity.respondedAt.Load(), b.pingedAt) + int64(every)
@@ -223,7 +225,8 @@ func (c *Cluster) ping(b *broker, res *puddle.Resource[*conn]) {
 	c.wake()
 }
 
-// sweep closes the idle connections that have expired.
+// sweep closes the idle connections that have expired, and starts re-authenticating those whose SASL session is due for
+// renewal.
 func (c *Cluster) sweep() {
 	c.mu.Lock()
 	brokers := slices.Clone(c.brokers)
@@ -252,9 +255,9 @@ func (c *Cluster) sweepBroker(b *broker) {
 	}
 }
 
-// renewalsDue reports whether a SASL session must be renewed now. If not, it returns the time of the next renewal, or
-// 0. When a renewal is due, it clears c.renewalAt. The caller then runs sweep, which passes the idle connections
-// through giveBack, and giveBack starts the renewals and sets c.renewalAt again.
+// renewalsDue reports whether a SASL session must be renewed now. If not, next is the time of the next renewal, or 0. If
+// so, renewalsDue clears c.renewalAt, and the caller must run [Cluster.sweep], which starts the renewals and sets
+// c.renewalAt again.
 func (c *Cluster) renewalsDue(now int64) (due bool, next int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

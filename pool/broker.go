@@ -16,20 +16,21 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// warnEvery is the minimum time between two warnings about a broker that the pool cannot connect to.
+// warnEvery is the minimum time between two warnings of the same type (cannot connect, or throttled) about one broker.
 const warnEvery = 10 * time.Second
 
 // A broker is one address with its connections. [Cluster.mu] guards the fields after "Under mu".
 //
-// The puddle pool stores the connections once they are ready. Connections are added, taken and returned only under the
-// lock, so b.idle and b.inUse match puddle's own counts. We keep these copies because [puddle.Pool.Stat] allocates.
+// The field pool, from the library puddle, stores the connections once they are ready. Connections are added, taken and
+// returned only under the lock, so b.idle and b.inUse match puddle's own counts. We keep these copies because
+// [puddle.Pool.Stat] allocates.
 type broker struct {
 	addr     string // host:port
 	host     string
 	port     int32
 	log      *slog.Logger
 	dialer   *kafkaconn.Dialer
-	visitor  *kafkaconn.Dialer // makes the connections for visits; only a bootstrap address has one
+	visitor  *kafkaconn.Dialer // dials the checks in visits.go; only a bootstrap address has one
 	activity *activity
 	pool     *puddle.Pool[*conn]
 	base     context.Context // the context of dials
@@ -49,13 +50,13 @@ type broker struct {
 	identified       *conn                      // the connection on which we learned which broker responds here
 	clusterID        string                     // the id of the cluster that a bootstrap address leads to
 	listed           brokerList                 // the brokers in this broker's latest Metadata response
-	agreesWith       *sharedList                // b.listed as a pointer that is cheap to compare; nil if b.listed lacks b.addr
-	peerList         peerList                   // another broker's list, which shows whether this broker is cut off
+	agreesWith       *sharedList                // b.listed, as a pointer for quick comparison; nil if it lacks b.addr
+	peerList         peerList                   // another broker's list, in which we look for this broker to set cutOff
 	cutOff           bool                       // another broker no longer lists this broker, see cutoff.go
 	clusterChecked   bool                       // this bootstrap address has told us its cluster id
 	idle             int
 	inUse            int
-	yielding         []*conn // the connections that yielding callers hold, oldest first
+	yielding         []*conn // the connections held by low-priority callers (see [Yielding]), oldest first
 	dialing          int
 	slowDials        int   // dials in progress that have taken longer than hedgeAfter
 	epoch            int64 // raised by [Cluster.reset]; connections of an older epoch are not reused
@@ -67,7 +68,7 @@ type broker struct {
 	lastError        *BrokerError
 	lastSlowDNSError *BrokerError // reused by slowDNSError, so that an unchanged BrokerStatus stays equal
 	refusedAt        int64        // when a dial last found nothing listening
-	recovered        bool         // a dial or a visit has succeeded since lastError
+	recovered        bool         // a dial or a check in visits.go has succeeded since lastError
 	logged           bool         // a connection failure was logged as a warning, and no recovery has been logged since
 	loggedError      string       // the error in the last warning
 	loggedAt         int64
@@ -76,14 +77,14 @@ type broker struct {
 	handshake           *handshake // the certificate check in progress, or nil
 	certificateLoggedAt int64
 
-	visiting bool // a visit to this address is in progress
+	visiting bool // visits.go is checking this address right now
 	visits   visits
 	logins   logins
 }
 
 func (b *broker) open() int { return b.idle + b.inUse }
 
-// version returns the FindCoordinator version of the newest connection, which must exist.
+// version returns the FindCoordinator version of the broker's newest connection. b.newest must not be nil.
 func (b *broker) version() kafkawire.Version { return b.newest.Versions().FindCoordinator }
 
 // cost estimates how long one more caller would wait for this broker. It multiplies the latency by the number of
@@ -116,8 +117,8 @@ func (c *Cluster) dialFailed(b *broker, err error, now int64) {
 	b.logCertificate(err, now)
 }
 
-// forLog prepares a dial error for the log. If b refuses connections while other brokers work, as in every rolling
-// restart, it removes the advice to start Kafka. The caller holds c.mu.
+// forLog returns a dial error as it should be logged. If b refuses connections while other brokers work, as in every
+// rolling restart, the advice to start Kafka would mislead, so forLog removes it. The caller holds c.mu.
 func (c *Cluster) forLog(b *broker, err error) error {
 	works := func(other *broker) bool { return other != b && other.health.connected && other.open() > 0 }
 	if !errors.Is(err, ErrNotListening) || !slices.ContainsFunc(c.brokers, works) {
@@ -128,7 +129,8 @@ func (c *Cluster) forLog(b *broker, err error) error {
 	return errors.New(cause)
 }
 
-// released updates the broker's health when a connection comes back to the pool.
+// released is called when cn comes back to the pool. If the broker has accepted our login or a request other than
+// ApiVersions on cn, released records that in the broker's health.
 func (b *broker) released(cn *conn) {
 	if cn.Accepted() {
 		b.health.accept()
@@ -136,8 +138,8 @@ func (b *broker) released(cn *conn) {
 	}
 }
 
-// logConnectFailure logs a failure to connect. It warns only if the broker has no working connection and the cause is
-// new, and at most once per warnEvery. Otherwise it logs at debug level.
+// logConnectFailure logs a failure to connect, normally at debug level. It logs a warning instead if the broker has no
+// working connection and the cause is new, but at most once per warnEvery.
 func (b *broker) logConnectFailure(message string, err error, now int64) {
 	level := slog.LevelDebug
 	works := b.health.connected && b.open() > 0
@@ -194,9 +196,9 @@ func (b *broker) whyUnconnected() error {
 	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)):
-		// The new dial may not hit this error again (a TLS or SASL failure, say), so label it as the previous
-		// attempt's. An Unreachable or Timeout error remains true until the broker responds, so the next case returns
-		// it as is.
+		// A new dial is running, and may not fail as the last one did (in TLS or SASL, say). So label the error as the
+		// previous attempt's. Unreachable and Timeout errors need no label, because they stay true until the broker
+		// responds.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
 		return b.lastError.err

@@ -34,9 +34,9 @@ func (list brokerList) addrOf(node int32) string {
 	return ""
 }
 
-// A sharedList is a brokerList that is reused for all Metadata responses that list the same brokers. Every new
-// connection fetches the list, so in a large cluster it pays to recognize an unchanged list by its pointer, without
-// building a new map or comparing maps under the pool's lock.
+// A sharedList is a brokerList that is reused as long as Metadata responses keep listing the same brokers. Every new
+// connection fetches the list, and a large cluster has a long list. With reuse, the pool recognizes an unchanged list by
+// its pointer, and need not build or compare maps.
 type sharedList struct {
 	list      brokerList
 	endpoints map[int32]advertised

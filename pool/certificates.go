@@ -7,13 +7,14 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A connection keeps working after the broker's certificate has expired, so it doesn't prove that a new client or a
-// restarted broker can connect. This file checks the certificate with a new connection.
+// An open connection keeps working after the broker's certificate has expired, although new clients and restarted brokers
+// can no longer connect. So this file checks the certificate on a new connection.
 
 // warnOfCertificateEvery is the minimum time between two warnings about the certificate of a connected broker.
 const warnOfCertificateEvery = 10 * time.Minute
 
-// A handshake is a dial that only checks a certificate. Concurrent callers share it.
+// A handshake is a connection attempt whose only purpose is to check a broker's certificate. Concurrent calls of
+// [Cluster.CheckCertificates] wait for the same attempt.
 type handshake struct {
 	*check
 

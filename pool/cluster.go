@@ -41,8 +41,8 @@ func NewCluster(cfg Config) (*Cluster, error) {
 // Acquire returns a ready connection, to a healthy broker if possible. The argument least is the lowest FindCoordinator
 // version that the broker must support. The caller must Release the lease.
 //
-//   - Acquire prefers the broker for which the latency multiplied by the connections in use is lowest. Brokers that
-//     respond within a millisecond take turns. The table in health.go says when the pool avoids a broker.
+//   - Acquire prefers fast brokers with few connections in use. Latencies below a millisecond count as equal, and equally
+//     good brokers take turns. The table in health.go says when the pool avoids a broker.
 //   - If all connections are in use, Acquire waits, first come, first served (but see [Yielding]). It fails with the
 //     kind [Exhausted] after AcquireTimeout, or immediately if MaxWaiters callers are already waiting.
 //   - If no broker is connected, the pool dials the brokers. If all dials fail with the same kind of error, such as
@@ -50,7 +50,7 @@ func NewCluster(cfg Config) (*Cluster, error) {
 //   - If no reachable broker supports the version, the error has kind [Unsupported]. But if a broker that is not
 //     connected might support it, the kind is [Unreachable].
 //
-// Before Start, Acquire knows only the bootstrap addresses.
+// Acquire uses only the bootstrap addresses until the pool has discovered the brokers, see [Cluster.Start].
 func (c *Cluster) Acquire(ctx context.Context, least kafkawire.Version) (*Lease, error) {
 	return c.AcquireFor(ctx, Want{FindCoordinator: least})
 }
@@ -63,7 +63,7 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 // AcquireFor returns a ready connection to a broker that matches want. It chooses, waits and fails as [Cluster.Acquire]
 // does. The caller must Release the lease.
 //
-// If want names one broker, the caller can tell three errors apart:
+// If want names one broker, the caller can distinguish three errors:
 //
 //   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker. AcquireFor fetches Metadata before
 //     it reports a node id as unknown, so it finds a broker that has just joined, and works before Start.
@@ -93,9 +93,9 @@ func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err 
 	return lease, nil
 }
 
-// Shun makes the pool avoid the brokers at addrs for five seconds. Call it when these brokers failed to find
-// coordinators that another broker then found. A broker that has returned a coordinator within the last second is
-// exempt, because it works, and the failed keys probably just needed more time.
+// Shun makes the pool avoid the brokers at addrs for five seconds. Call it when these brokers failed to find coordinators
+// that another broker then found. A broker that has returned any coordinator within the last second is exempt. That
+// broker works, and the missing coordinators probably just weren't available yet.
 func (c *Cluster) Shun(addrs []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -123,12 +123,12 @@ func (c *Cluster) TryAcquire(least kafkawire.Version) *Lease {
 	}
 }
 
-// closeGrace is how long Close waits for callers to notice that it closed their connections.
+// closeGrace is how long Close waits for callers to release their leases after it has closed their connections by force.
 const closeGrace = 100 * time.Millisecond
 
-// Close shuts the pool down. Waiting callers get an error. Idle connections are closed immediately, and connections in
-// use when their caller releases them. If ctx ends first, Close closes the connections that callers still hold, and
-// returns an error that says how many there were, or nil if there were none.
+// Close shuts the pool down. Waiting callers get an error, and idle connections are closed immediately. Close then waits
+// for callers to release their connections, and closes those too. If ctx ends first, Close closes the remaining
+// connections by force. It returns an error only if callers still held some of them.
 func (c *Cluster) Close(ctx context.Context) error {
 	c.shut()
 
@@ -157,7 +157,8 @@ func (c *Cluster) Close(ctx context.Context) error {
 	return fmt.Errorf("pool: closed by force with %d connections still open: %w", lent, ctx.Err())
 }
 
-// shut does the part of Close that does not wait. Later calls do nothing.
+// shut marks the pool as closed, fails the waiting callers, and starts closing the connections. It doesn't wait. Later
+// calls do nothing.
 func (c *Cluster) shut() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

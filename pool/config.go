@@ -46,14 +46,14 @@ type Config struct {
 	// response arrives. Default 10s. The caller's context may end the wait earlier.
 	RequestTimeout time.Duration
 
-	// MaxAPIVersions is the highest version of the ApiVersions request to send. Zero means version 0, and is not
-	// replaced by a default. [DefaultConfig] sets 3, which brokers answer or reject in a known way, whereas Azure Event
-	// Hubs resets the connection if it gets version 4 or later.
+	// MaxAPIVersions is the highest version of the ApiVersions request to send. Zero means version 0, and is not replaced
+	// by a default. [DefaultConfig] sets 3, because Azure Event Hubs resets the connection if it gets version 4 or later.
+	// Brokers either answer version 3 or reject it in a known way.
 	MaxAPIVersions kafkawire.Version
 
-	// MaxConnectionsPerBroker is the maximum number of connections to one broker, including dials in progress. Default
-	// 4. It doesn't count the short-lived connections of the pool's own checks, or a connection that stays open only to
-	// await the response to a request whose caller has given up.
+	// MaxConnectionsPerBroker is the maximum number of connections to one broker, including dials in progress. Default 4.
+	// Two kinds of connection don't count: short-lived ones for the pool's own checks, and those that only await a
+	// response after their caller has given up.
 	MaxConnectionsPerBroker int
 
 	// MaxIdleTime is how long a connection may be unused before the pool closes it. Default 3m, because brokers close an
@@ -80,13 +80,13 @@ type Config struct {
 	// SASL says how connections authenticate. Nil means that they do not.
 	SASL *SASL
 
-	// Protocol is the security protocol that the user wrote as a prefix of the addresses, such as SSL in
-	// SSL://host:9093. It affects only the advice in errors, which then tells the user to change that prefix. Leave it
-	// empty if TLS and SASL were chosen through other settings.
+	// Protocol is the security protocol, if the user wrote it as a prefix of the addresses, such as SSL in
+	// SSL://host:9093. Its only effect is that errors advise changing that prefix instead of the TLS or SASL settings.
+	// Leave it empty if the addresses had no prefix.
 	Protocol string
 
-	// Dial opens the transport connection. It gets "tcp" and host:port, should try every address of a name, and must
-	// respect ctx. Nil means a [net.Dialer], which does both.
+	// Dial opens the transport connection, and is called with "tcp" and host:port. It must respect ctx, and should try
+	// every IP address of a host name. Nil means a [net.Dialer], which does both.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 
 	// LookupHost resolves a name, and the pool passes the resulting addresses to Dial one by one. If an address has not
@@ -107,14 +107,14 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler keeps the pool from blocking more than one request handler thread while ZooKeeper is down. A request
-	// that waits for ZooKeeper keeps blocking its thread even if its connection is lost. With OneHandler, the pool then
-	// sends no more requests that need ZooKeeper. Without it, the pool tries again after a pause.
+	// OneHandler keeps the pool from blocking more than one of the brokers' request handler threads while ZooKeeper is
+	// down. A request that waits for ZooKeeper blocks its thread even after its connection is lost. After such a loss, a
+	// pool with OneHandler sends no more requests that need ZooKeeper. A pool without it tries again after a pause.
 	OneHandler bool
 
-	// SettingNames lets a program replace the names of coordsvc's settings in error texts, such as kafka.tls.ca-file,
-	// with its own names. It gets a whole text, and must give the same result if it is applied twice. Nil changes
-	// nothing.
+	// SettingNames rewrites error texts, so that a program can replace the names of coordsvc's settings, such as
+	// kafka.tls.ca-file, with its own. The function gets the whole text. It may be called again on its own result, and
+	// must then change nothing. Nil leaves the texts as they are.
 	SettingNames func(text string) string
 
 	// Logger receives the events that an operator should know about. Nil means no logging.
@@ -251,8 +251,8 @@ func (cfg *Config) Validate() error {
 	return errors.Join(wrong...)
 }
 
-// maxConnectionsPerBroker caps Config.MaxConnectionsPerBroker. It is far more than anyone needs, because a broker has
-// only a few request handler threads.
+// maxConnectionsPerBroker is the highest valid Config.MaxConnectionsPerBroker. It is far more than anyone needs, because
+// a broker has only a few request handler threads.
 const maxConnectionsPerBroker = 1000
 
 // splitAddr splits host:port, and validates the host and the port.

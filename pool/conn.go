@@ -10,8 +10,8 @@ import (
 // A conn is a connection together with the pool's bookkeeping for it. Times are on the cluster's clock.
 type conn struct {
 	*kafkaconn.Conn
-	accepted       bool                    // the result of Conn.Accepted when the connection became ready
-	epoch          int64                   // the broker's epoch when the dial began, see [Cluster.reset]
+	accepted       bool                    // during the dial, the broker accepted more than ApiVersions
+	epoch          int64                   // broker.epoch when the dial began; [Cluster.reset] raises that counter
 	opened         int64                   // when the dial began
 	expires        int64                   // when the connection reaches its maximum age
 	respondedAt    int64                   // when the last response came; only the lease's holder writes this
@@ -21,7 +21,7 @@ type conn struct {
 	session        atomic.Pointer[session] // the SASL session; nil if the connection has not authenticated
 	lent           atomic.Bool             // a caller holds the connection; false while the pool itself uses it
 	authorizer     presence                // whether the broker has an authorizer; only the lease's holder uses this
-	identified     bool                    // leadsTo is valid; only the lease's holder writes both, under Cluster.mu
+	identified     bool                    // leadsTo is set; only the lease's holder writes these two, under Cluster.mu
 	leadsTo        int32                   // the id of the broker at the other end; NoNode if we couldn't find out
 }
 
@@ -34,11 +34,12 @@ const (
 	absent
 )
 
-// staleAfter is how long a connection must have been idle before the pool checks that the broker hasn't closed it. After
-// a shorter time, that is too unlikely to be worth the check.
+// staleAfter is how long a connection must have been idle before the pool checks whether the broker has closed it. A
+// connection that was used more recently is almost certainly still open.
 const staleAfter = 10 * time.Millisecond
 
-// expired returns the reason why the pool must close an idle connection, or the constant keep if it is still usable.
+// expired returns the reason why the pool must close an idle connection. If the connection is still usable, the result is
+// the constant keep.
 func (c *conn) expired(now int64, cfg *Config) closeReason {
 	idle := time.Duration(now - c.idleSince)
 	switch {

@@ -17,12 +17,13 @@ import (
 // This file makes connections, takes them back from callers, and closes them. It and queue.go call each other: a new or
 // returned connection goes to a waiting caller, and a waiting caller can start a dial.
 
-// connectSteps limits the total time of a dial, to connectSteps * DialTimeout. DialTimeout applies to each step, and
-// [kafkaconn.Dialer.Connect] has fewer steps than this.
+// connectSteps limits the total time of a dial to connectSteps * DialTimeout. DialTimeout itself applies to each step,
+// such as the TLS handshake or one SASL request, and a dial has fewer steps than this.
 const connectSteps = 20
 
-// hedgeAfter is how long callers wait for a dial before the pool dials another broker, too. Otherwise, a host that
-// drops packets would delay them for a whole dial timeout.
+// hedgeAfter is how long a dial may take before the pool also dials another broker for the waiting callers. Otherwise, a
+// host that drops packets would delay them for a whole dial timeout. A late ping is repeated on a new connection after
+// about the same time (see alive.go).
 const hedgeAfter = 250 * time.Millisecond
 
 // dial starts connecting to b in the background. The new connection goes to the first waiter that can use it. The caller
@@ -139,8 +140,8 @@ func (c *Cluster) put(b *broker, cn *conn) {
 	}
 }
 
-// giveBack returns a connection to the pool, or closes it if it must not be reused. The argument used says whether the
-// connection has carried traffic, which restarts its idle time.
+// giveBack returns a connection to the pool, or closes it if it must not be reused. If used is true, the connection has
+// just carried traffic, so its idle time starts again from zero.
 func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
 	cn := res.Value()
 	now := c.clock.now()
@@ -223,7 +224,8 @@ func (c *Cluster) mustClose(b *broker, cn *conn, now int64) closeReason {
 	}
 }
 
-// closeInUse closes a connection that is in use, which makes room for a new connection to the broker.
+// closeInUse closes a connection that has been taken from b's idle connections, instead of returning it. That makes room
+// for a new connection to b.
 func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeReason) {
 	cn := res.Value()
 	if !cn.awaitsResponse {
@@ -243,8 +245,8 @@ func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeRe
 	c.serveQueue()
 }
 
-// destroy is puddle's destructor, for connections that were idle when their puddle pool was closed. It recovers from
-// panics, because puddle runs it in goroutines that don't.
+// destroy closes a connection that was idle when its broker's puddle.Pool was closed. The puddle library calls it in
+// goroutines that don't recover from panics, so destroy recovers by itself.
 func (c *Cluster) destroy(cn *conn) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -258,7 +260,8 @@ func (c *Cluster) destroy(cn *conn) {
 	delete(c.open, cn)
 }
 
-// whyRemoved returns why a broker's puddle pool was closed: the whole Cluster was closed, or the broker has left.
+// whyRemoved returns the reason to count when all connections to a broker are being closed: either the whole Cluster was
+// closed, or the broker has left the cluster.
 func (c *Cluster) whyRemoved() closeReason {
 	if c.base.Err() != nil {
 		return closedClosed
@@ -266,8 +269,9 @@ func (c *Cluster) whyRemoved() closeReason {
 	return closedRemoved
 }
 
-// lookupFailed handles a failed exchange on a caller's lease. It calls exchangeFailed. If the broker is to blame, it
-// also counts a failed lookup, and several of those in a row make the pool avoid the broker for a while.
+// lookupFailed updates b's health after a caller's request has failed, whether or not it was FindCoordinator. In addition
+// to what exchangeFailed does, it counts the failures for which the broker is to blame. Several in a row make the pool
+// avoid the broker for a while.
 func (c *Cluster) lookupFailed(b *broker, cn *conn, err error) {
 	if !c.exchangeFailed(b, cn, err) {
 		return
@@ -320,7 +324,8 @@ func (c *Cluster) exchangeFailed(b *broker, cn *conn, err error) bool {
 	return true
 }
 
-// sessionLost closes the idle connections to a broker that has lost the SASL session of cn.
+// sessionLost discards the connections to b, after b has reported that it no longer knows the SASL session of cn. The
+// next caller then gets a newly authenticated connection.
 func (c *Cluster) sessionLost(b *broker, cn *conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -381,7 +386,8 @@ func (c *Cluster) runRenewal(b *broker, res *puddle.Resource[*conn]) {
 		c.giveBack(b, res, true)
 		return
 	}
-	// No caller sees this failure. The next dial will show whether the credentials still work.
+	// The re-authentication has failed. No caller is waiting for it, so log the error and drop the connection. The next
+	// dial will show whether the credentials still work.
 	if c.base.Err() == nil {
 		c.count.failedRenewals.Add(1)
 		b.log.Warn("re-authentication failed, the connection is replaced", "error", err.Error())

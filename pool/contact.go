@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A Contact holds what the pool knows about whether a broker is alive. Use it instead of judging by one failed request,
-// which may have waited in our own queue, or lost its connection at a proxy.
+// A Contact holds what the pool knows about whether a broker is alive. It is better evidence than one failed request,
+// which may only have timed out in our own queue, or lost its connection at a proxy.
 type Contact struct {
 	// Worked reports whether the broker has ever accepted the pool's login, or answered a request other than ApiVersions.
 	Worked bool
@@ -31,7 +31,7 @@ type Contact struct {
 	LastRefused time.Time
 	// DialError is the error of the last dial, or nil if that dial didn't fail.
 	DialError *BrokerError
-	// Unanswered reports that the dial in DialError failed without any response from the broker.
+	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
 	// DNSError is set if the broker has no connection because DNS is slow or has failed. Silence and Connecting don't
 	// include the waits for DNS. A name that doesn't exist sets DialError, but not DNSError.
@@ -83,9 +83,9 @@ type LostBroker struct {
 	Cause string
 }
 
-// Lost returns the brokers that have stopped responding while another broker still responds. It leaves out brokers that
-// only reject our login, because they may work for other clients, and brokers that have left the cluster. Lost sends no
-// request.
+// Lost returns the brokers that have stopped responding. It returns nil if no broker responds at all. It leaves out
+// brokers that have left the cluster, and brokers that only reject our login, which may still work for other clients.
+// Lost sends no request.
 func (c *Cluster) Lost() (lost []LostBroker) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -102,8 +102,9 @@ func (c *Cluster) Lost() (lost []LostBroker) {
 	return lost
 }
 
-// whyLost returns why [Cluster.Lost] should report the broker, or "" if it should not. It requires an unanswered dial.
-// Silence on an existing connection is not enough, because a firewall may have dropped just that connection.
+// whyLost returns why [Cluster.Lost] should report the broker, or "" if it should not. A broker counts as lost only if a
+// new dial has gone unanswered. Silence on an existing connection is not enough, because a firewall may have dropped just
+// that connection.
 func (c *Cluster) whyLost(b *broker, now int64) string {
 	dialed := b.activity.unansweredDial()
 	if dialed == 0 || !b.health.accepted || !b.health.unhealthy(now) {
@@ -138,8 +139,8 @@ func (c *Cluster) LastAddr(node int32) string {
 }
 
 // Visit checks whether a broker that Metadata no longer lists is still running, by connecting once to its address. It
-// returns nil if the broker responds there and still lists itself as a member, which means that it has lost contact
-// with the controllers. If DiscoverBrokers is off, addr must be a bootstrap address.
+// returns nil if the broker responds there and still lists itself. Such a broker is running, but has probably lost
+// contact with the controllers. If DiscoverBrokers is off, addr must be a bootstrap address.
 func (c *Cluster) Visit(ctx context.Context, node int32, addr string) error {
 	host, port, err := splitAddr(addr)
 	if err != nil {

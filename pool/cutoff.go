@@ -6,22 +6,25 @@ import (
 	"strings"
 )
 
-// A broker that is cut off from the controllers keeps answering from stale metadata, so it returns outdated
-// coordinators. Nothing in its own responses shows this, but the other brokers stop listing it. So the pool compares the
-// broker lists that its pings and refreshes return anyway, and uses a cut-off broker only if no other broker is healthy.
+// A broker that is cut off from the controllers keeps answering from stale metadata, so it returns outdated coordinators.
+// Nothing in its own responses shows this, but the other brokers stop listing it. So the pool compares the broker lists
+// that its pings and Metadata refreshes return anyway. It uses a cut-off broker only if no other healthy broker is
+// connected.
 //
 // A bootstrap address can look cut off by mistake, if we fetched its list just before some broker left the cluster. To
 // clear that up, the pool keeps pinging the address until the lists agree again, or until a dial fails (see
 // [Cluster.keepsWarm]).
 
-// A peerList is a list of brokers, and the broker that returned it.
+// A peerList is the broker list from another broker's Metadata. The pool keeps one for each broker, to see whether the
+// rest of the cluster still lists that broker.
 type peerList struct {
 	broker *broker
 	list   brokerList
 }
 
-// CutOff returns the addresses of the brokers that another broker no longer lists, although they still respond. Their
-// Metadata is probably out of date. It takes no lock and sends no request. The caller must not change the result.
+// CutOff returns the addresses of brokers that still respond, but are missing from another broker's Metadata. They have
+// probably lost contact with the controllers, so their own Metadata is out of date. CutOff takes no lock and sends no
+// request. The caller must not change the result.
 func (c *Cluster) CutOff() []string {
 	if addrs := c.cutOff.Load(); addrs != nil {
 		return *addrs
@@ -69,10 +72,11 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	c.publishCutOff()
 }
 
-// isOmittedFrom reports whether b is missing from list, which came from another broker.
+// isOmittedFrom reports whether b is missing from list, which came from another broker. It is false if list has nothing
+// in common with b's own list, because the two then describe different listeners or clusters.
 //
-// If b is a bootstrap address that no broker advertises, it could lead to any of the brokers in b.listed. It then
-// counts as missing if any of those brokers is missing.
+// A bootstrap address that no broker advertises could lead to any of the brokers that it has listed. So it counts as
+// missing if list lacks any of those brokers.
 func (b *broker) isOmittedFrom(list brokerList) bool {
 	if !overlap(b.listed, list) {
 		return false

@@ -20,15 +20,15 @@ const (
 	// a restarted broker only after Metadata lists it again. And a broker that has lost contact with the controllers
 	// returns stale coordinators until the pool drops it.
 	refreshInterval = 3 * time.Second
-	// rebootstrapAfter is how long all brokers may be silent before the pool forgets the discovered brokers and returns
-	// to the bootstrap addresses, in case the cluster has moved.
+	// rebootstrapAfter is how long the pool goes without a response from any broker before it forgets the discovered
+	// brokers. It then starts over from the bootstrap addresses, in case the cluster has moved.
 	rebootstrapAfter = 15 * time.Second
 	// maxBrokers is the maximum number of brokers that we take from Metadata.
 	maxBrokers = 2000
 )
 
-// discover starts a refresh if one is due. It returns whether it started one, and when the next refresh is due. The
-// caller holds c.mu.
+// discover starts a Metadata refresh if one is due. It returns whether it started one, and when to call discover again.
+// The caller holds c.mu.
 func (c *Cluster) discover(now int64) (bool, int64) {
 	d := &c.discovery
 	switch {
@@ -54,7 +54,8 @@ func (c *Cluster) refresh() {
 	}
 	c.mu.Unlock()
 
-	// A refresh may join the queue even if it is full, because the metadata must not go stale under load.
+	// math.MaxInt lets the refresh wait for a connection even if MaxWaiters callers are already waiting, because the
+	// metadata must not go stale under load.
 	resp, asked, err := c.askForBrokers(c.base, Want{Avoid: avoid}, math.MaxInt)
 
 	c.mu.Lock()
@@ -89,8 +90,8 @@ func (c *Cluster) refresh() {
 	}
 }
 
-// askForBrokers requests Metadata from a broker that want accepts. It also returns the address of that broker, or "" if
-// it got no connection.
+// askForBrokers requests Metadata from a broker that matches want. The result asked is that broker's address, or "" if no
+// connection could be acquired.
 func (c *Cluster) askForBrokers(ctx context.Context, want Want, maxWaiters int) (resp *kafkawire.MetadataResponse, asked string, err error) {
 	lease, err := c.acquire(ctx, want, maxWaiters)
 	if err != nil {
@@ -171,7 +172,8 @@ func (c *Cluster) assignNodeIDs(resp *kafkawire.MetadataResponse) {
 	c.noteProblems()
 }
 
-// noteShared finds the addresses that several brokers advertise, and clears their node id. The caller holds c.mu.
+// noteShared finds the addresses that several brokers advertise. Such an address could lead to any of those brokers, so
+// noteShared sets its node id to NoNode. The caller holds c.mu.
 func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
 	advertisers := make(map[*broker][]kafkawire.MetadataBroker, len(c.brokers))
 	seen := make(map[int32]bool, len(c.brokers))
@@ -237,9 +239,9 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, sender string)
 	c.noteProblems()
 }
 
-// keepOmitted keeps the pool from dropping healthy brokers that are missing from sender's Metadata, by adding them to
-// the set listed. The sender's own metadata may be stale, so the pool drops such a broker only if a second broker omits
-// it too.
+// keepOmitted adds healthy brokers that are missing from sender's Metadata to the set listed, so that the pool doesn't
+// drop them yet. The sender's metadata may be stale, so a healthy broker is dropped only once a second broker omits it
+// too.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted
@@ -294,8 +296,8 @@ func (c *Cluster) rebootstrap(why string) {
 	c.discovery.due = 0
 }
 
-// forgetCluster clears what the pool has learned about the previous cluster after a switch: which brokers had left, and
-// which requests its ACLs denied. The caller holds c.mu.
+// forgetCluster is called when the pool has switched to a cluster with a different id. It forgets which brokers had left
+// the old cluster, and which requests that cluster's ACLs denied. The caller holds c.mu.
 func (c *Cluster) forgetCluster() {
 	clear(c.departed)
 
@@ -304,8 +306,8 @@ func (c *Cluster) forgetCluster() {
 	c.noProbesUntil.Store(0)
 }
 
-// keepOnly removes every broker that the set listed doesn't contain. Bootstrap addresses stay, but no longer count as
-// discovered. The caller holds c.mu.
+// keepOnly removes the brokers that are not in listed. Bootstrap addresses stay, but no longer count as discovered. The
+// caller holds c.mu.
 func (c *Cluster) keepOnly(listed map[*broker]bool) {
 	c.discovered = len(listed)
 	c.brokers = slices.DeleteFunc(c.brokers, func(b *broker) bool {

@@ -15,7 +15,7 @@
 // Most programs need only [NewCluster], [Cluster.AcquireFor], [Lease.Do] and [KindOf]. [Want] selects a broker, and
 // [Cluster.Brokers] reports the state of each.
 //
-// The pool protects sick brokers by itself: it knows which requests can block a broker's threads, and keeps those
+// The pool protects struggling brokers by itself: it knows which requests can block a broker's threads, and keeps those
 // requests from piling up (see [Lease.Exchange]).
 //
 // # Terms
@@ -44,25 +44,26 @@ package pool
 //	want.go         which broker a caller accepts
 //	queue.go        who gets which connection, when the pool dials, and who gets an error
 //	resolving.go    tells waiting callers that a dial is waiting for DNS
-//	yield.go        the limits on callers that yield to lookups
-//	pacing.go       spreads out the requests and dials of yielding callers
+//	yield.go        the limits on low-priority callers, which let lookups go first
+//	pacing.go       spreads the requests and dials of low-priority callers over time
 //	connections.go  makes connections, takes them back and closes them; conn.go and session.go say when they expire
 //
 // These files send requests:
 //
-//	lease.go        the methods for callers; probe.go asks a broker whether it serves keys
+//	lease.go        the methods for callers; probe.go asks a broker whether it coordinates given keys
 //	send.go         the steps that a caller's request takes
-//	kinds.go        what each kind of request can wait for; a new Kafka API needs a row here
+//	kinds.go        what each kind of request may block on in the broker; a new Kafka API needs a row here
 //	alive.go        pings before requests, and replaces connections that a firewall has silently dropped
-//	lanes.go        sends requests through their lanes; overdue.go handles requests that get no response
-//	quota.go        waits while a client quota throttles a connection, and names the quota in timeouts
-//	lost_lookup.go  lets requests that need ZooKeeper resume if an unanswered lookup is not blocking a thread
+//	lanes.go        queues requests that can block a broker thread; overdue.go handles those that get no response
+//	quota.go        waits while a client quota throttles a connection, and mentions the quota in timeout errors
+//	lost_lookup.go  after a lookup gets no response, the pool holds back requests that need ZooKeeper; this file
+//	                lets a caller release them once it knows that the lookup isn't blocking a broker thread
 //
 // These files discover the brokers and track their health:
 //
 //	discover.go     asks for Metadata, and adds and removes brokers (broker.go)
 //	background.go   Start, and the loop that pings brokers, keeps them connected, and closes expired connections
-//	health.go       when the pool avoids a broker, and for how long; activity.go records its responses
+//	health.go       when the pool avoids a broker, and for how long; activity.go records when brokers respond
 //	identity.go     notices a broker of another cluster
 //	visits*.go      notice a bootstrap address that has moved, failed or recovered
 //	cutoff.go       notices a broker that the others no longer list

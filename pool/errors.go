@@ -38,13 +38,14 @@ const (
 	Timeout = kafkaconn.Timeout
 	// Unsupported means that the broker does not offer the API or the version.
 	Unsupported = kafkaconn.Unsupported
-	// Exhausted means that no connection became free in time, or that too many callers are waiting. For a caller that uses
-	// [Yielding], it can also mean that the pool took its connection away for a lookup, or that [Admit] refused a response.
+	// Exhausted means that no connection became free in time, or that too many callers are waiting. A low-priority caller
+	// (see [Yielding]) also gets it if the pool takes its connection away for a lookup, or if its [Admit] function
+	// refuses the memory for a large response.
 	Exhausted = kafkaconn.Exhausted
 	// Closed means that the pool is closed.
 	Closed = kafkaconn.Closed
-	// InvalidAnswer means that a server that has spoken Kafka before sent a response that does not match the request, or
-	// cannot be decoded.
+	// InvalidAnswer means that a response does not match its request, or cannot be decoded, although the server is known
+	// to speak Kafka's protocol.
 	InvalidAnswer = kafkaconn.InvalidAnswer
 )
 
@@ -56,8 +57,8 @@ var ErrListTooLarge = kafkaconn.ErrListTooLarge
 // would fail. The [Error] that wraps it has the kind [Unreachable].
 var ErrStillConnecting = errors.New("still connecting")
 
-// ErrNotListening means that a broker's own address refused the connection. It is not used if a tunnel or a proxy
-// refused.
+// ErrNotListening means that a broker's own address refused the connection. A refusal by a SOCKS5 proxy, or by a target
+// in [Config.AddressMap], gives a different error.
 var ErrNotListening = kafkaconn.ErrNotListening
 
 // ErrDropped means that the pool did not try to reach a broker, because Metadata had stopped listing that broker. The
@@ -79,8 +80,8 @@ func KindOf(err error) ErrorKind { return kafkaconn.KindOf(err) }
 // that case either the broker has stopped, or a proxy blocks this API.
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) { return kafkaconn.ClosedOn(err) }
 
-// mayBeBlocked reports whether a request may have failed only because a proxy blocks its API. Lookups would still work
-// in that case.
+// mayBeBlocked reports whether err could come from a proxy that forbids the request's API, so that the broker itself may
+// be fine. That is the case if the peer closed the connection at a request that lookups don't need.
 func mayBeBlocked(err error) bool {
 	api, closed := ClosedOn(err)
 	return closed && !kafkaconn.IsEssential(api)

@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// This file decides when the pool avoids a broker, and for how long. The pool uses an avoided broker only if no other
-// broker has an open connection. In the table, "it" is the broker, and "no dial" means that the pool opens no new
-// connection to it, but keeps using the open connections. An indented row is a special case of the row above.
+// This file decides when the pool avoids a broker, and for how long. A caller gets an avoided broker only if no better
+// broker that suits the caller has an open connection. In the table, "it" is the broker. "No dial" means that the pool
+// opens no new connection to the broker, but keeps using the open ones. An indented row is a special case of the row
+// above.
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
@@ -98,9 +99,9 @@ func (h *health) unhealthy(now int64) bool {
 // mayDial reports whether a dial may begin.
 func (h *health) mayDial(now int64) bool { return now >= h.noDialUntil }
 
-// dialSucceeded records a new connection. The argument accepted says whether the broker has authenticated us on it, or
-// answered a request other than ApiVersions. ApiVersions alone proves little, because a listener that requires SASL
-// answers it, and then closes the connection at the next request.
+// dialSucceeded records a new connection. The argument accepted says whether, on this connection, the broker has
+// authenticated us or answered a request other than ApiVersions. ApiVersions alone proves little, because a listener that
+// requires SASL answers that request even without a login, and closes the connection at the next one.
 func (h *health) dialSucceeded(accepted bool) {
 	h.accepted = h.accepted || accepted
 	if h.accepted || h.failedDials == 0 {
@@ -137,9 +138,8 @@ func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
 // connectionLost notes that the broker's connections were closed. The next dial decides whether the broker is healthy.
 func (h *health) connectionLost() { h.connected = false }
 
-// closedWithoutResponse records that the broker closed a connection instead of responding, and reports whether that
-// counts as a failed dial. It does if the broker has never authenticated us or answered a request other than
-// ApiVersions.
+// closedWithoutResponse records that the broker closed a connection instead of responding. If the broker has never
+// authenticated us or answered a request other than ApiVersions, this counts as a failed dial, and the result is true.
 func (h *health) closedWithoutResponse() bool {
 	if !h.accepted {
 		h.failedDials++
