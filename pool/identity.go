@@ -13,14 +13,14 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// identity holds the id of our cluster, so that the pool can reject brokers of other clusters. One of our addresses can
-// come to lead to such a broker, for example when an IP address is reused. That broker's responses would look valid,
-// but describe the wrong cluster.
+// identity holds the id of our cluster, so that the pool can reject brokers of other clusters. An address can start to
+// lead to another cluster, for example when an IP address is reused. The responses would then look valid, but describe
+// the wrong cluster.
 type identity struct {
 	id         atomic.Pointer[string]
 	onMetadata func(addr string, resp *kafkawire.MetadataResponse) // called with each response that [identity.verify] checks
 
-	previous   atomic.Pointer[string] // the id before a rebootstrap; nil once the pool has found a cluster again
+	previous   atomic.Pointer[string] // the id that [identity.forget] dropped; nil once the pool has found a cluster again
 	generation atomic.Int64           // the result of [Cluster.Generation]
 }
 
@@ -29,9 +29,9 @@ type identity struct {
 // the cluster. It takes no lock.
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
-// MaySwitch reports whether the pool may be about to switch to another cluster. It is true while the pool is starting
-// over from the bootstrap addresses, and when the brokers have been silent for so long that it soon will. A caller that
-// keeps retrying a request may then get its response from a different cluster. It takes no lock.
+// MaySwitch reports whether the pool may be about to switch to another cluster, so that a retried request could get its
+// response from there. It is true while the pool is starting over from the bootstrap addresses. It is also true once all
+// brokers have been silent for half of the time after which the pool starts over. It takes no lock.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2

@@ -12,7 +12,7 @@ import (
 // commit in progress.
 const MadeUpKey = "coordsvc-probe"
 
-// A wait says what a request can wait for inside a broker. Higher values do more harm to the broker.
+// A wait says what may delay a request inside a broker. Higher values do more harm to the broker.
 type wait uint8
 
 const (
@@ -25,14 +25,15 @@ const (
 // A requestKind is a row of the table requestKinds. It says how the pool treats an API's requests, or some of them.
 type requestKind struct {
 	api kafkawire.APIKey
-	// The function only, if set, limits the row to the requests for which it returns true. If it is nil, the row
-	// matches all requests of the API.
+	// only is an optional filter: the row applies to a request only if this function returns true. A row without a filter
+	// applies to all requests of the API.
 	only  func(*Lease, kafkawire.Request) bool
 	waits wait
 	// slow marks a request that may take long even on a healthy broker. Its response may be large, and a late response
 	// doesn't count against the broker's health.
 	slow bool
-	// likePing marks a request that costs the broker no more than a ping, so it needs no ping before it.
+	// likePing marks a request that is as cheap for the broker as a ping. The pool sends no ping before such a request,
+	// because the request itself shows whether the connection works.
 	likePing bool
 }
 
@@ -40,7 +41,7 @@ type requestKind struct {
 // are based on Kafka 0.10.2 to 4.2. To choose the waits value for a new row, read how Kafka's source handles the
 // request, both with ZooKeeper and with KRaft. docs/operations.md must list each API.
 var requestKinds = []requestKind{
-	{api: kafkawire.APIKeyFindCoordinator}, // waits only if it creates its internal topic, see [Lease.ExpectZooKeeper]
+	{api: kafkawire.APIKeyFindCoordinator}, // waits only if Kafka must create an internal topic, see [Lease.ExpectZooKeeper]
 	{api: kafkawire.APIKeyAPIVersions, likePing: true},
 	{api: kafkawire.APIKeyMetadata, only: isAsSmallAsAPing, likePing: true},
 	{api: kafkawire.APIKeyMetadata, only: isFromYieldingCaller, slow: true},
@@ -50,7 +51,7 @@ var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyDescribeConfigs, only: isForBrokerConfigs, likePing: true},
 	{api: kafkawire.APIKeyDescribeConfigs, only: usesZooKeeper, waits: forZooKeeper, slow: true},
 	{api: kafkawire.APIKeyDescribeConfigs, waits: inQueue, slow: true},  // waits behind other DescribeConfigs requests
-	{api: kafkawire.APIKeyDescribeLogDirs, waits: onThread, slow: true}, // waits for a disk, since Kafka 3.3
+	{api: kafkawire.APIKeyDescribeLogDirs, waits: onThread, slow: true}, // in Kafka 3.3 and later, waits for a disk
 	{api: kafkawire.APIKeyDescribeQuorum, waits: inQueue, slow: true},
 	{api: kafkawire.APIKeyListPartitionReassignments, waits: inQueue, slow: true},
 	{api: kafkawire.APIKeyListGroups, waits: inQueue},        // waits for the coordinator
@@ -68,8 +69,8 @@ var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyReadShareGroupStateSummary, waits: inQueue, slow: true},
 }
 
-// kindOf classifies the requests, and returns the kind that can do the most harm to the broker. It assumes that an API
-// without a row in requestKinds can block a thread.
+// kindOf looks up each request in requestKinds, and returns the row that can do the most harm to the broker. If an API
+// has no row, kindOf assumes that its requests can block a broker thread.
 func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	for n, req := range reqs {
 		api := req.APIKey()
@@ -89,16 +90,16 @@ func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	return worst
 }
 
-// isAsSmallAsAPing reports whether a Metadata request asks for only a few topics. It is always true for Metadata v0,
-// where even a ping lists all topics.
+// isAsSmallAsAPing reports whether a Metadata request asks for only a few topics. It is always true if the broker
+// supports only Metadata v0, because even the pool's pings then fetch all topics.
 func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 	const fewTopics = 10
 	r, ok := req.(*kafkawire.MetadataRequest)
 	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
 }
 
-// isFromYieldingCaller reports whether the lease's caller uses a context from [Yielding]. Such callers are allowed
-// large responses, because they can limit their own memory use with [Admit].
+// isFromYieldingCaller reports whether the lease's caller has low priority (see [Yielding]). The pool accepts large
+// Metadata responses for such callers, because they can limit their own memory use with an [Admit] function.
 func isFromYieldingCaller(l *Lease, _ kafkawire.Request) bool { return l.yields }
 
 func isForBrokerConfigs(_ *Lease, req kafkawire.Request) bool {
@@ -134,8 +135,8 @@ func (l *Lease) UsesZooKeeper() bool {
 	return l.Offers(leaderAndIsr) || l.conn.Versions().Common(kafkawire.APIKeyMetadata) < firstOfKRaft
 }
 
-// ExpectZooKeeper makes the pool assume, until Release, that every request on this lease can wait for ZooKeeper. Call
-// it before a lookup that may create its internal topic, if [Lease.UsesZooKeeper] is true.
+// ExpectZooKeeper tells the pool that, until Release, any request on this lease may block on ZooKeeper. If
+// [Lease.UsesZooKeeper] is true, call it before a FindCoordinator request that may make Kafka create an internal topic.
 func (l *Lease) ExpectZooKeeper() {
 	l.mustBeHeld("ExpectZooKeeper")
 	l.expectsZooKeeper = true

@@ -10,10 +10,11 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file sends requests through their lanes. overdue.go explains why lanes exist.
+// This file queues the requests that can block a broker thread. Each queue is called a lane, and lets only one request
+// through at a time. overdue.go explains why.
 
-// laneOf returns the lane for a kind of request. Requests that wait for ZooKeeper share one lane across all brokers.
-// Other requests have one lane per broker and API.
+// laneOf returns the lane (a one-at-a-time queue) for a kind of request. Requests that need ZooKeeper share one lane
+// across all brokers. Other requests have one lane per broker and API.
 func (l *Lease) laneOf(kind requestKind) *lane {
 	if kind.waits == forZooKeeper {
 		return l.cluster.zooKeeper
@@ -27,8 +28,7 @@ func (l *Lease) laneOf(kind requestKind) *lane {
 }
 
 // newBrokerLane returns a new lane for one API of one broker. isCommand is true if coordsvc runs as a one-off command,
-// which sets [Config.OneHandler]. The lane's errors then advise running the command again instead of restarting
-// coordsvc.
+// not as a server. The lane's errors then advise running the command again, instead of restarting coordsvc.
 func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
 	ln := newLane(fmt.Sprintf("coordsvc is holding the request back, because the broker has not responded to an earlier request (%s)", api))
 	ln.advice = "; if that response was lost, a restart of this coordsvc instance ends the wait"
@@ -38,8 +38,9 @@ func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
 	return ln
 }
 
-// newZooKeeperLane returns the lane for requests that need ZooKeeper. All brokers share this one lane. Its errors don't
-// advise running a one-off command again, because each run would block another broker thread while ZooKeeper is down.
+// newZooKeeperLane returns the lane for requests that need ZooKeeper, which all brokers share. isCommand is true if
+// coordsvc runs as a one-off command. The lane's errors then give no advice, because running the command again would
+// block another broker thread while ZooKeeper is down.
 func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
@@ -68,10 +69,11 @@ func expectedWork(req kafkawire.Request) time.Duration {
 
 type oneHandlerKey struct{}
 
-// OneHandler returns a context for background work, which must not block more than one broker thread while ZooKeeper is
-// down. Its requests behave as if [Config.OneHandler] were set. That is, once a request has lost its connection while
-// waiting for ZooKeeper, the pool refuses this context's requests that need ZooKeeper. It accepts them again after
-// another caller's request has shown that ZooKeeper works.
+// OneHandler returns a context whose requests behave as if [Config.OneHandler] were set. It is for background work, which
+// must not block more than one broker thread while ZooKeeper is down.
+//
+// If any request loses its connection while waiting for ZooKeeper, it may still be blocking a thread. The pool then
+// refuses this context's requests that need ZooKeeper, until another caller's request shows that ZooKeeper works.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }
@@ -85,7 +87,7 @@ func (c *Cluster) WaitsForZooKeeper() bool {
 	return ln.isSlow() || ln.pause > 0
 }
 
-// exchangeIn waits until the lane is free, and then exchanges the requests.
+// exchangeIn waits until no other request is in the lane ln, and then sends the requests and reads their responses.
 func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, error) {
 	oneHandler := l.cluster.cfg.OneHandler || ctx.Value(oneHandlerKey{}) != nil
 	entered := l.beginWait(ctx, waits.Lane, x.api())
@@ -104,7 +106,8 @@ func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, erro
 	return done, err
 }
 
-// forgetRequests reopens the lanes that are blocked by requests to b, which has left the cluster. The caller holds c.mu.
+// forgetRequests is called when b has left the cluster. Unanswered requests to b then no longer hold back other requests.
+// The caller holds c.mu.
 func (c *Cluster) forgetRequests(b *broker) {
 	c.zooKeeper.forget(b)
 	for _, ln := range b.lanes {

@@ -66,9 +66,9 @@ func (l *Lease) Offers(key kafkawire.APIKey) bool {
 	return l.conn.Versions().Offered(key) != kafkaconn.NoVersions
 }
 
-// HasAuthorizer reports whether the broker has ACLs or another authorizer, and so may deny access to individual keys. It
-// asks the broker once per connection, since an authorizer changes only with a restart. If the broker can't be asked,
-// HasAuthorizer returns true.
+// HasAuthorizer reports whether the broker has ACLs or another authorizer, and so may deny access to individual groups or
+// transactional ids. It asks the broker once per connection, since an authorizer changes only with a restart. If the
+// broker can't be asked, HasAuthorizer returns true.
 func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 	if l.conn.authorizer == unknown {
 		var acls kafkawire.DescribeACLsResponse
@@ -95,13 +95,13 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // that the caller can only release it. An encoding error does not: Exchange reads the responses to the earlier
 // requests, and sends neither the bad request nor any later one.
 //
-// Some requests can block a broker's thread while they wait for ZooKeeper, a disk or a lock. The pool sends only one
-// such request of each kind at a time, and pings the broker first. While an earlier request of that kind is overdue,
-// Exchange returns an error that wraps an [OverdueError]. If the broker is throttling coordsvc, a timeout wraps a
-// [QuotaError].
+// Some requests can block a broker's thread while they wait for ZooKeeper, a disk or a lock. The pool sends a broker
+// only one such request of each kind at a time, and first makes sure that the broker responds. If an earlier request of
+// that kind has gone unanswered for too long, Exchange returns an error that wraps an [OverdueError]. If the broker is
+// throttling coordsvc, a timeout wraps a [QuotaError].
 //
-// The first exchange on a lease checks whether a firewall has silently dropped the connection, and if so, switches to a
-// new connection. Lookups skip this check, unless they use [Yielding] or [Lease.ExpectZooKeeper].
+// The first exchange on a lease normally checks whether a firewall has silently dropped the connection, and if so,
+// switches to a new connection. FindCoordinator skips this check, except with [Yielding] or [Lease.ExpectZooKeeper].
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)
@@ -139,9 +139,9 @@ func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l
 // Latency returns the broker's average response time, or 0 if the pool has not measured it yet.
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
-// IsSlower reports whether the broker's latency is more than 20% above that of another connected broker. It ignores
-// brokers that the pool is less willing to use than this one, such as a hung broker, whose recorded latency is out of
-// date.
+// IsSlower reports whether the broker's latency is more than 20% above that of another connected broker. It compares only
+// with brokers that the pool ranks at least as high as this one. That leaves out a hung broker, for example, whose
+// recorded latency is out of date.
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 
@@ -168,7 +168,8 @@ func (l *Lease) Reject(code kafkawire.ErrorCode) {
 	l.cluster.sessionLost(l.broker, l.conn)
 }
 
-// Without returns a broker's message with the connection's password or token removed, in case the broker echoes it.
+// Without returns message with the connection's password or token removed. Use it for text from the broker, which might
+// echo that secret.
 func (l *Lease) Without(message string) string { return l.conn.Redact(message) }
 
 // SessionWaning reports whether the connection's SASL session (KIP-368) expires soon. If so, the broker may have
@@ -177,8 +178,8 @@ func (l *Lease) SessionWaning() bool {
 	return l.conn.session.Load().expiring(l.cluster.clock.now())
 }
 
-// Found tells the pool that the broker has returned a coordinator. For the next second, [Cluster.Shun] has no effect on
-// it.
+// Found tells the pool that the broker has answered FindCoordinator with a coordinator. That shows that the broker works,
+// so for the next second, [Cluster.Shun] can't make the pool avoid this broker.
 func (l *Lease) Found() { l.broker.health.resolved(l.cluster.clock.now()) }
 
 // Retire makes Release close the connection, even though it is not broken.
@@ -251,9 +252,9 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	return &Lease{cluster: c, broker: g.b, res: g.res, conn: cn, node: g.b.node.Load()}, nil
 }
 
-// acquireTimeout returns how long a caller may wait for a connection. That is normally AcquireTimeout, since a lookup
-// can retry at another broker. A caller that uses [Yielding] often needs one specific broker, so on a slow link it gets
-// enough time for three dials.
+// acquireTimeout returns how long a caller may wait for a connection. That is normally AcquireTimeout, since a lookup can
+// retry at another broker. A low-priority caller (see [Yielding]) often needs one specific broker, so it gets at least as
+// long as three dials take. This matters on a slow link.
 func (c *Cluster) acquireTimeout(want *Want) time.Duration {
 	const dials = 3
 	if want.yields {

@@ -9,7 +9,8 @@ type SentLookup struct {
 	KeyType kafkawire.KeyType
 }
 
-// lookupOf describes a FindCoordinator request on the lease. It returns nil for any other request.
+// lookupOf returns the SentLookup for req, which is about to be sent on l. It returns nil unless req is a FindCoordinator
+// request.
 func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	find, ok := req.(*kafkawire.FindCoordinatorRequest)
 	if !ok {
@@ -19,9 +20,9 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns the lookup that is making the pool hold back requests that need ZooKeeper, or nil. The pool
-// does that when a lookup got no response, because the lookup may be blocking a broker thread while it waits for
-// ZooKeeper.
+// UnansweredLookup returns the FindCoordinator request that is holding back other requests, or nil. If a request that was
+// sent after [Lease.ExpectZooKeeper] gets no response, it may be blocking a broker thread. The pool then holds back all
+// other requests that need ZooKeeper.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -34,9 +35,9 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 	return ln.lookup
 }
 
-// ForgetLookup lets requests that need ZooKeeper resume, if lookup is what holds them back. The argument comes from
-// [Cluster.UnansweredLookup]. A lookup blocks a thread only while it waits to create its internal topic, such as
-// __consumer_offsets. So call ForgetLookup only if the broker that received the lookup reports that this topic exists.
+// ForgetLookup tells the pool that a request from [Cluster.UnansweredLookup] is not blocking a broker thread, so requests
+// that need ZooKeeper may resume. FindCoordinator blocks a thread only while the broker is creating an internal topic,
+// such as __consumer_offsets. So call ForgetLookup only if the broker at lookup.Addr reports that this topic exists.
 func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -52,8 +53,8 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the last request to lose its connection in this lane was a lookup, so that the lane
-// may be refusing requests because of it. It is false once repeated losses have made the pause longer than firstPause.
+// pausesForLookup reports whether the lane may be refusing requests because a FindCoordinator request lost its
+// connection. It is false if connections were lost repeatedly, so that the lane's backoff has grown beyond firstPause.
 // The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause

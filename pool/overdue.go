@@ -13,10 +13,10 @@ import (
 // its clients. A request that waits for ZooKeeper, a disk or a lock blocks its thread even after its connection has
 // closed.
 //
-//  1. Each such request passes through a lane, which admits one request at a time. kinds.go lists these requests.
+//  1. Each such request passes through a lane, a queue that admits one request at a time. kinds.go lists these requests.
 //  2. If the caller gives up before the response arrives, the request stays in the lane. Its connection leaves the pool
-//     and waits for the response without a time limit, and later callers get an [OverdueError]. The pool can't tell a
-//     lost response from a blocked thread, so the error tells the user how to end the wait.
+//     and waits for the response without a time limit, and later callers get an [OverdueError]. The pool can't know
+//     whether a thread is blocked or the response was lost, so the error also says what to do about a lost response.
 //  3. If that connection is lost, the request may still be blocking its thread. So the lane pauses, which means that it
 //     refuses requests for a while, and each further loss makes the pause longer.
 //
@@ -25,12 +25,13 @@ import (
 const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker.
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter is how long a request may go unanswered before the callers waiting behind it get an error. If the
-	// request doesn't need ZooKeeper, its own caller must also have given up, because the request may simply be large.
+	// overdueAfter is how long a request may go unanswered before it is overdue, which fails the callers waiting behind
+	// it. A request that doesn't need ZooKeeper may simply be large, so it is overdue only if its own caller has given up
+	// too.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
-	// multiplies the pause by pauseFactor, until a request succeeds. Each retry can block another request handler thread.
-	// At this rate, even a day-long outage blocks fewer than the eight threads that a broker has by default.
+	// multiplies the pause by pauseFactor, until a request succeeds. The pause grows this fast because each retry can
+	// block another broker thread. Even a day-long outage then blocks fewer than a broker's default of eight threads.
 	firstPause  = 30 * time.Second
 	pauseFactor = 4
 )
@@ -41,8 +42,8 @@ type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take.
 	ZooKeeper bool
-	// Final is true if retrying later will not help. The earlier request lost its connection, and [Config.OneHandler]
-	// or [OneHandler] forbids the pool to risk blocking a second thread.
+	// Final is true if retrying later will not help. The earlier request lost its connection, but may still be blocking a
+	// broker thread. With [Config.OneHandler] or [OneHandler], the pool doesn't risk blocking a second thread.
 	Final bool
 
 	text string
@@ -75,15 +76,16 @@ type lane struct {
 	lostAPI kafkawire.APIKey // the API of the request on that connection
 	pause   time.Duration    // the current backoff, set when a slow request loses its connection
 	retryAt time.Time        // when the pause ends
-	wasLate bool             // isLate was true for a request when its connection was lost
+	wasLate bool             // a lost request had waited long enough to blame ZooKeeper, see isLate
 }
 
 func newLane(overdueText string) *lane {
 	return &lane{overdueText: overdueText, slot: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits until the lane is free, and takes it for the lease. If oneHandler is true, the rule of [Config.OneHandler]
-// applies to this request. If enter returns nil, the caller must call [lane.leave] or [Cluster.awaitResponse].
+// enter waits until the lane is free, and then occupies it with req. If oneHandler is true, enter refuses req for as long
+// as an earlier request that lost its connection may be blocking a thread (see [Config.OneHandler]). If enter returns
+// nil, the caller must call [lane.leave] or [Cluster.awaitResponse].
 func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneHandler bool) error {
 	if err := l.awaitThrottle(ctx); err != nil { // wait here, or throttling would make the request look overdue
 		return err
@@ -123,7 +125,8 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	return nil
 }
 
-// startTimer arranges for the request in the lane to become overdue when its time is up. The caller holds ln.mu.
+// startTimer arranges for the request in the lane to be marked overdue if it stays unanswered for too long. The caller
+// holds ln.mu.
 func (ln *lane) startTimer(b *broker) {
 	sent := ln.sent
 	left := time.Until(sent.Add(overdueAfter + ln.work + ln.allowance))
@@ -150,14 +153,15 @@ func (ln *lane) markOverdue(b *broker) {
 	close(ln.overdue)
 }
 
-// refusal returns an error if the lane is paused because an earlier request lost its connection. The caller holds ln.mu.
+// refusal returns an error if the lane is refusing requests because an earlier request lost its connection. The caller
+// holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
 		e.text = "coordsvc is holding the request back, because a connection was lost during a request that needs ZooKeeper (" + ln.lostAPI.String() + ")"
 	}
 	until := ln.retryAt
-	if oneHandler { // pause after any loss; if the broker has just stopped, [lane.forget] ends the pause early
+	if oneHandler { // pause even if the lost request wasn't slow; [lane.forget] ends the pause if its broker is gone
 		until = ln.lostAt.Add(firstPause)
 	}
 	switch {
@@ -195,18 +199,18 @@ func (ln *lane) explain(err error) error {
 	return err
 }
 
-// isSlow reports whether the request in the lane has gone unanswered for slowAfter, plus the extra time for its size.
-// The caller holds ln.mu.
+// isSlow reports whether the request in the lane has gone unanswered for so long that it may be blocking a thread. The
+// limit is slowAfter, plus ln.work for a large request. The caller holds ln.mu.
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter+ln.work }
 
-// isLate is like isSlow, but also allows time for the network round trip. The pool uses isSlow to decide whether a
-// thread may be blocked, and the stricter isLate before it blames ZooKeeper in an error. The caller holds ln.mu.
+// isLate is like isSlow, but also allows time for the network round trip. An error blames ZooKeeper only if this stricter
+// test is true. The caller holds ln.mu.
 func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave removes the current request from the lane, and lets the next request in. The argument recovered says that the
-// response has shown the broker to be working. The lane then forgets earlier lost connections, and their backoff.
+// leave removes the current request from the lane, and lets the next request in. Pass true for recovered if the response
+// has shown that the broker works. The lane then ends any backoff that lost connections have caused.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -247,8 +251,8 @@ func (ln *lane) clearLosses() {
 
 // noteEnd records the outcome of a request whose caller had given up. It returns true if the request was slow (see
 // isSlow) and the broker has finally answered it. If a slow request has lost its connection instead, the lane refuses
-// requests for a while. A request that had only just been sent doesn't start that backoff, because every broker restart
-// interrupts some requests.
+// requests for a while. Losing a request that was not yet slow starts no backoff, because every broker restart interrupts
+// some requests.
 func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -266,9 +270,9 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	return false
 }
 
-// forget reopens the lane if it is blocked by a request to b, which has left the cluster. It no longer matters whether a
-// thread of that broker is blocked. And since Kafka can only drop a broker while ZooKeeper is up, it is safe to send
-// requests that need ZooKeeper again.
+// forget is called when b has left the cluster. If an unanswered request to b is blocking the lane, forget lets requests
+// through again, because b's threads no longer matter. That is safe even for requests that need ZooKeeper, because Kafka
+// can remove a broker from the cluster only while ZooKeeper is up.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 // that work out over time. It never makes a request to one broker wait for another broker's response, and its delays
 // don't count against a broker's health.
 
-// maxGivingWay is how many yielding callers may be in [Cluster.giveWay] at a time.
+// maxGivingWay is how many low-priority callers may pass through [Cluster.giveWay] at a time. The others wait.
 const maxGivingWay = 8
 
 // giveWay pauses a low-priority caller (see [Yielding]), so that goroutines that are waiting for the CPU or the pool's
@@ -25,16 +25,16 @@ func (c *Cluster) giveWay(ctx context.Context) {
 
 	runtime.Gosched()
 
-	// The lock guards nothing here. Waiting for it slows the yielding caller down while others are competing for the
-	// pool.
+	// The lock guards nothing here. We take it only to slow this low-priority caller down while others are competing for
+	// it.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	<-c.givingWay
 }
 
-// mayPace reports whether the pool may make a caller wait up to lateAfter for a busy connection before it dials a new
-// one. It may do so only for callers that use [Yielding], and only if enough time would remain for the dial. That rules
-// out a slow link and a short AcquireTimeout.
+// mayPace reports whether the pool may put off dialing for a caller, for up to lateAfter, in the hope that a busy
+// connection becomes free. That is allowed only for low-priority callers (see [Yielding]). It is not allowed on a slow
+// link or with a short AcquireTimeout, because too little time would remain for the dial.
 func (c *Cluster) mayPace(want *Want) bool {
 	return want.yields && c.DialTime() < hedgeAfter && c.cfg.AcquireTimeout >= 2*lateAfter
 }

@@ -7,13 +7,13 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// probeWindow is the maximum number of probes in flight on one connection.
+// probeWindow is the maximum number of requests that [Lease.Probe] has in flight on one connection.
 const probeWindow = 32
 
-// Probe asks the broker whether it is serving as the coordinator of the given groups or transactional ids, which need
-// not exist. It returns one code for each key: NONE if the broker serves the key, COORDINATOR_LOAD_IN_PROGRESS while it
-// loads the key's partition, and NOT_COORDINATOR if it does not lead the partition. Along with an error, Probe returns
-// the codes that it had received by then.
+// Probe asks the broker whether it is serving as the coordinator of keys, which are group ids or transactional ids and
+// need not exist. It returns one code for each key: NONE if the broker serves the key, COORDINATOR_LOAD_IN_PROGRESS while
+// the broker is loading the key's partition, and NOT_COORDINATOR if the broker does not lead that partition. If Probe
+// fails, it also returns the codes that it had received by then.
 func (l *Lease) Probe(ctx context.Context, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
 	if len(keys) == 0 {
 		return nil, nil

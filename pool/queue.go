@@ -18,8 +18,8 @@ import (
 // This file has the queue of callers that wait for a connection: who gets which connection, when the pool
 // dials, and who gets an error.
 
-// A waiter is a caller that is waiting in the queue for a connection. Its channel granted is buffered, so sending the
-// result never blocks.
+// A waiter is a caller that is waiting in the queue for a connection. The granted channel is buffered, so sending the
+// result to a waiter never blocks.
 type waiter struct {
 	want    Want
 	node    int32 // the only broker that the caller accepts, or NoNode
@@ -29,8 +29,8 @@ type waiter struct {
 	paced   bool // the pool may put off dialing for this caller, see [Cluster.defersDial]; guarded by Cluster.mu
 }
 
-// waitsForOther reports whether the waiter needs one specific broker, and that broker is not node. It returns false if
-// node is NoNode.
+// waitsForOther reports whether the waiter needs one specific broker whose id differs from node. It returns false if node
+// is NoNode.
 func (w *waiter) waitsForOther(node int32) bool {
 	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
 }
@@ -62,7 +62,7 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 	}
 
 	firstYielding, waiting := c.yieldingWaiters()
-	if want.yields { // ok-to-stop sends several requests per broker, so yielding callers get more places in the queue
+	if want.yields { // low-priority callers send several requests per broker, so their limit grows with the cluster
 		const brokersPerQueue = 100
 		waiting /= 1 + len(c.brokers)/brokersPerQueue
 	} else {
@@ -113,8 +113,8 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	timeout := time.NewTimer(time.Until(until))
 	defer timeout.Stop()
 
-	// Check the queue again after lateAfter. By then the preferred brokers may count as unresponsive, so that other
-	// brokers can serve the caller, or it may be time to take a connection away from a yielding caller.
+	// Check the queue again after lateAfter. By then the pool may regard the preferred brokers as unresponsive, and let
+	// other brokers serve this caller. It may also be time to take a connection away from a low-priority caller.
 	reconsider := time.AfterFunc(lateAfter+time.Millisecond, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -138,9 +138,9 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	}
 }
 
-// giveUp ends a wait that has timed out or whose ctx has ended. It removes the waiter from the queue, and returns its
-// result and true. It returns false instead if the caller should keep waiting. That happens to a caller that uses
-// [Yielding], while ctx is still live and such callers hold all the connections that they are allowed.
+// giveUp ends a wait that has timed out or whose ctx has ended. It removes the waiter from the queue, and returns the
+// waiter's result and true. There is one exception: a low-priority caller that is held up by the connection limit of
+// [Yielding] keeps waiting until ctx ends. giveUp then returns false.
 func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -216,13 +216,13 @@ func (c *Cluster) exhausted(what error) error {
 	return &Error{Kind: Exhausted, Op: "acquire", Err: err}
 }
 
-// The ranks order the brokers from best to worst. A caller doesn't get a broker if it also accepts a better-ranked
-// broker that has an open connection.
+// The ranks order the brokers from best to worst. Of the connected brokers that a caller accepts, it gets only those with
+// the best rank, even if it has to wait for them.
 const (
 	rankServing      = iota // Metadata lists the broker, or no broker has been discovered
 	rankCallerAvoids        // the caller has asked to avoid the broker, in [Want.Avoid]
 	rankFallback            // a bootstrap address that Metadata does not list
-	rankCutOff              // other brokers no longer list the broker
+	rankCutOff              // the broker still responds, but the other brokers no longer list it
 	rankAvoided             // the pool itself avoids the broker, see [health.avoid]
 	rankNone                // worse than any broker; a search starts with this rank
 )
@@ -294,9 +294,9 @@ func (c *Cluster) takeAll(b *broker) []*puddle.Resource[*conn] {
 // serve. Call it after each change to brokers or connections. The caller holds c.mu.
 func (c *Cluster) serveQueue() { c.serveQueueAt(kafkawire.NoNode) }
 
-// serveQueueAt is like serveQueue, for a change that concerns only the broker with the id node. It skips the callers
-// that are waiting for other brokers, because the ok-to-stop command queues thousands of them in a large cluster. If
-// node is NoNode, it skips nobody.
+// serveQueueAt is like serveQueue, for a change that concerns only the broker whose id is node. To save time, it skips
+// the callers that are waiting for other brokers. In a large cluster, the ok-to-stop command queues thousands of such
+// callers. If node is NoNode, serveQueueAt skips nobody.
 func (c *Cluster) serveQueueAt(node int32) {
 	if c.closed || c.waiters.Len() == 0 {
 		return
@@ -323,9 +323,9 @@ func (c *Cluster) handOut(node int32) {
 	}
 }
 
-// dialForWaiters starts dials, until there is one in progress for each waiter or no more may start. A dial that has
-// taken longer than hedgeAfter doesn't count, because a dial to another broker may be quicker. A connection that is
-// re-authenticating will soon be free, so it counts as a dial.
+// dialForWaiters starts dials until each waiter has one in progress, or no more may start. A dial that has taken longer
+// than hedgeAfter is not counted, so that the pool tries another broker, which may be quicker. A connection that is
+// re-authenticating is counted like a dial, because it will soon be free.
 func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
 	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
@@ -461,9 +461,9 @@ func (c *Cluster) noBrokerError(want *Want) error {
 	return c.connections.NamedError(e)
 }
 
-// maySupport reports whether an unconnected broker might support version v of FindCoordinator. If the pool has never
-// been able to reach the broker, its version is unknown, and the result is true. But it is false for an unreachable
-// bootstrap address that Metadata doesn't list, which is probably not a broker of the cluster. The caller holds c.mu.
+// maySupport reports whether an unconnected broker might support version v of FindCoordinator. If the pool has never been
+// able to reach the broker, the version is unknown, so the result is true. The exception is an unreachable bootstrap
+// address that Metadata doesn't list, because it is probably not a broker of the cluster. The caller holds c.mu.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// quotaCountsFor is how long after the end of a throttle time the pool still blames timeouts on the client quota.
+// quotaCountsFor is how long the pool keeps blaming timeouts on a client quota after the broker's throttling has ended.
 const quotaCountsFor = 2 * time.Second
 
 // A QuotaError means that a wait timed out while a broker was throttling coordsvc (KIP-219). The [Error] that wraps it

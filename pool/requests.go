@@ -13,7 +13,7 @@ type RequestCount struct {
 	Count   int64
 }
 
-// These sizes of the requestCounts array exceed every API key and version that kafkawire supports.
+// These are the dimensions of the requestCounts array. They exceed every API key and version that kafkawire supports.
 const (
 	maxCountedKey     = 128
 	maxCountedVersion = 32

@@ -12,10 +12,10 @@ import (
 // cause.
 
 const (
-	// slowDNSAfter is how long a dial may wait for DNS before errors say so.
+	// slowDNSAfter is how long a dial may wait for DNS before the pool names DNS as the cause in its errors.
 	slowDNSAfter = 25 * time.Millisecond
 	// hedgeSlowDNSAfter is how long a dial to a bootstrap address may wait for DNS before the pool dials another address
-	// too. Other slow dials get the longer hedgeAfter.
+	// too. If a dial is slow for any other reason, the pool waits for hedgeAfter, which is longer.
 	hedgeSlowDNSAfter = 2 * slowDNSAfter
 )
 
@@ -55,8 +55,9 @@ func (b *broker) dnsError() *BrokerError {
 	return b.slowDNSError()
 }
 
-// addDNSCause adds the DNS errors to err if DNS has kept the caller from getting a connection. Otherwise it returns err
-// unchanged. The argument err is the error of the waiting caller's context. The caller of addDNSCause holds c.mu.
+// addDNSCause explains why a wait for a connection failed. The argument err is the error of the waiter's context. If DNS
+// has kept the pool from connecting, addDNSCause adds the DNS errors to err, and otherwise it returns err unchanged. The
+// caller holds c.mu.
 func (c *Cluster) addDNSCause(err error, want *Want) error {
 	var causes kafkaconn.Causes
 	for _, b := range c.candidates(want) {

@@ -24,12 +24,12 @@ func oneRequest(req kafkawire.Request, resp kafkawire.Response, v kafkawire.Vers
 
 func (x exchange) api() kafkawire.APIKey { return x.reqs[0].APIKey() }
 
-// send sends the requests of [Lease.Exchange], and those with which the pool identifies a broker. Pings and requests
-// for the broker list bypass it. Its steps are:
+// send does the work of [Lease.Exchange]. The pool also uses send to ask a broker for its id, but not for pings or to
+// fetch the broker list. The steps are:
 //
 //  1. Look up the kind of the request (kinds.go).
 //  2. Make sure that the connection still works (alive.go).
-//  3. If the request can block one of the broker's threads, wait until its lane is free (lanes.go).
+//  3. If the request can block one of the broker's threads, wait for earlier requests of its kind to end (lanes.go).
 //  4. Send the request, read the response, and note what the result says about the broker (health.go).
 func (l *Lease) send(ctx context.Context, x exchange) (done int, err error) {
 	if len(x.reqs) == 0 {
@@ -91,7 +91,7 @@ func (l *Lease) noteResult(err error) {
 	case err == nil:
 		l.responded = true
 		l.conn.respondedAt = l.cluster.clock.now()
-	case l.conn.Slow && KindOf(err) != Unreachable: // no penalty: even a healthy broker may be late with a slow request
+	case l.conn.Slow && KindOf(err) != Unreachable: // not held against the broker: this request may take long anyway
 	case l.conn.lent.Load() && !mayBeBlocked(err):
 		l.cluster.lookupFailed(l.broker, l.conn, err)
 	default:

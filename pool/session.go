@@ -18,7 +18,8 @@ type session struct {
 
 const (
 	// minSession is the shortest session that can be renewed in time, because a broker allows at most one authentication
-	// per second on a connection. We treat a shorter lifetime as a misconfiguration, and re-authenticate after renewalPause.
+	// per second on a connection. A shorter session lifetime is a misconfiguration, so the pool ignores it, and
+	// re-authenticates after renewalPause.
 	minSession   = time.Second
 	renewalPause = 5 * time.Second
 )

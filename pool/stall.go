@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
-// A stall is a period in which a broker accepts connections, but answers no request on them. That happens when its
-// request handler threads are stuck. Its network threads still answer the TLS handshake and the login, and with SASL
-// also the first ApiVersions, so these responses don't end a stall. A response on a fully established connection does.
+// A stall is a period in which a broker accepts connections, but answers no request on them. That happens when the
+// broker's request handler threads are stuck. Its network threads still handle TLS, the SASL login and the ApiVersions
+// request before that login. So a stall ends only with a response on a fully established connection.
 type stall struct {
 	since       int64 // when the pool opened the first connection that got no response
 	connections int   // how many connections have timed out since then
@@ -29,7 +29,7 @@ func (c *Cluster) noteStall(b *broker, opened int64, err error) {
 	case !c.Ready(), IsLoginOutage(err), dns.Failed(err): // the trouble is not with this broker
 		b.stall = stall{}
 	case kind == 0: // no change: the caller gave up
-	case kind == Unreachable && isNetErr && netErr.Timeout(): // no change: a stalled broker stops accepting connections
+	case kind == Unreachable && isNetErr && netErr.Timeout(): // no change: a stall can also make connects time out
 	case kind != Timeout:
 		b.stall = stall{}
 	case opened <= served: // no change: a firewall may have dropped this old connection

@@ -21,9 +21,9 @@ type Cluster struct {
 	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
 	cutOff         atomic.Pointer[[]string]         // the result of CutOff; written under mu
 	lastList       atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
-	noIDsUntil     atomic.Int64                     // no broker configs are requested until then, because Kafka refused
-	idsPausedUntil atomic.Int64                     // no broker is asked for its id until then, see IDsPaused
-	noProbesUntil  atomic.Int64                     // madeUpGroups are not probed until then, because Kafka refused
+	noIDsUntil     atomic.Int64                     // until when not to read ids from broker configs, after a denial
+	idsPausedUntil atomic.Int64                     // until when not to ask any broker for its id, see IDsPaused
+	noProbesUntil  atomic.Int64                     // until when not to probe madeUpGroups, after a denial
 	idsDenied      atomic.Bool                      // the result of IDsDenied
 	dialTook       atomic.Int64                     // the duration of the last successful dial
 
@@ -60,7 +60,7 @@ type Cluster struct {
 	open         map[*conn]struct{}  // all connections, idle or in use
 	departed     map[int32]departure // the brokers that Metadata no longer lists, by node id
 
-	replacedSilentAt int64 // when the pool last replaced a silent connection, see alive.go
+	replacedSilentAt int64 // when the pool last replaced a connection that got no responses, see alive.go
 
 	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
 	brokerCheck    *check // asks the brokers for their ids; nil unless it is running
@@ -84,7 +84,8 @@ type discovery struct {
 	failures         int
 	lackedConnection bool // the last refresh got no connection, so the next new connection triggers a refresh
 	foundNoBrokers   bool // the last refresh found that Metadata is not offered, or lists no broker yet
-	// rebootstrapReason, if set, makes the background goroutine call rebootstrap, and says why.
+	// rebootstrapReason says why the pool must start over from the bootstrap addresses. If it is set, the background
+	// goroutine calls [Cluster.rebootstrap].
 	rebootstrapReason string
 	// asked lists the addresses that recent refreshes have asked. The next refresh prefers another address, so that the
 	// brokers take turns.
@@ -95,12 +96,13 @@ type discovery struct {
 	omitted   []string
 }
 
-// refreshPause is the minimum time between the last refresh and an early one, see [discovery.refreshSoon].
+// refreshPause is the minimum time between the starts of two Metadata refreshes, if a failure triggers the second one.
+// See [discovery.refreshSoon].
 const refreshPause = time.Second
 
 // refreshSoon schedules an early Metadata refresh after a failure, because brokers may have joined or left. The refresh
-// starts no sooner than refreshPause after the previous one. Otherwise every failure would trigger a refresh, and each
-// of those may need a new connection.
+// starts no sooner than refreshPause after the previous one. Otherwise a burst of failures would cause a burst of
+// refreshes, each of which may need a new connection.
 func (d *discovery) refreshSoon(now int64) { d.due = min(d.due, max(now, d.begun+int64(refreshPause))) }
 
 // departure is what the pool last knew about a broker that Metadata no longer lists.

@@ -12,8 +12,8 @@ import (
 type BrokerState int
 
 const (
-	// BrokerUntried means that the pool has not connected yet, or is trying for the first time. A working bootstrap address
-	// that the pool no longer uses has this state too.
+	// BrokerUntried means that the pool has not tried to connect yet, or is trying for the first time. A working
+	// bootstrap address that the pool no longer uses has this state too.
 	BrokerUntried BrokerState = iota + 1
 	// BrokerUp means that a connection is open, and the broker is healthy.
 	BrokerUp
@@ -93,9 +93,10 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers describes the discovered brokers, and the bootstrap addresses that no broker advertises. Such an address may
-// lead to a discovered broker under another name, and the pool uses it only if it can't reach any discovered broker. If
-// several brokers advertise one address, they all show its state, but only the first shows its connection counts.
+// Brokers describes the discovered brokers, and the bootstrap addresses that no broker advertises. Such an address may be
+// another name for a discovered broker, and the pool uses it mainly when no discovered broker is reachable. If several
+// brokers advertise the same address, each gets an entry with the state of that address. Only the first of these entries
+// has the connection counts.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -183,8 +184,8 @@ func (c *Cluster) OffersNoACLs() bool {
 	return connected
 }
 
-// Known returns the number of discovered brokers. If there are none, or the pool has fallen back to the bootstrap
-// addresses, it returns the number of all addresses that the pool has.
+// Known returns the number of discovered brokers. If there are none, or none is reachable, it counts all addresses that
+// the pool has, including the bootstrap addresses.
 func (c *Cluster) Known() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -194,8 +195,7 @@ func (c *Cluster) Known() int {
 	return len(c.brokers)
 }
 
-// Connections returns how many connections the pool may open in total, which is [Cluster.Known] times
-// MaxConnectionsPerBroker.
+// Connections returns the nominal size of the pool, which is [Cluster.Known] times MaxConnectionsPerBroker.
 func (c *Cluster) Connections() int { return c.Known() * c.cfg.MaxConnectionsPerBroker }
 
 // noteState brings b.state up to date. The background goroutine calls it regularly, so that the recorded time of a
@@ -225,9 +225,9 @@ func (b *broker) noteState(now int64) {
 	b.previous, b.state = b.state, changed
 }
 
-// minInterruption keeps brief state changes out of StateSince. If a broker returns to its previous state within this
-// time, it gets its previous StateSince back. That happens whenever the pool replaces its only connection to the
-// broker.
+// minInterruption keeps brief state changes out of [BrokerStatus.StateSince]. If a broker returns to its previous state
+// within this time, it gets its previous StateSince back. Such a brief change happens whenever the pool replaces its only
+// connection to a broker.
 const minInterruption = time.Second
 
 // brokerChange is a state and when the pool noticed it.
@@ -259,13 +259,14 @@ func (b *broker) status(now int64) BrokerStatus {
 	return s
 }
 
-// Stats holds the pool's totals since NewCluster. Only the fields from Idle to Waiting are current values.
+// Stats holds the pool's counters, which are totals since NewCluster. The exceptions are Idle, InUse, Throttled, Dialing
+// and Waiting, which are current values.
 type Stats struct {
 	// Acquired counts leases. Waited counts the callers that had to wait for a lease, and Exhausted the callers that got
 	// none because all connections were in use or the queue was full.
 	Acquired, Waited, Exhausted int64
-	// Dials counts finished attempts to make a connection ready, by result: "ok" or the name of an [ErrorKind].
-	// It leaves out the regular visits to the bootstrap addresses.
+	// Dials counts finished attempts to make a connection ready, by result: "ok" or the name of an [ErrorKind]. It leaves
+	// out the short-lived connections with which the pool regularly checks the bootstrap addresses.
 	Dials map[string]int64
 	// Retired counts connections that were closed, by reason: broken, reset, stale,
 	// idle, lifetime, session, removed, closed.

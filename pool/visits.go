@@ -14,25 +14,26 @@ import (
 )
 
 // Once the pool has discovered the brokers, it no longer needs the bootstrap addresses. But coordsvc would need them
-// after a restart, so the pool keeps visiting them: it opens a connection, reads the cluster id, and closes the
-// connection. Only a new connection shows where an address leads now.
+// after a restart, so the pool checks them regularly. Each check is called a visit: the pool opens a connection, reads
+// the cluster id, and closes the connection. Only a new connection shows where an address leads now.
 
 const (
-	// visitEvery is the interval between two rounds of visits to the bootstrap addresses, before jitter.
+	// visitEvery is how often the pool checks the bootstrap addresses, before jitter.
 	visitEvery = 20 * time.Second
-	// visitsToConfirm is how many visits in a row it takes to conclude that an address is down, or leads to another
-	// cluster.
+	// visitsToConfirm is how many visits (checks) of an address must fail in a row before the pool concludes that the
+	// address is down, or leads to another cluster.
 	visitsToConfirm = 2
 )
 
-// visits records the results of the latest visits to a bootstrap address. [Cluster.mu] guards it.
+// visits records the results of the latest visits to a bootstrap address. A visit is a short-lived connection that checks
+// the cluster id. [Cluster.mu] guards the fields.
 type visits struct {
 	failed    int    // visits in a row that didn't reach our cluster
 	foreign   int    // how many of the failed visits reached another cluster
 	foreignID string // the id of the other cluster
 }
 
-// visitBootstrap runs the rounds of visits until the pool is closed.
+// visitBootstrap checks the bootstrap addresses about every visitEvery, until the pool is closed.
 func (c *Cluster) visitBootstrap() {
 	queue := c.brokersWith(func(b *broker) bool { return b.bootstrap })
 
@@ -58,13 +59,14 @@ func (c *Cluster) visitBootstrap() {
 	}
 }
 
-// A roundState is what the visits of one round have found so far.
+// A roundState is what one pass over the bootstrap addresses has found so far, see [Cluster.visitRound].
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
-// visitRound goes through the bootstrap addresses in queue once. It visits those that have failed or never responded,
-// and the others only until one is known to lead to our cluster. It stops early if a login is refused or the cluster is
-// not ready. It returns the queue for the next round, with the visited addresses at the end, so that every address gets
-// its turn.
+// visitRound makes one pass over the bootstrap addresses in queue. It visits (connects to) each address that has failed
+// or never responded. It visits the other addresses only until one is known to lead to our cluster. The pass stops early
+// if a login is refused or the cluster is not ready.
+//
+// The result is the queue for the next pass. The visited addresses move to its end, so that every address gets a turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {
 	var round roundState
 	round.foundOurs.Store(len(c.brokersWith((*broker).isConnectedMember)) > 0)
@@ -101,7 +103,8 @@ func (c *Cluster) visitRound(queue []*broker) []*broker {
 	return queue
 }
 
-// beginVisit reports whether the address is due for a visit. If so, the caller must call endVisit.
+// beginVisit reports whether to check the bootstrap address b in this round. If so, it marks b as being visited, and the
+// caller must call endVisit.
 func (c *Cluster) beginVisit(b *broker, round *roundState) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -121,7 +124,7 @@ func (c *Cluster) beginVisit(b *broker, round *roundState) bool {
 }
 
 // isConnectedMember reports whether b is a bootstrap address that a broker advertises, and that has open connections.
-// Such an address needs no visit, because the pool checks the cluster id on each new connection to it anyway.
+// Such an address needs no separate check, because the pool verifies the cluster id on each new connection anyway.
 func (b *broker) isConnectedMember() bool { return b.bootstrap && b.discovered && b.open() > 0 }
 
 // hasError reports whether the address has failed, and hasn't worked since.
@@ -154,9 +157,9 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened. It records the broker list only
-// for the first response from an address. Later lists are ignored, because a load balancer may lead to a broker whose
-// list is out of date.
+// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened. If the address has never been
+// checked before, it also records the broker list from the response. It ignores later lists, because a load balancer may
+// lead to a broker whose list is out of date.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata
@@ -187,7 +190,7 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 	return nil
 }
 
-// endVisit records the outcome of a visit.
+// endVisit records the result of checking the bootstrap address b. The argument err comes from [Cluster.visit].
 func (c *Cluster) endVisit(b *broker, round *roundState, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -226,7 +229,7 @@ func (c *Cluster) endVisit(b *broker, round *roundState, err error) {
 // visitFailed logs the error of a visit, and records it in the status of the address. The caller holds c.mu.
 func (c *Cluster) visitFailed(b *broker, err error) {
 	if errors.Is(err, errOtherCluster) && !c.keepsWarm(b) {
-		c.reset(b, &conn{epoch: b.epoch}) // an unused connection from before the move would still show the address as up
+		c.reset(b, &conn{epoch: b.epoch}) // close idle connections, or they would still show the address as up
 	}
 
 	b.noteError(err)

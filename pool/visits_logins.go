@@ -8,16 +8,16 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file keeps the periodic visits to the bootstrap addresses (visits.go) from repeating a refused login, which
-// could lock the account. It also records the logins of the pool's regular dials, but doesn't restrict those dials,
-// whose backoff is in health.go.
+// The pool regularly checks each bootstrap address with a new connection, which is called a visit (visits.go). This file
+// keeps visits from repeating a refused login, which could lock the account. It also records the logins of the pool's
+// regular dials, but doesn't restrict those dials, whose backoff is in health.go.
 
-// These pauses say how long visits wait before they send an address the credentials that it has refused. If logins
-// there have worked before, the three pauses apply in turn, because Kafka may just not have the new password yet.
-// Otherwise the longest applies at once.
+// After an address has refused a login, the pool's periodic checks (visits) pause before they send it the same
+// credentials again. If logins there have worked before, the three pauses apply in turn, because Kafka may just not have
+// the new password yet. Otherwise the longest pause applies at once.
 //
 // A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure.
-// The pauses keep two coordsvc instances together below that limit.
+// With these pauses, even the visits of two coordsvc instances together stay below that limit.
 const (
 	firstLoginPause  = 2 * time.Minute
 	secondLoginPause = 32 * time.Minute
@@ -34,7 +34,7 @@ type logins struct {
 	byIssuer          bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
 }
 
-// beginPause suspends the visits to the address after a refused login.
+// beginPause suspends the periodic checks (visits) of the address after a refused login.
 func (l *logins) beginPause(now int64) {
 	switch {
 	case l.byIssuer, !l.haveWorked:
@@ -77,9 +77,9 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	return true
 }
 
-// loginSucceeded records a successful login at b, and lets paused visits resume. If b had refused the credentials
-// before, visits to all addresses resume. Otherwise only those resume that were paused because a token endpoint, a KDC
-// or AWS refused to issue credentials. The caller holds c.mu.
+// loginSucceeded records a successful login at b. If b had refused a login before, the credentials evidently work now, so
+// the pool resumes its checks (visits) of all addresses. Otherwise it resumes only the checks that were paused because a
+// token endpoint, a KDC or AWS refused to issue credentials. The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}
@@ -91,7 +91,8 @@ func (c *Cluster) loginSucceeded(b *broker) {
 	}
 }
 
-// mayLogIn reports whether a visit may send the current credentials to the address.
+// mayLogIn reports whether [Cluster.visit] may log in at b. During the pause after a refused login, that is allowed only
+// if the password or token has changed.
 func (c *Cluster) mayLogIn(ctx context.Context, b *broker) bool {
 	c.mu.Lock()
 	last := b.logins

@@ -26,10 +26,11 @@ type Want struct {
 	Avoid []string
 
 	yields     bool // the caller's context comes from [Yielding]
-	mayPreempt bool // the pool may take a connection from a yielding caller for this caller; false for the pool itself
+	mayPreempt bool // this caller may take a connection from a low-priority caller; false for the pool's own requests
 }
 
-// ErrUnknownBroker means that the cluster has never listed the broker that a [Want] asks for.
+// ErrUnknownBroker means that the pool knows no address for the broker that a [Want] asks for. Either the cluster has
+// never listed that broker, or broker discovery is off.
 var ErrUnknownBroker = errors.New("unknown broker")
 
 // oneBroker reports whether only one broker can serve the caller.
@@ -65,9 +66,9 @@ func (w *Want) accepts(b *broker) bool {
 	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether to choose b over other, when both have the same rank. A broker that is not in w.Avoid wins
-// over one that is, so that a retry goes to a different broker even if all brokers are unhealthy. If that doesn't
-// decide it, the result is lessBusy, which says whether b is the less busy of the two.
+// prefers reports whether to choose b over other, when [Cluster.rank] rates both the same. If only one of them is in
+// w.Avoid, that one loses, so that a retry goes to a different broker even if all brokers are unhealthy. Otherwise
+// prefers returns lessBusy, which says whether b is the less busy of the two.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried

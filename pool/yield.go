@@ -11,23 +11,23 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file has the rules for yielding callers. These are low-priority callers, such as the ok-to-stop and explain
-// commands, which must not delay lookups.
+// This file has the rules for yielding callers, which are callers with low priority. They must not delay coordinator
+// lookups. Examples are the ok-to-stop and explain commands.
 
-// An Admit function decides whether a lease may read a response larger than 64 KiB into resp. It may block until ctx
-// ends. The lease calls the returned function, decoded, once it no longer needs the response's bytes, even if reading
-// them failed. If Admit returns an error, the exchange fails with an error of kind [Exhausted] that wraps it.
+// An Admit function decides whether a lease may read a response larger than 64 KiB into resp. Admit may block until ctx
+// ends. If it returns an error, the exchange fails with an error of kind [Exhausted] that wraps that error. Otherwise the
+// lease calls decoded as soon as the response's raw bytes are no longer needed, even if reading them failed.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
-// Yielding returns a context for requests that must not delay lookups. If admit is not nil, it limits the memory of
-// their responses. These rules apply to callers with such a context:
+// Yielding returns a context for low-priority requests, which must not delay coordinator lookups. The function admit,
+// if not nil, limits the memory of their responses. These rules apply to callers with such a context:
 //
 //   - Together, they may hold three quarters of MaxConnectionsPerBroker, and at least one connection. At that limit, the
 //     next such caller waits for a free connection until its context ends.
-//   - They wait behind all other callers, and have a separate limit of MaxWaiters. The limit grows by another MaxWaiters
-//     for every 100 brokers.
-//   - If they and the pool itself hold all connections to a broker, and an ordinary caller has waited for half a second,
-//     the pool takes a connection away from one of them. That caller gets an error of kind [Exhausted].
+//   - They wait behind all other callers, and are counted separately from them. Up to MaxWaiters of them may wait, plus
+//     another MaxWaiters for every 100 brokers.
+//   - One of them can lose its connection, with an error of kind [Exhausted]. That happens if an ordinary caller has
+//     waited for half a second, while low-priority callers and the pool itself hold all connections to a broker.
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
@@ -43,15 +43,15 @@ func (c *Cluster) isShareUsedUp(want *Want, b *broker) bool {
 	return want.yields && len(b.yielding) >= c.share()
 }
 
-// share returns how many connections to one broker all yielding callers together may hold.
+// share returns how many connections to one broker all low-priority callers (see [Yielding]) together may hold.
 func (c *Cluster) share() int { return max(1, c.cfg.MaxConnectionsPerBroker*3/4) }
 
 // prepareFor is how long a call to [Cluster.Prepare] stays in effect.
 const prepareFor = 5 * time.Second
 
-// Prepare starts opening connections to each healthy broker, up to the number that callers with a [Yielding] context
-// may hold. Call it some time before sending many requests to all brokers, because on a slow link, connecting takes
-// longer than the requests.
+// Prepare starts opening connections to each healthy broker, up to the number that callers with a [Yielding] context may
+// hold. Call it some time before sending many requests to all brokers. On a slow link, connecting takes longer than the
+// requests themselves.
 func (c *Cluster) Prepare() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -66,21 +66,20 @@ func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether isShareUsedUp is true for any broker that want accepts, so that the caller has to wait
-// for another yielding caller to release a connection. The caller holds c.mu.
+// waitsForShare reports whether want is from a low-priority caller, and such callers have reached their connection
+// limit at any broker that want accepts. The caller holds c.mu.
 func (c *Cluster) waitsForShare(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isShareUsedUp(want, b) })
 }
 
-// releaseShare removes cn from b.yielding, so that it no longer counts toward the connection limit of yielding callers.
-// The caller holds [Cluster.mu].
+// releaseShare stops counting cn toward the connection limit of low-priority callers. The caller holds [Cluster.mu].
 func (b *broker) releaseShare(cn *conn) {
 	if n := slices.Index(b.yielding, cn); n >= 0 {
 		b.yielding = slices.Delete(b.yielding, n, n+1)
 	}
 }
 
-// yieldingWaiters returns the first yielding waiter in the queue, and the number of yielding waiters. They are always at
+// yieldingWaiters returns the first low-priority waiter in the queue, and the number of such waiters. They are always at
 // the end of the queue. The caller holds c.mu.
 func (c *Cluster) yieldingWaiters() (first *list.Element, count int) {
 	for e := c.waiters.Back(); e != nil && e.Value.(*waiter).want.yields; e = e.Prev() {
@@ -105,7 +104,8 @@ func (c *Cluster) preemptFor(w *waiter) {
 	}
 }
 
-// servesLookups reports whether a non-yielding caller holds a connection to b. The caller holds c.mu.
+// servesLookups reports whether a connection to b is lent for work of normal priority, such as a coordinator lookup.
+// The caller holds c.mu.
 func (c *Cluster) servesLookups(b *broker) bool {
 	for cn := range c.open {
 		if cn.Addr() == b.addr && cn.lent.Load() && !slices.Contains(b.yielding, cn) {
