@@ -60,9 +60,9 @@ func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// hold keeps u, a reference to the result of a shared read, until the call ends. The argument read identifies what was
-// read, and any earlier reference under the same key is dropped. hold returns false if c is nil or has ended, and the
-// caller must then drop u itself.
+// hold keeps u, a reference to the result of a shared read, until the call ends. The argument read is a key that
+// identifies what was read. If the call already has a reference under that key, hold drops the old one. hold returns
+// false if c is nil or has ended, and the caller must then drop u itself.
 func (c *call) hold(read any, u use) bool {
 	if c == nil {
 		return false
@@ -96,7 +96,7 @@ func Reserve(ctx context.Context, bytes int64) error {
 // refuse cancels the call for lack of memory. It does nothing if ctx is marked [Optional] or is already canceled.
 func (c *call) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
-	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // such as the slower of two hedged requests
+	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // for example, another broker has answered first
 	if c == nil || isOptional || isAbandoned {
 		return
 	}
@@ -112,9 +112,9 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// Report the call's total need, including the memory that it already holds, only if no other call holds memory.
-	// Otherwise the total would mislead, because concurrent calls change the order of this call's reads, and thus its
-	// peak usage.
+	// If no other call holds memory, add what this call already holds, so that the error reports its total need.
+	// Otherwise that total would mislead: concurrent calls change the order of this call's reads, and so how much it
+	// holds at once.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

@@ -9,27 +9,29 @@ import (
 	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
-// Shared lets concurrent calls share a read. That is worthwhile because listing the groups of a busy broker, or the
-// topics of a large cluster, returns megabytes and takes seconds. The reads for one ID run one after another, apart from
-// those in bypass. A call never gets a result that was requested before the call began.
+// Shared lets concurrent calls share one read from Kafka. That is worthwhile because listing the groups of a busy broker,
+// or the topics of a large cluster, returns megabytes and takes seconds. An ID says what is read, such as which broker,
+// and the reads for one ID normally run one after another. A call never gets a result that was requested before the call
+// began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared, which other calls use while a list call (see [ForList]) is holding a large result for
-	// the same ID. If one broker hangs, a list call holds the results of the other brokers until it times out. A call
-	// such as ok-to-stop must not wait that long for a slot.
+	// bypass is a second Shared, which keeps list calls (see [ForList]) from delaying other calls, such as ok-to-stop.
+	// Only a few large results per ID may be in use, and if one broker hangs, a list call holds the other brokers'
+	// results until it times out. So while a list call holds a large result for an ID, other calls read that ID through
+	// bypass.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
 	pending   map[ID]*sharedRead[T] // the read that has not started yet, which any call may join
-	latest    map[ID]*sharedRead[T] // the read that started last, which only calls that began before it may join
+	latest    map[ID]*sharedRead[T] // the read that started last; a call may join it only if the call began earlier
 	running   map[ID]chan struct{}  // set while run is active for the ID; a send starts the pending read early
 	slots     map[ID]chan struct{}  // a semaphore with one element per running read or large result in use
-	listSlots map[ID]int            // the number of slots that hold results for list calls
+	listSlots map[ID]int            // how many of the large results in use were read for list calls
 }
 
 type sharedRead[T any] struct {
 	requested time.Time     // guarded by Shared.mu
-	read      Reader[T]     // the Reader of the call that joined last, because it has the newest information
+	read      Reader[T]     // from the last call to join before the start, which has the newest information
 	done      chan struct{} // closed when the result is set
 	value     T
 	err       error
@@ -65,14 +67,14 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time for which a finished result stays available. A call that began before the read started
-	// may still use the result, even if it asks late because it was busy reading the partitions.
+	// keepFor is the longest time for which a finished result stays available. A call may ask for the result late,
+	// because it had to read something else first. It can still use the result if it began before the read started.
 	keepFor = 5 * time.Second
 
-	// maxLargeResults limits how many results larger than largeResult are in use for one ID. If memory is tight, the
-	// limit is one. At the limit, the next read waits, and all calls that arrive meanwhile share it. Without a limit,
-	// results would pile up while a hung broker delays the calls, because calls that begin at different times need
-	// separate results.
+	// maxLargeResults is how many results larger than largeResult may be in use for one ID. If memory is tight, the limit
+	// is one. At the limit, the next read waits, and all calls that arrive meanwhile share that read. Calls that begin at
+	// different times need separate results, so without a limit, results would pile up while a hung broker delays the
+	// calls.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
@@ -94,9 +96,9 @@ type listKey struct{}
 // large result, other kinds of calls start a separate read instead of waiting for that result to be freed.
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
-// Get returns a result for id that was requested from Kafka after the calling RPC began. The argument began is that time.
-// If there is no such result yet, Get joins or starts a shared read, which runs the function read. Several calls may get
-// the same value, so they must not modify it.
+// Get returns a result for id that was requested from Kafka after began, which is when the calling RPC began. If there is
+// no such result yet, Get joins or starts a shared read, which runs the function read. Several calls may get the same
+// value, so they must not modify it.
 func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
 		of *Shared[ID, T]
@@ -132,8 +134,9 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 	return value, err
 }
 
-// noteWait records how long a call has waited for the read, and why. If the read itself spent at least half of that time
-// in one wait, such as for memory, that wait is the recorded cause. Otherwise the cause is [waits.SharedRead].
+// noteWait records in ctx how long a call has waited for the shared read, and why. The cause is normally
+// [waits.SharedRead]. But if the read itself spent at least half of that time waiting for one thing, such as memory,
+// noteWait records that cause instead.
 func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
@@ -171,8 +174,8 @@ func (s *Shared[ID, T]) heldByLists(id ID) bool {
 	return s.listSlots[id] > 0
 }
 
-// waitsForMemory reports whether the only reason why r has not started is that calls are still using earlier large
-// results.
+// waitsForMemory reports whether r is waiting to start only because earlier large results for id are still in use (see
+// maxLargeResults).
 func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,8 +189,9 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
-// join returns the read that a call should use, and counts the call as a user. If the latest read started after the time
-// began, the call uses that read. Otherwise it uses the pending read, which join creates if there is none.
+// join returns the read that a call should use, and adds the call to the read's users. The argument began is when the
+// call began. If the latest read started after that, join returns it. Otherwise join returns the read that has not
+// started yet, and creates one if there is none.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -235,7 +239,7 @@ func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, slots chan struct{}) {
 		}
 
 		slots <- struct{}{}
-		if s.memory.isTight() { // also wait until the other slot is free
+		if s.memory.isTight() { // wait until no earlier large result is in use, by briefly taking the second slot too
 			slots <- struct{}{}
 			<-slots
 		}
@@ -259,8 +263,8 @@ func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, slots chan struct{}) {
 	}
 }
 
-// freeSlotIfSmall releases the semaphore slot (see Shared.slots) of a finished read, unless its result is large. A large
-// result keeps its slot until the last call has stopped using it.
+// freeSlotIfSmall gives back a finished read's slot in the semaphore s.slots, unless the result is large. A large result
+// keeps its slot until the last call has stopped using it, which limits how many large results are in memory.
 func (s *Shared[ID, T]) freeSlotIfSmall(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -295,8 +299,8 @@ func (s *Shared[ID, T]) startPending(id ID) *sharedRead[T] {
 	return r
 }
 
-// forget drops the result of the read for id that started at the time requested. It does nothing if a newer read has
-// replaced that one.
+// forget makes the latest result for id unavailable to further calls. The argument requested is when its read started,
+// and forget does nothing if a newer read has replaced that one.
 func (s *Shared[ID, T]) forget(id ID, requested time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
