@@ -61,8 +61,8 @@ func missing(acl ACL) Cause {
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
 // refusal returns the Cause to report when a broker denies a request that needs DESCRIBE on CLUSTER. The Cause tells the
-// user to grant that permission, unless coordsvc already has it. The argument action says what was denied, such as "list
-// reassignments".
+// user to grant that permission, unless view.SeesAllGroups shows that coordsvc already has it. The argument action says
+// what was denied, such as "list reassignments".
 func (view *View) refusal(action string) Cause {
 	if view.SeesAllGroups {
 		return Cause{Text: "the broker denied the request to " + action + ", although coordsvc has " + describeCluster.Permission(false)}
@@ -86,8 +86,8 @@ func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	}))
 }
 
-// For returns the cause in the wording for the cluster's type of authorization. If iam is true, the text names the IAM
-// action of Amazon MSK instead of the missing ACL.
+// For rewords the cause for Amazon MSK if iam is true: the text then names the missing IAM action instead of the missing
+// ACL. Otherwise it returns c unchanged.
 func (c Cause) For(iam bool) Cause {
 	if iam && c.MissingACL != (ACL{}) {
 		c.Text = strings.Replace(c.Text, c.MissingACL.Permission(false), c.MissingACL.Permission(true), 1)

@@ -21,8 +21,8 @@ const (
 // A request is a function that queries a broker on a leased connection, and returns the result.
 type request[T any] func(context.Context, *pool.Lease) (T, error)
 
-// askNode sends a request to one broker. If the connection breaks during the request, it tries once more. The new
-// connection shows whether the broker has stopped, or a proxy has only closed the old connection.
+// askNode sends a request to one broker. If the connection breaks during the request, it tries once more, because the
+// broker may be fine: a proxy may just have closed that connection.
 func askNode[T any](ctx context.Context, cluster *pool.Cluster, node int32, ask request[T]) (T, error) {
 	connected := false
 	value, err := askAt(ctx, cluster, pool.Want{Node: &node}, func(ctx context.Context, lease *pool.Lease) (T, error) {
@@ -57,8 +57,9 @@ func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, as
 	return ask(ctx, lease)
 }
 
-// askShared is like askNode, but concurrent calls with the same id share one request, provided that it was sent after the
-// time in began. Use it for large responses.
+// askShared is like askNode, but concurrent calls with the same id share one request and its response. The argument began
+// is when this call started, and a request that was sent before then isn't shared with it. Use askShared for large
+// responses.
 func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
 	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
 	return value, cluster.NameQuota(err, pool.Want{Node: &node})
@@ -79,8 +80,8 @@ func each[E, R any](list []E, f func(E) R) []R {
 // [View.sources], the brokers whose metadata is up to date.
 //
 // If the request fails, askAny tries the next broker, because the first may be starting or stopping. If the request is
-// slow, a second broker gets it too, and the first success wins. If all attempts fail, askAny returns both the value and
-// the error of a failed attempt, so the value can carry details about the failure.
+// slow, a second broker gets it too, and the first success wins. If all attempts fail, askAny returns the error of a
+// failed attempt together with that attempt's value, which may hold details about the failure.
 func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, ask request[T]) (T, error) {
 	requests := 1
 	if cluster.Known() > 1 && len(sources) != 1 {
@@ -89,8 +90,9 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 	return askHedged(ctx, cluster, sources, requests, hedgeAfter, ask)
 }
 
-// askHedged is like askAny, but the caller chooses when to send extra copies of a slow request. Each time the interval
-// passes without a result, it sends another copy. The argument requests limits the total number of copies.
+// askHedged is like askAny, but the caller chooses when a slow request also goes to other brokers. Each time the interval
+// passes without a result, askHedged starts another copy of the request. The argument requests is the most copies that may
+// run, including the first.
 func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, requests int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T

@@ -10,7 +10,8 @@ import (
 // ErrNoTopic means that the internal topic for a key type does not exist yet, so no broker coordinates such keys.
 var ErrNoTopic = errors.New("the cluster has no internal topic yet")
 
-// A CannotCreateError is returned instead of [ErrNoTopic] if Kafka is also unable to create the missing topic.
+// A CannotCreateError means that an internal topic is missing, and that Kafka is unable to create it. It is returned
+// instead of [ErrNoTopic].
 type CannotCreateError struct{ Why *Explanation }
 
 func (e *CannotCreateError) Error() string { return "Kafka cannot create " + e.Why.Topic.Name }

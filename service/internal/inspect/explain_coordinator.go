@@ -31,7 +31,8 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 }
 
 // askOtherCoordinators handles the keys whose coordinator is not the leader of their partition (PartitionsChanged). It
-// asks these coordinators whether they serve the keys, stores the results in AtCoordinator, and leaves Finding unchanged.
+// asks these coordinators whether they serve the keys anyway, and stores the results in AtCoordinator. It leaves Finding
+// unchanged.
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
@@ -49,7 +50,8 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 	}
 }
 
-// askCoordinator asks one coordinator whether it serves the keys, and then has it describe the keys that it serves.
+// askCoordinator asks one coordinator whether it serves the keys, and then requests descriptions of the keys that it
+// serves.
 func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, all []*Explanation, how detail) {
 	t := view.Topics[0].KeyType
 	_, err := askTwice(ctx, i.cluster, view, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
@@ -107,7 +109,7 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 	indexes = slices.Compact(indexes)
 	topic := all[0].Topic
 	if _, err := i.askLeaderOn(ctx, lease, view, topic, node, indexes); err != nil {
-		return err // the explanations keep OnlyPinged
+		return err // OnlyPinged stays set, because this check failed
 	}
 
 	findings := map[partitions.Response]Finding{partitions.Serves: Serving, partitions.Loads: Loading, partitions.Refuses: NotServing}
@@ -126,11 +128,11 @@ func withFinding(all []*Explanation, f Finding) []*Explanation {
 }
 
 // probeAll asks a coordinator whether it serves the keys, and sets their findings. A coordinator loads and serves whole
-// partitions, so one key per partition is usually enough. If that key gets an error that concerns only itself, such as a
-// denial, probeAll asks about the partition's other keys too.
+// partitions, so probeAll first asks about only one key per partition. If the answer applies only to that key, as a denial
+// does, probeAll asks about the partition's other keys too.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
-	// For share keys, only ping the broker. A request about a share partition can time out just because a commit is
-	// pending, so it wouldn't show whether the broker is hung.
+	// Share keys are the only type that isn't Listable. For them, only ping the broker. A request about a share partition
+	// can time out just because a commit is pending, so it wouldn't show whether the broker is hung.
 	if !Listable(t) {
 		return ping(ctx, lease, all)
 	}

@@ -14,9 +14,9 @@ import (
 // CordonSetting is the broker config that closes log directories to new replicas, from Kafka 4.3 on.
 const CordonSetting = "cordoned.log.dirs"
 
-// cordoned returns the running brokers that can't get a new replica, because all their log directories are cordoned. The
-// argument enough is the number of usable brokers after which it stops asking. A broker that doesn't return its configs
-// counts as usable.
+// cordoned returns the running brokers that can't get a new replica, because all their log directories are cordoned. It
+// stops asking once it has found enough brokers that can, so the result may be incomplete. A broker that doesn't return
+// its configs counts as not cordoned.
 func (i *Inspector) cordoned(ctx context.Context, view *View, enough int) (closed partitions.Nodes) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
@@ -50,7 +50,7 @@ func readCordon(ctx context.Context, lease *pool.Lease) (bool, error) {
 	return slices.Contains(cordoned, "*") || all != nil && !hasOpen, err
 }
 
-// directories splits a list of paths as Kafka does.
+// directories splits a comma-separated list of paths, such as log.dirs, and normalizes each path as Kafka does.
 func directories(list string) (dirs []string) {
 	for dir := range strings.SplitSeq(list, ",") {
 		if dir = strings.TrimSpace(dir); dir != "" {

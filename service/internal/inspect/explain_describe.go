@@ -24,7 +24,8 @@ type Description struct {
 	Topics                []string
 	MoreTopics, OtherType bool
 
-	// Awaited are the members that a rebalance is waiting for, and Left are the static members that have left.
+	// Awaited are the members that a rebalance is waiting for. Left are the static members that have disconnected but
+	// still keep their place in the group.
 	Awaited, Left SomeMembers
 	// PartitionsDue reports that a member is still waiting for partitions to be assigned to it.
 	PartitionsDue bool
@@ -40,15 +41,16 @@ type Description struct {
 	Pattern    string
 	// Timeout is the transaction timeout. It is zero for a group.
 	Timeout time.Duration
-	// Blocked reports that a transaction is stuck: in repeated checks, an offset of the group stayed pending, or the
-	// transactional id stayed in PrepareCommit or PrepareAbort.
+	// Blocked reports that a transaction is stuck. For a group, this means that an open transaction kept one of its
+	// offsets pending through repeated checks. For a transactional id, it means that the state stayed PrepareCommit or
+	// PrepareAbort.
 	Blocked bool
 	// ShareState explains what is wrong with the share state topic. It is set only for a share group, and only if that
 	// topic does not work.
 	ShareState *Explanation
 
 	// The next two fields are set only if the call has at most MaxDetailed keys. The field consumed lists the topics that
-	// have a partition assigned to a member. The field subscription also requires that the group is stable.
+	// have a partition assigned to a member. The field subscription is nil unless the group is stable.
 	consumed     []kafkawire.GroupTopic
 	subscription *subscription
 }
@@ -65,7 +67,8 @@ func descriptionGap(why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether the key exists, and its state", Cause: why}
 }
 
-// These gaps are allocated once, because thousands of keys may point to each of them.
+// These are reasons why a key's description is missing or incomplete. They are allocated once, because thousands of keys
+// may point to each of them.
 var (
 	tooOldForGroups = descriptionGap(Cause{Text: "the broker and coordsvc have no DescribeGroups version in common"})
 	tooOldForIDs    = descriptionGap(Cause{Text: "the broker doesn't support DescribeTransactions"})
@@ -75,8 +78,8 @@ var (
 	topicsDenied    = &Gap{Kind: GapDescription, Fact: "the state and the members of the group", Cause: DescribeTopics}
 )
 
-// describe asks one coordinator to describe its keys, and stores the descriptions in the explanations. If the coordinator
-// denies or refuses a key, describe changes that key's finding.
+// describe asks one coordinator to describe the keys, and stores the descriptions in the explanations. If the coordinator
+// denies access to a key or doesn't serve it, describe changes that key's finding.
 func describe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation, how detail) error {
 	for some := range slices.Chunk(all, describedPerRequest) {
 		var err error
@@ -136,7 +139,7 @@ type groupAPI struct {
 	do        func(ctx context.Context, lease *pool.Lease, ids []string) ([]kafkawire.DescribedGroup, error)
 }
 
-// ShareGroup is the type of share groups.
+// ShareGroup is the value of Description.Type for a share group.
 const ShareGroup = "share"
 
 var groupAPIs = []groupAPI{
@@ -204,7 +207,8 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 	return nil
 }
 
-// readGroup copies what the response says about the key into e. It returns false if the key is not a group of this type.
+// readGroup finds e's key among the groups of a describe response, and stores its description or error in e. It returns
+// false if the broker has no such group of this type, so that the caller can try the next type.
 func (e *Explanation) readGroup(groups []kafkawire.DescribedGroup, groupType string, how detail) bool {
 	n := slices.IndexFunc(groups, func(g kafkawire.DescribedGroup) bool { return g.ID == e.Key })
 	if n < 0 {
@@ -246,8 +250,9 @@ func clientText(text string) string {
 	return strings.Clone(strings.ToValidUTF8(keytext.Shorten(text, maxClientText), "\uFFFD"))
 }
 
-// refused handles an error code that a coordinator returned instead of a description. If the code is a denial, or says
-// that the broker doesn't serve the partition, it changes the finding. Otherwise it sets DescriptionNotSeen.
+// refused handles an error code that a coordinator returned instead of a description. It changes the finding if the code
+// is an authorization error, or says that the broker doesn't serve the key's partition. For any other code, it sets
+// DescriptionNotSeen.
 func (e *Explanation) refused(code kafkawire.ErrorCode) {
 	if denied(code) || isAboutPartition(code) {
 		e.setFinding(findingOf(code))

@@ -40,8 +40,8 @@ type detail struct {
 
 func (d detail) maySee(topic string) bool { return IsInternal(topic) || d.maySeeTopic(topic) }
 
-// limit returns how many names a description may list. That is the argument full if d asks for full detail, and 1
-// otherwise.
+// limit returns how many members or topics a description may name: the given number if d asks for full detail, and
+// otherwise 1.
 func (d detail) limit(full int) int {
 	if d.full {
 		return full
@@ -79,9 +79,9 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
 // A rebalance waits for the members that must give up partitions, and judgeMembers marks them Awaited. Some Kafka versions
-// don't report these partitions, so it looks for members that still have an old epoch. But a member that only gains
-// partitions also keeps its old epoch until its next heartbeat. So the members with fewer partitions than their target are
-// marked only if no other member has an old epoch.
+// don't report which partitions a member must give up, so an old member epoch serves as the sign. But a member that only
+// gains partitions also keeps its old epoch until its next heartbeat. So a member with fewer partitions than its target
+// assignment is marked only if all members with an old epoch are in that situation.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"
@@ -132,7 +132,7 @@ func (m Member) copied() Member {
 	return m
 }
 
-// addSubscription adds the topics and the pattern that the group's members subscribe to.
+// addSubscription records in d the topics and the regular expression that the group's members subscribe to.
 func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) {
 	names := make([]string, len(a.Topics))
 	for n, topic := range a.Topics {
@@ -141,8 +141,8 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.addTopics(names, how)
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
-	// A pattern can reveal any topic name, so show it only to a caller who may see all topics. To test for that, ask about
-	// the empty topic name, which no narrower permission matches.
+	// A pattern can reveal any topic name, so show it only to a caller who may see all topics. Only such a caller's
+	// permission matches the empty topic name.
 	if how.maySeeTopic("") {
 		d.Pattern = clientText(a.Pattern)
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// explainAbsent explains keys whose internal topic is missing or hidden. They can't be looked up, because that might
-// create the topic.
+// explainAbsent explains keys whose internal topic is missing, or is hidden from coordsvc by ACLs. It doesn't look up the
+// keys, because a lookup might create the topic.
 func (i *Inspector) explainAbsent(ctx context.Context, view *View, absence *Absence, keys []string) []Explanation {
 	topic, all := &view.Topics[0], make([]Explanation, len(keys))
 	if !absence.Hidden {

@@ -9,14 +9,14 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// This file finds consumer groups whose offsets are pending in an open transaction, which blocks their consumers. The
-// offsets are only compared here, and never appear in a result.
+// This file finds consumer groups whose offsets are pending in an open transaction, which blocks their consumers. It reads
+// committed offsets only to see whether they advance, and never returns them to the caller.
 
 const (
-	// maxOffsetChecks limits the check for pending offsets: a call with more keys than this skips the check. Each group
-	// costs one request, and the broker threads that serve these requests also serve heartbeats.
+	// maxOffsetChecks is the most keys that a call may have and still be checked for pending offsets. Each group needs its
+	// own requests, and the broker threads that serve them also serve heartbeats.
 	maxOffsetChecks = 500
-	// maxNamedPartitions limits the partitions that one request names.
+	// maxNamedPartitions limits how many partitions the first OffsetFetch request for a group lists.
 	maxNamedPartitions = 10_000
 	offsetsWindow      = 8 // requests in flight
 )
@@ -77,9 +77,9 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch reads the offsets of the groups, and calls the function keep for each partition. It stores the accepted partitions
-// in h, and returns the groups that have any. After an error, the result also includes the groups that got no response.
-// The argument stable sets RequireStable in the requests.
+// fetch sends one OffsetFetch request per group, with RequireStable set to stable. For each partition in a response, the
+// function keep decides whether to keep tracking it in h, and with which offset. fetch returns the groups for which keep
+// accepted a partition. After an error, the result also includes the groups that got no response.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, stable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {
@@ -122,9 +122,11 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 	return remaining, err
 }
 
-// selection returns the partitions to name in a group's OffsetFetch request. Nil asks for all partitions that have a
-// committed offset, which misses a partition whose very first offset is pending. So the first request names the partitions
-// of the consumed topics, unless they are unknown or too many. Later requests name the partitions that are still in h.
+// selection returns the partitions to list in a group's OffsetFetch request. The first request lists the partitions of the
+// topics that the group consumes, and later requests list those that are still in h.
+//
+// If the topics are unknown or have too many partitions, selection returns nil, which asks for all partitions that have a
+// committed offset. That is only a fallback, because it misses a partition whose very first offset is pending.
 func (h pendingOffsets) selection(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
 	byTopic := map[string][]int32{}
 	for id := range h[e] {

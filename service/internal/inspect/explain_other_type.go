@@ -22,8 +22,10 @@ func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 
 // checkOtherType detects a mix-up of key types, such as a transactional id that was given as a group. It sets
 // Description.OtherType for each key that exists only with the other type. It asks all working brokers, because looking up
-// the coordinator could create the other type's internal topic. It does nothing if q.MaySee is set, because that
-// permission filter covers only the requested type.
+// the coordinator could create the other type's internal topic.
+//
+// It skips calls with more than MaxDetailed keys. It also skips callers who may see only some keys (q.MaySee), because
+// that filter doesn't cover keys of the other type.
 func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explanation, q Question) {
 	var absent []int
 	for n, e := range all {

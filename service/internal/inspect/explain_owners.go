@@ -9,20 +9,20 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// This file finds partitions that are assigned to no member of a group. In a classic consumer group, a client assigns the
-// partitions, and Kafka doesn't check that it has assigned them all. But a healthy group is also Stable with unassigned
-// partitions between the two rounds of a cooperative rebalance. So a partition is reported only if it has no owner in
-// several checks in a row.
+// This file finds partitions that have no owner, which means that they are assigned to no member of a group. In a classic
+// consumer group, a client assigns the partitions, and Kafka doesn't check that it has assigned them all. But a healthy
+// group is also Stable with unassigned partitions between the two rounds of a cooperative rebalance. So a partition is
+// reported only if it has no owner in several checks in a row.
 
 // Unowned counts the partitions that aren't assigned to any member that subscribes to their topic. The other fields hint
 // at the cause.
 type Unowned struct {
 	SomePartitions
 
-	// WholeTopic reports that there is a topic in which no partition at all has an owner.
+	// WholeTopic reports that, for some subscribed topic, none of the partitions is assigned to a subscriber.
 	WholeTopic bool
-	// SubscriptionsDiffer reports that the members don't all subscribe to the same topics, and Misassigned that one of them
-	// has partitions of a topic to which it doesn't subscribe.
+	// SubscriptionsDiffer reports that the members don't all subscribe to the same topics. Misassigned reports that a
+	// member has partitions of a topic to which it doesn't subscribe.
 	SubscriptionsDiffer, Misassigned bool
 	// StaticMembers reports that the group has a static member, whose restart may not trigger a rebalance.
 	StaticMembers bool
@@ -35,7 +35,8 @@ type ownerWatch struct {
 	unowned map[*Explanation]map[string][]int32 // by group and topic
 }
 
-// checkOwners sets Description.Unowned. It sends no request unless a partition lacks an owner.
+// checkOwners finds the partitions of each group that are assigned to no member, and records them in Description.Unowned.
+// It sends requests only to confirm that such partitions stay unassigned.
 func (i *Inspector) checkOwners(ctx context.Context, groups []*Explanation, sizes topicSizes, how detail) {
 	byNode := map[int32]*ownerWatch{}
 	for _, e := range groups {
@@ -69,7 +70,7 @@ func (i *Inspector) checkOwners(ctx context.Context, groups []*Explanation, size
 	wait.Wait()
 }
 
-// unowned returns the partitions that lack an owner, by topic.
+// unowned returns the partitions of the subscribed topics that are assigned to no subscriber, by topic.
 func (s *subscription) unowned(sizes topicSizes) map[string][]int32 {
 	missing := map[string][]int32{}
 	for topic := range s.owned {

@@ -15,14 +15,15 @@ const (
 	// searchTimeout limits how long Explain waits for the brokers to list their keys, for example to suggest a similar
 	// name.
 	searchTimeout = 2 * time.Second
-	// If a search covered more than longList keys, its result is cached for up to keepSimilar. Otherwise "coordsvc watch"
-	// with a key that does not exist would make the brokers list all keys every second.
+	// A search for a similar name is cached for up to keepSimilar if it covered more than longList keys. Without the
+	// cache, running "coordsvc watch" on a key that does not exist would make the brokers list all keys every second.
 	longList    = 5_000
 	keepSimilar = time.Minute
 	maxSearches = 100
 )
 
-// suggest sets Description.Similar for each key that does not exist, to an existing name that the user may have meant.
+// suggest looks for likely typos. For each key that does not exist, it sets Description.Similar to the closest existing
+// name, if any is close.
 func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, q Question) {
 	maySee := func(name string) bool { return q.MaySee == nil || q.MaySee(name) }
 	var unresolved []*Explanation

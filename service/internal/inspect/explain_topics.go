@@ -11,10 +11,11 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// In a stable group, every existing partition of a subscribed topic must have a leader and an owner. This file reads the
-// topics and checks the leaders, and explain_owners.go checks the owners.
+// In a stable group, every partition of a subscribed topic should have a leader, and be assigned to a member. This file
+// reads the topics and checks the leaders, and explain_owners.go checks the assignment.
 
-// SomePartitions counts partitions and their topics, and lists the first few topic names that the caller may see.
+// SomePartitions summarizes a set of partitions. Count is their number, and Topics is the number of topics that they
+// belong to. Names lists the first few of these topics that the caller may see.
 type SomePartitions struct {
 	Count, Topics int
 	Names         []string

@@ -16,8 +16,8 @@ import (
 // PrepareCommit, so these states are a problem only if they persist.
 
 const (
-	// stuckAfter is how long a state must persist to count as stuck. A call that is short of time waits less, but at least
-	// minStuckAfter.
+	// stuckAfter is how long a state must persist to count as stuck. A call that is close to its deadline uses a shorter
+	// time, but at least minStuckAfter.
 	stuckAfter    = 2 * time.Second
 	minStuckAfter = 500 * time.Millisecond
 	// firstPause is the time between the first two checks of a key (see [keyCheck]). Each further pause is twice as long.
@@ -31,8 +31,8 @@ func stuckCheckGap(t kafkawire.KeyType, why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether offsets are pending in a transaction", Cause: why}
 }
 
-// A keyCheck asks a coordinator about keys once, and returns the keys that still seem stuck. On an error, it also returns
-// the keys that it could not check.
+// A keyCheck asks a coordinator once about keys that seem to have a problem (suspects), and returns those that still do.
+// On an error, it also returns the keys that it could not check.
 type keyCheck func(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error)
 
 // checkTransactions sets Description.Blocked for the keys that have a stuck transaction.
@@ -70,8 +70,8 @@ func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Exp
 	wait.Wait()
 }
 
-// repeatCheck repeats a [keyCheck] until no key seems stuck or enough time has passed, and returns the keys that are
-// still stuck. It releases the connection during the pauses.
+// repeatCheck repeats a [keyCheck] at one coordinator until no key seems stuck, or for about stuckAfter. It returns the
+// keys that are still stuck. It releases the connection during the pauses between checks.
 func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Explanation, check keyCheck) ([]*Explanation, error) {
 	window := stuckAfter
 	if deadline, ok := ctx.Deadline(); ok {
@@ -79,7 +79,7 @@ func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Exp
 	}
 	began := time.Now()
 	for next := firstPause; ; next *= 2 {
-		isLast := time.Since(began) >= window // on a slow link, the checks take more of the window than the pauses
+		isLast := time.Since(began) >= window // use the clock, because on a slow link the checks take time too
 		_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (_ any, err error) {
 			suspects, err = check(ctx, lease, suspects)
 			return nil, err

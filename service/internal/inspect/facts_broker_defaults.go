@@ -18,9 +18,8 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// internalDefault reads the brokers' default min.insync.replicas without waiting for the user topics. readDefault needs a
-// topic that inherits the default, so internalDefault gives it an internal topic. It returns zero if no internal topic
-// inherits the default.
+// internalDefault calls readDefault with an internal topic that inherits the brokers' default min.insync.replicas. That
+// way the default can be read before the user topics are known. It returns zero if no internal topic inherits the default.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -29,9 +28,10 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. It prefers the values from their broker
-// configs. If a broker hasn't reported one, readDefault asks it for the configs of the given topic, which must inherit the
-// default. This is slower with ZooKeeper, where coordsvc sends only one request for topic configs at a time.
+// readDefault returns the highest default min.insync.replicas of all brokers. It uses the value from each broker's own
+// configs, if beginOwnDefaults got one. It asks the remaining brokers for the configs of the given topic, which must
+// inherit the default. That is only a fallback because it is slower with ZooKeeper, where coordsvc sends one request for
+// topic configs at a time.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -54,7 +54,7 @@ func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func()
 	// Some Kafka-compatible servers close the connection on a request for broker configs. So ask only the brokers that
 	// have already answered such a request, which the pool sends to verify a broker's id.
 	nodes := roll.responded()
-	if i.cluster.IDsDenied() || len(nodes) < 2 { // a lone broker counts as identified without having confirmed its id
+	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request
 		nodes = nil
 	}
 	nodes = nodes.Where(i.cluster.Identified)
@@ -105,8 +105,9 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 // the highest value. The values differ while a rolling restart changes the default. The leader's value applies, and any of
 // the brokers may become the leader.
 //
-// notSeen is set if a broker answers Metadata but doesn't return the configs. A broker that is slow, or fails Metadata
-// too, may simply be down. It is recorded in [Facts.Unread] instead, and package verdict decides whether that matters.
+// The result notSeen is set if a broker answers a Metadata request, but the request for the configs then fails. A broker
+// that was already slow earlier in the call, or that fails the Metadata request too, may simply be down. Its failure goes
+// to [Facts.Unread] instead, and package verdict decides whether that matters.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {

@@ -18,11 +18,11 @@ type Visibility struct {
 	Hidden []string
 	// Unlisted says why coordsvc could not find out which topics are hidden. If it is set, Hidden is not known.
 	Unlisted Cause
-	// Likely is set along with Unlisted if coordsvc can probably see all topics anyway, because it is authorized to
-	// describe a topic with a random name. Only a DENY ACL for specific topics could still hide some.
+	// Likely reports that probably no topic is hidden, although Unlisted is set. The evidence is that coordsvc is
+	// authorized to describe a topic with a random name, so only a DENY ACL for specific topics could hide any.
 	Likely bool
-	// NoACLs reports that the brokers don't support Kafka's ACL APIs, so they may hide topics through another kind of
-	// authorization.
+	// NoACLs reports that the brokers don't support Kafka's ACL APIs, so they might be hiding topics through another kind
+	// of authorization. It is set only along with Unlisted.
 	NoACLs bool
 }
 
@@ -79,7 +79,8 @@ func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibili
 	case err != nil:
 		return Visibility{Unlisted: failed(err)}
 	}
-	// Metadata also omits a topic that was just created or deleted, so we ask by name to see which topics are denied.
+	// A topic may also be missing from the snapshot because it was just created or deleted. So request these topics by
+	// name, which makes Kafka say which ones coordsvc isn't authorized to describe.
 	omitted := slices.DeleteFunc(slices.Clone(stored), s.has)
 	hidden, err := i.deniedTopics(ctx, f.View, omitted)
 	if err != nil {

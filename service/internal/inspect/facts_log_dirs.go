@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// storedTopics lists the user topics that are in a broker's log directories but not in a snapshot. It omits the other
-// topics, because the names of all topics on all brokers would take more memory than the snapshot itself.
+// storedTopics lists the user topics that are in a broker's log directories, but not in the snapshot of Metadata that was
+// taken at snapshotAt. Keeping the names of all topics on all brokers would take more memory than the snapshot itself.
 type storedTopics struct {
 	names      []string
 	snapshotAt time.Time
@@ -21,8 +21,9 @@ type storedTopics struct {
 
 // storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list.
 //
-// Concurrent calls share the read, so the result may be based on another call's snapshot. If that snapshot is older than
-// s, the read is repeated, because an ACL may have hidden a topic between the two snapshots.
+// Concurrent calls share one DescribeLogDirs request, so the response may have been compared with another call's snapshot.
+// If that snapshot is older than s, the request is repeated, because an ACL may have hidden a topic between the two
+// snapshots.
 func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt
@@ -67,8 +68,9 @@ func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snaps
 	return slices.Compact(resp.unknown), nil
 }
 
-// logDirs is a DescribeLogDirs response that keeps only the names of the topics that the snapshot lacks. It filters them
-// in Decode, while the full response still counts toward the memory limit.
+// logDirs is a DescribeLogDirs response that keeps only the names of the topics that are missing from the snapshot in
+// known. Its Decode method drops the rest right away, because the memory limit accounts for the full response only during
+// decoding.
 type logDirs struct {
 	kafkawire.DescribeLogDirsResponse
 
@@ -93,5 +95,5 @@ func (r *logDirs) Decode(src []byte, v kafkawire.Version) error {
 	return err
 }
 
-// Transient tells package reads that the response needs memory only while it is decoded.
+// Transient marks the response as needing memory only while it is decoded, for the memory accounting in package reads.
 func (*logDirs) Transient() {}

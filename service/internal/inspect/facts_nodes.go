@@ -47,9 +47,8 @@ func (view *View) HasReplica(node int32) bool {
 	})
 }
 
-// CheckNode returns an error unless the node is a running broker or a controller. If the request for the quorum failed,
-// it also accepts unknown nodes, because they may be controllers. If Metadata omits the node, call [Inspector.ReadHosts]
-// first.
+// CheckNode returns an error unless the node is a running broker or a controller. If DescribeQuorum failed, it also
+// accepts unknown nodes, because they may be controllers. If Metadata omits the node, call [Inspector.ReadHosts] first.
 func (f *Facts) CheckNode(node int32) error {
 	valid := runningClause(f.Brokers)
 	if controllers := f.Controllers(); len(controllers) > 0 {
@@ -81,7 +80,7 @@ func (f *Facts) CheckNode(node int32) error {
 	}
 }
 
-// runningClause returns "The running brokers are 1, 2 and 3", without a period.
+// runningClause returns a sentence such as "The running brokers are 1, 2 and 3", without a period.
 func runningClause(brokers []int32) string {
 	return english.Form(len(brokers), "The only running broker is ", "The running brokers are ") + english.And(brokers)
 }
@@ -117,7 +116,8 @@ func (f *Facts) NodesAt(given string) []int32 {
 
 func canonicalHost(host string) string { return strings.TrimSuffix(strings.ToLower(host), ".") }
 
-// NodeAt is like NodesAt, but expects exactly one node. Otherwise it returns an error that lists the valid addresses.
+// NodeAt is like NodesAt, but returns exactly one node. If no node or several nodes match, it returns an error that lists
+// the addresses to choose from. It also returns an error if the node is a broker that is down.
 func (f *Facts) NodeAt(host string) (int32, error) {
 	switch nodes := f.NodesAt(host); len(nodes) {
 	case 1:

@@ -6,8 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A packedTopic stores the parts of a [kafkawire.MetadataTopic] that a verdict needs, in less than half of the memory. It
-// never changes.
+// A packedTopic is a compact, immutable copy of a [kafkawire.MetadataTopic]. It keeps only the fields that package verdict
+// needs, and takes less than half of the memory.
 type packedTopic struct {
 	name string
 	// data starts with one fixed-size header per partition. The headers are followed by each partition's lists of
@@ -15,8 +15,8 @@ type packedTopic struct {
 	data []int32
 }
 
-// These constants are the positions of the fields in a partition's header. The header stores only where each list starts
-// in data, because a list ends where the next one starts.
+// These constants are the positions of the fields in a partition's header. For each of the partition's three lists of
+// replicas, the header stores only where it starts in packedTopic.data. A list ends where the next one starts.
 const (
 	packedIndex = iota
 	packedLeader
@@ -82,7 +82,7 @@ func (t *packedTopic) at(position int) kafkawire.MetadataPartition {
 	}
 }
 
-// nodes returns the list of node ids between two offsets in t.data. An empty list is nil, as it is from the decoder.
+// nodes returns the node ids between two offsets in t.data. Like the Metadata decoder, it returns nil for an empty list.
 func (t *packedTopic) nodes(start, end int32) []int32 {
 	if start == end {
 		return nil

@@ -13,8 +13,8 @@ import (
 
 // A broker reads the partition count of an internal topic only when it starts. If the count has changed since then, a
 // restart makes the broker hash keys to different partitions, which don't contain their offsets or transaction state.
-// Kafka doesn't report the count that a broker uses, so we detect a change by its symptom: the broker names coordinators
-// that do not lead the partitions of their keys.
+// Kafka doesn't report the count that a broker uses, so we detect a change by its symptom. For some keys, the broker then
+// returns a coordinator that isn't the leader of the partition that the key hashes to with the current count.
 
 // A Resize says whether the partition count of an internal topic has changed since the brokers started. If so, restarting
 // a broker would make it hash the topic's keys to other partitions.
@@ -27,7 +27,7 @@ type Resize struct {
 	NotSeen Cause
 }
 
-// Gap returns the gap to report if NotSeen is set.
+// Gap describes the failed check for the user, with NotSeen as its cause. Call it if NotSeen is set.
 func (r Resize) Gap() Gap {
 	return Gap{Kind: GapPartitionCount, Fact: "whether the number of partitions of " + r.Topic.Name + " has changed", Cause: r.NotSeen, Topic: r.Topic}
 }
@@ -36,7 +36,7 @@ func (r Resize) Gap() Gap {
 // keys to another coordinator, the chance that none of our keys shows this is 1 in 10,000.
 const resizeCheckKeys = 32
 
-// checkResizes checks each existing topic of the view for a changed partition count.
+// checkResizes checks each existing internal topic for a changed partition count.
 func (i *Inspector) checkResizes(ctx context.Context, view *View, lookUp LookUp) []Resize {
 	existing := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return t.Size() == 0 })
 	return each(existing, func(t *Topic) Resize { return i.checkResize(ctx, view, t, lookUp) })
@@ -68,8 +68,8 @@ func (i *Inspector) checkResize(ctx context.Context, view *View, topic *Topic, l
 	return r
 }
 
-// compareCoordinators looks up the made-up keys at one broker, and compares their coordinators with the leaders of their
-// partitions. It sets s.changed if a second lookup confirms that they differ.
+// compareCoordinators looks up s.keys at one broker, and checks that each key's coordinator is the leader of the key's
+// partition. It sets s.changed if there is a mismatch, and a second lookup confirms it.
 func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, node int32) error {
 	found, err := askNode(ctx, i.cluster, node, s.lookUpAll(&i.learned().mayProbe[s.keyType]))
 	if err != nil {
@@ -96,15 +96,15 @@ func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, nod
 	return nil
 }
 
-// A resizeCheck holds the state of one topic's check for a changed partition count. Its keys are made up, and their
-// hashes are far apart, so that they spread over the partitions.
+// A resizeCheck holds the state of the check whether one topic's partition count has changed. The check looks up made-up
+// keys, whose hashes are far apart so that they spread over the partitions.
 type resizeCheck struct {
 	keyType kafkawire.KeyType
 	keys    []string
 	lookUp  LookUp
 
-	// A mismatch between coordinators and leaders is confirmed at one broker at a time. The first result usually settles
-	// the question, so the other brokers need no more requests.
+	// Only one broker at a time is asked to confirm a mismatch between coordinators and leaders. Its answer usually either
+	// proves a change or reveals the new leaders, so the other brokers need no more requests.
 	turn    chan struct{} // guards the fields below
 	topic   *Topic
 	changed bool
@@ -127,8 +127,9 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a request that looks up all of s.keys. Kafka logs each key that it denies, so the request tries a
-// single key first. It skips that step if the flag allowed is set, which records that Kafka accepted our last made-up key.
+// lookUpAll returns a request that looks up all of s.keys. Kafka logs each key to which it denies access, so the request
+// first tries a single key, and stops if that is denied. It skips this trial if allowed is true, which means that Kafka
+// accepted our last made-up key.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -147,7 +148,8 @@ func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	}
 }
 
-// orDenial returns the error of a lookup, or a codeError if Kafka has denied its first key.
+// orDenial turns the result of a lookup into an error. It returns err if that is not nil, a codeError if Kafka denied
+// access to the first key, and nil otherwise.
 func orDenial(found []Found, err error) error {
 	if err != nil {
 		return err
@@ -160,8 +162,8 @@ func orDenial(found []Found, err error) error {
 	return nil
 }
 
-// causeOf converts the error of a lookup into a cause. It sets Failed only for a real failure, and not if the cluster
-// denies the request or doesn't support it.
+// causeOf converts the error of a lookup into a Cause. It leaves Failed unset if Kafka denied the lookup, or if another
+// broker wouldn't do better (see isFinal).
 func (s *resizeCheck) causeOf(err error) Cause {
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
@@ -175,9 +177,9 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether the lookup named a coordinator that is not the leader of the key's partition, for any key. The
-// argument topics holds one or more reads of the same topic, and a key counts only if it mismatches in all of them. The
-// result is false if no key got a coordinator, because the broker is then probably just starting.
+// disagrees reports whether any of s.keys has a coordinator in found that is not the leader of the key's partition. The
+// caller may pass the same topic as read at different times, and a key then counts only if its coordinator is the leader
+// in none of them. The result is false if no key got a coordinator, because the broker is then probably just starting.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false

@@ -15,7 +15,7 @@ import (
 // keeps listing a dead broker as in sync for several seconds.
 type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
-	// Loading are the brokers that have not loaded all of their keys.
+	// Loading are the brokers that are still loading a partition of an internal topic.
 	Loading []int32
 	// Gaps has an entry for each topic for which coordsvc could not check whether the leaders serve their partitions.
 	Gaps []Gap
@@ -27,7 +27,7 @@ type Survey struct {
 //
 //   - It checks that each of the nodes responds and has loaded its consumer groups.
 //   - It asks the leaders of each internal topic whether they serve their partitions.
-//   - It counts the keys of some brokers. The function leaders selects these brokers for each topic.
+//   - For each internal topic, it counts the keys on the brokers that the function leaders returns.
 //   - It checks whether Kafka can create __consumer_offsets, if that topic is missing.
 func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes, nodes []int32) *Survey {
 	s := new(Survey)
@@ -45,7 +45,7 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 		}
 	}
 
-	var listing []int32 // these brokers list their groups, which shows whether they are loading
+	var listing []int32 // i.count lists these brokers' groups, which also shows whether they are loading
 	if first := &view.Topics[0]; first.KeyType == kafkawire.KeyTypeGroup {
 		listing = leaders(first)
 	}
@@ -91,9 +91,9 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
-// askLeaders asks the leaders of a topic in parallel whether they serve their partitions. It skips the brokers listed in
-// the argument except. It returns a Cause if coordsvc lacks a permission, or if a leader can't answer the question. A
-// failed request doesn't affect the result, but is recorded in topic.Responses.
+// askLeaders asks the leaders of a topic's partitions, in parallel, whether they serve these partitions as coordinators.
+// It skips the brokers in except, and records the results in topic.Responses, including failed requests. It returns a
+// Cause only if the check isn't possible, for example because coordsvc lacks a permission.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)
@@ -114,8 +114,8 @@ func (s *Survey) addLoading(topic *Topic) {
 }
 
 // discardTopic discards the survey's results for a topic whose partition count has changed, because they would be false
-// alarms. Until a broker restarts, it uses the old count. It may then refuse the keys that we test it with, and a
-// transaction coordinator never finishes loading a partition.
+// alarms. A broker uses the old count until it restarts. Until then, it may reject our test keys, which we chose with the
+// new count, and a transaction coordinator may report forever that it is loading a partition.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
@@ -127,8 +127,8 @@ func (s *Survey) discardTopic(topic *Topic) {
 	}
 }
 
-// askLoading checks whether a broker is still loading groups, and returns a keyList without keys. It uses ListGroups,
-// which returns an error as long as any partition is loading.
+// askLoading checks whether a broker is still loading groups, and sets only the field loading in its result. It uses
+// ListGroups, which returns an error as long as any partition is loading.
 func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 	var resp unusedGroups
 	if v, err := lease.Version(kafkawire.APIKeyListGroups); err == nil { // Kafka 0.9 and later
@@ -147,5 +147,5 @@ func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 // can't filter by state and lists all groups.
 type unusedGroups struct{ kafkawire.ListGroupsResponse }
 
-// Transient tells package reads that the response needs memory only while it is decoded.
+// Transient marks the response as needing memory only while it is decoded, for the memory accounting in package reads.
 func (*unusedGroups) Transient() {}

@@ -25,7 +25,7 @@ type Settings struct {
 	// MinInSync is min.insync.replicas, or 0 if it is not known. NotSeen says why coordsvc could not read it.
 	MinInSync int32
 	NotSeen   *Cause
-	// Unclean reports that a replica may become leader although it is not in sync.
+	// Unclean reports that unclean.leader.election.enable is true, so an out-of-sync replica can become the leader.
 	Unclean bool
 
 	inherited bool // MinInSync is the default of the broker that responded
@@ -129,8 +129,8 @@ const (
 	zooKeeperHold      = 300 * time.Millisecond
 )
 
-// settings returns the configs of the topics, in the same order. It caches them in the snapshot, and requests only the
-// topics that no call has read yet.
+// settings returns the configs of the topics, in the same order. It caches them in f.snapshot, which concurrent calls
+// share, and requests only the topics that aren't cached there yet.
 func (i *Inspector) settings(ctx context.Context, f *Facts, topics []string) []Settings {
 	s := f.snapshot
 	list := make([]Settings, len(topics))
@@ -188,7 +188,7 @@ func (i *Inspector) readFromKRaft(ctx context.Context, f *Facts, topics []string
 }
 
 // readFromZooKeeper is like readFromKRaft, but sends one request at a time, because each holds a broker's thread until
-// ZooKeeper has responded. The requests grow while the responses are quick.
+// ZooKeeper has responded. As long as the responses are quick, each request names more topics than the one before.
 func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []string) error {
 	size := firstFromZooKeeper
 	for len(topics) > 0 {
@@ -206,17 +206,17 @@ func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []st
 	return nil
 }
 
-// nextSize returns the number of topics for the next request, given the size of the last request and how long the broker
-// worked on it.
+// nextSize returns how many topics the next DescribeConfigs request should name, so that it takes about zooKeeperHold. The
+// last request named size topics, and the argument worked is how long the broker spent on it.
 func nextSize(size int, worked time.Duration) int {
 	const maxGrowth = 4
 	fitting := int(time.Duration(size) * zooKeeperHold / max(worked, time.Millisecond))
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted rechecks the topics that a broker reported as unknown, because that broker may just not have heard of
-// them yet. It asks the broker that the snapshot came from, which did know them. If that broker no longer knows a topic,
-// the topic was deleted.
+// confirmDeleted rechecks the topics that are marked as deleted in read, and updates their entries. The broker that
+// reported them as unknown may just not have heard of them yet. So confirmDeleted asks the broker that supplied the
+// snapshot, which listed these topics. If even that broker doesn't know a topic now, the topic really was deleted.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

@@ -48,14 +48,15 @@ func reason(err error) string {
 // lateText describes a timeout. It blames no broker, because a timeout alone doesn't show who was slow.
 const lateText = "the call ran out of time"
 
-// waitsForZooKeeper reports whether a request failed because it needs ZooKeeper.
+// waitsForZooKeeper reports whether a request failed because a broker seems to be stuck waiting for ZooKeeper.
 func waitsForZooKeeper(err error) bool { return err != nil && failed(err).ZooKeeper }
 
 func timedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) || pool.KindOf(err) == pool.Timeout
 }
 
-// isPlainTimeout reports whether a request timed out for a reason other than a Kafka quota or a [pool.OverdueError].
+// isPlainTimeout reports whether a request simply ran out of time. It is false if a Kafka quota delayed the request, or if
+// the pool held it back behind an unanswered one ([pool.OverdueError]).
 func isPlainTimeout(err error) bool {
 	return timedOut(err) && !isThrottled(err) && !failed(err).Overdue
 }
