@@ -9,15 +9,15 @@ type Gap struct {
 	// Topic and Brokers are set if the gap concerns only one internal topic, or only some brokers.
 	Topic   *Topic
 	Brokers []int32
-	// InSummary reports that the summary in the call's response already mentions this gap, so a client need not
-	// show it again.
+	// InSummary reports that the summary text of the call's response already mentions this gap, so a client need not show
+	// the gap again.
 	InSummary bool
 }
 
-// String formats the gap as an entry of the API field not_seen.
+// String formats the gap as "fact: cause", which is how the API lists it in the field not_seen.
 func (g Gap) String() string { return g.Fact + ": " + g.Cause.Text }
 
-// A GapKind classifies a gap. The API documents the values at Gap.kind.
+// A GapKind says what sort of fact coordsvc could not check. The .proto file describes the values, at the field Gap.kind.
 type GapKind string
 
 // The kinds of gaps.
@@ -46,14 +46,15 @@ type Cause struct {
 	MissingACL ACL // the ACL that would let coordsvc check the fact; zero if there is none
 	// Failed reports that a request failed, so trying again may help.
 	Failed bool
-	// Overdue reports that a broker has yet to answer an earlier request, so a longer timeout does not help. ZooKeeper and
-	// Final are copied from [pool.OverdueError].
+	// Overdue reports that the pool is holding the request back, because a broker still hasn't answered an earlier one. A
+	// longer timeout doesn't help then. ZooKeeper reports that ZooKeeper is probably down, and Final that retrying later
+	// won't help either. See [pool.OverdueError].
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool
 
 	late, throttled bool // late: the request timed out; throttled: a Kafka quota delayed it
-	unsent          bool // the request got no connection in time
+	unsent          bool // the time ran out before the request got a connection
 	loading         bool // the broker is still loading its keys
 	unserved        bool // the broker returned its list, but refuses some partitions that it leads
 	cannotList      bool // the broker cannot or will not list keys of this type at all

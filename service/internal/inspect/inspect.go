@@ -15,13 +15,14 @@
 //   - A witness is one of the few brokers that a roll call asks when it doesn't ask them all.
 //   - A source is a broker whose metadata can be trusted: it answered the roll call, the other brokers list it, and it
 //     keeps up with the quorum. Facts about the cluster come from a source if there is one.
-//   - A probe is a read-only request about a key, often a made-up one, that shows whether a broker serves its partition.
+//   - A probe is a read-only request about a key, often a made-up one, that shows whether a broker is serving the
+//     key's partition.
 //   - A snapshot is one broker's Metadata for all topics, which concurrent verdicts share.
 //   - A survey ([Survey]) asks the brokers about themselves: whether they respond, and serve the partitions they lead.
 //   - A gap ([Gap]) is a fact that coordsvc could not check, together with the cause.
 //   - The second look ([Inspector.LookAgain]) reads the brokers, the quorum and the ISRs again before a call returns a
 //     good verdict, in case something failed during the call.
-//   - A finding ([Finding]) names what keeps a key from being served, or says that nothing does.
+//   - A finding ([Finding]) says why a key's coordinator doesn't serve it, or that nothing is wrong.
 //   - An explanation ([Explanation]) is the finding for one key, together with the facts behind it.
 //   - The roster ([Roster]) is a cached list of the brokers that are down but still have replicas, or have a failed disk.
 //
@@ -36,9 +37,10 @@
 //     limit. Use askAny with f.sources() for a fact about the cluster, so that it comes from a broker that is up to
 //     date. Use askNode for a fact about one broker, and [each] for many brokers.
 //  3. Store the result in [Facts]. If the request fails, append a [Gap] with failed(err) to f.Gaps, after survey.Wait.
-//     Any such gap makes the verdict UNKNOWN. Use a field whose name ends in NotSeen only for a fact that a rule can do
-//     without. Use GapCluster as the kind, or add a kind to gap.go and describe it at Gap.kind in the .proto. If every
-//     broker gets the request, pass each failure to [View.noteUnread] instead. Only [orZero] may drop a failure.
+//     Any such gap makes the verdict UNKNOWN. Use GapCluster as its kind, or add a kind to gap.go and describe it at
+//     Gap.kind in the .proto. There are two alternatives to f.Gaps. If the rules can do without the fact, store the
+//     failure in a field whose name ends in NotSeen. If every broker gets the request, pass each failure to
+//     [View.noteUnread]. To ignore a failure on purpose, always use [orZero].
 //  4. Judge the fact with a rule in package verdict.
 package inspect
 
@@ -65,9 +67,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// An Inspector reads from the brokers of one cluster. It is safe for concurrent use. Its results are fresh: they come from
-// requests that were sent after the call began. The exceptions are the few facts that the types learned and searches
-// cache.
+// An Inspector reads from the brokers of one cluster. It is safe for concurrent use. Its results come from requests that
+// were sent after the call began, except for a few cached facts (see [learned] and [searches]).
 type Inspector struct {
 	cluster     *pool.Cluster
 	lastLearned atomic.Pointer[learned]
@@ -84,7 +85,7 @@ type Inspector struct {
 // New returns an Inspector. The caller still owns the cluster, and must close it.
 func New(cluster *pool.Cluster) *Inspector { return NewWithin(cluster, reads.Unlimited()) }
 
-// NewWithin is like New, but counts the responses that calls share against the memory limit m.
+// NewWithin is like New, but has a memory limit, m. Kafka responses that concurrent calls share count toward that limit.
 func NewWithin(cluster *pool.Cluster, m *reads.Memory) *Inspector {
 	return &Inspector{
 		cluster:   cluster,

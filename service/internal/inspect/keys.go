@@ -25,15 +25,16 @@ type Key struct {
 type Keys struct {
 	Node int32
 	List []Key // sorted by ID
-	// Incomplete says why the list may lack keys. It is zero if the list is complete.
+	// Incomplete says why List may lack some of the broker's keys, and is zero if no reason is known. It doesn't cover
+	// single keys that ACLs hide; see [Inspector.HiddenKeys].
 	Incomplete Cause
 
 	addressGaps []Gap // set if the list may have come from another broker
 	probeDenied bool  // coordsvc isn't authorized to ask whether the broker serves its partitions
 }
 
-// isCutShort reports whether the broker failed to return its whole list. It returns false if we merely can't verify that
-// the list is complete, because an ACL is missing or the broker may still be starting.
+// isCutShort reports whether the broker failed to return its whole list, for example because of a timeout. Two values of
+// k.Incomplete don't count as such a failure: a missing ACL, and an empty list from a broker that may still be starting.
 func (k *Keys) isCutShort() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }
@@ -74,12 +75,13 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 	return all
 }
 
-// loadingPause is how long to wait before asking a broker again if it is still loading its keys, or refuses a partition.
+// loadingPause is the pause before coordsvc repeats a request to a coordinator that is still loading its keys, or that
+// refuses to serve a partition that it leads.
 const loadingPause = 250 * time.Millisecond
 
 // keysOf lists the keys of one broker, and retries while the broker is loading. A broker silently omits the keys of
-// partitions that it doesn't serve, so right after its start it returns an empty list. To detect that, keysOf also asks
-// the broker whether it serves each partition that it leads.
+// partitions that it isn't serving yet, so a broker that has just started returns an empty list. To detect that, keysOf
+// also asks the broker whether it serves each partition that it leads.
 func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node int32) Keys {
 	began := view.began
 	keys := Keys{Node: node}
@@ -112,7 +114,7 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 		keys.List = l.keys
 		final := keys.checkServing(topic, why, l.loading)
 		verified = !final && keys.Incomplete == (Cause{})
-		mayBeOlder := len(l.keys) == 0 || late // the list may predate the moment when the broker began to serve
+		mayBeOlder := len(l.keys) == 0 || late // the broker may have sent the list before it began to serve its partitions
 		if final || verified && !mayBeOlder {
 			return keys
 		}
@@ -123,9 +125,9 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing sets k.Incomplete if the list may lack the keys of a partition. The argument why is the Cause that
-// askLeader returned. It returns true if the caller should stop retrying, because the list can't be verified and another
-// attempt would not change that.
+// checkServing sets k.Incomplete if the list may lack keys, because the broker may not be serving all the partitions that
+// it leads. It uses the answers that askLeader has recorded in topic.Responses, and why is the Cause that askLeader
+// returned. The result is true if another attempt would not help, so the caller should stop retrying.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)

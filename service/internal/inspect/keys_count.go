@@ -14,7 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Count holds the number of keys in each partition of one internal topic. It covers only the leaders that were asked.
+// A Count holds the number of keys in each partition of one internal topic. It covers only the partitions whose leaders
+// coordsvc asked for their keys.
 type Count struct {
 	// Keys maps the index of a partition to its number of keys.
 	Keys map[int32]uint32
@@ -22,11 +23,11 @@ type Count struct {
 	Incomplete []int32
 	Gaps       []Gap
 	// Cut reports that a broker did not return its whole list: the request failed or timed out, or the broker is still
-	// loading. Cut stays false if keys are only hidden by ACLs, or if the broker never lists them.
+	// loading. Cut stays false if ACLs merely hide keys, or if the broker doesn't support listing this type of key.
 	Cut bool
 
 	loading []int32
-	skipped []int32 // leaders that got no request
+	skipped []int32 // leaders that coordsvc did not ask for their keys
 	moved   []int32 // partitions that got another leader after the count
 }
 
@@ -37,8 +38,8 @@ func (c *Count) Covers(p *partitions.Partition) bool {
 	return leaderWasAsked && !slices.ContainsFunc(c.Gaps, hidesKeys)
 }
 
-// count counts the keys of each topic in the view, on the brokers that the function leaders selects for that topic. It
-// counts all topics in parallel, so that a silent broker does not use up the time for the other topics.
+// count counts the keys of each topic in the view. For each topic, it asks the brokers that leaders(topic) returns. It
+// counts all topics in parallel, so that an unresponsive broker does not use up the time for the other topics.
 func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes) map[kafkawire.KeyType]*Count {
 	counts := map[kafkawire.KeyType]*Count{}
 	var wait sync.WaitGroup
@@ -62,8 +63,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// Skip HiddenKeys if a broker accepted a made-up transactional id, because coordsvc can then see all ids. Look only at
-	// the brokers in nodes, because other goroutines may still be writing the responses of other leaders.
+	// HiddenKeys checks whether ACLs hide keys. Skip that check if a broker has already answered a request about a made-up
+	// transactional id, which suggests that coordsvc may see all ids. Look only at the brokers in nodes, because other
+	// goroutines may still be writing the responses of other leaders.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
@@ -80,8 +82,8 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 	}
 }
 
-// Count returns the number of keys in each partition of the topic, by partition index. The argument all holds the lists
-// that the topic's leaders returned. The gaps say which keys these numbers leave out.
+// Count returns the number of keys in each partition of the topic, by partition index. The argument all holds the key
+// lists that the topic's leaders returned. The gaps describe the keys that could not be counted, and why.
 func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	keys = make(map[int32]uint32, len(t.Partitions))
 	incomplete := map[Cause][]int32{}
@@ -96,7 +98,7 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		for i := range of.List {
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
 				keys[p.Index]++
-			} else if isLeaderless := p != nil && p.Leader == kafkawire.NoNode; t.Size() > 0 && !isLeaderless { // see Topic.Leaderless
+			} else if isLeaderless := p != nil && p.Leader == kafkawire.NoNode; t.Size() > 0 && !isLeaderless { // Topic.Leaderless reports those keys
 				elsewhere++
 			}
 		}
@@ -118,9 +120,9 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	return keys, gaps
 }
 
-// Leaderless returns a gap that says that keys can't be listed because their partitions have no leader. That can happen
-// even if all brokers are up, since a broker starts before it leads. It considers only the partitions that the function
-// chosen accepts, and returns nil if they all have a leader.
+// Leaderless returns a gap for the keys that can't be listed because their partitions have no leader. It looks only at the
+// partitions for which chosen returns true, and returns nil if these all have a leader. A partition can be leaderless even
+// if all brokers are up, because a broker that has just started doesn't lead anything yet.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {
@@ -151,9 +153,9 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 		return []Gap{i.hiddenGroups(topic)}
 	}
 
-	// Unlike for groups, there is no permission on CLUSTER that makes all transactional ids visible. So ask about a
-	// made-up id: if coordsvc may describe it, we assume that it may describe every id. Any broker will do, because each
-	// checks the permission whether or not it coordinates the id.
+	// A permission on CLUSTER makes all groups visible, but there is no such permission for transactional ids. So ask
+	// about a made-up id: if coordsvc may describe that id, we assume that it may describe every id. Any broker will do,
+	// because a broker checks the permission even for an id that it doesn't coordinate.
 	codes, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]kafkawire.ErrorCode, error) {
 		return probe(ctx, lease, topic.KeyType, []string{probeKey})
 	})

@@ -19,8 +19,8 @@ type PlacedKey struct {
 	Partition int32
 }
 
-// A Listing is the result of [Inspector.ListKeys], and never changes. It shares the brokers' key lists instead of copying
-// them, so each concurrent call needs memory only for the page that it returns.
+// A Listing is the result of [Inspector.ListKeys], and never changes. It refers to the brokers' key lists instead of
+// copying them, so a call that reads from it needs memory only for the one page of keys that it returns.
 type Listing struct {
 	// Began is when the listing was started. All of its requests to Kafka were sent later.
 	Began time.Time
@@ -75,7 +75,8 @@ func (l *Listing) From(first string) iter.Seq[PlacedKey] {
 	}
 }
 
-// Stateless returns a gap for the brokers that are too old to report the states of their keys, or nil if there are none.
+// Stateless returns a gap for the brokers that are too old to list the state of each group, such as "Stable". It returns
+// nil if there are no such brokers.
 func (l *Listing) Stateless() []Gap {
 	var nodes []int32
 	for _, of := range l.lists {
@@ -90,8 +91,8 @@ func (l *Listing) Stateless() []Gap {
 	return []Gap{l.topic.keysGap("of "+english.Brokers(nodes), why, nodes...)}
 }
 
-// Bytes estimates the memory that the listing uses. Each key costs one Key struct, plus its part of the broker's
-// response, which its strings keep in memory.
+// Bytes estimates the memory that the listing uses. Each key costs one Key struct, plus the key's bytes in the broker's
+// response. The response stays in memory because the strings in Key point into it.
 func (l *Listing) Bytes() (n int64) {
 	const row, restOfResponse = 48, 16
 	for _, of := range l.lists {

@@ -12,14 +12,14 @@ type learned struct {
 	generation int64 // the cluster that these facts belong to; see [pool.Cluster.Generation]
 
 	seen     seenTopics
-	mayProbe [kafkawire.KeyTypeShare + 1]atomic.Bool // by key type: Kafka allowed the last request for a made-up key
+	mayProbe [kafkawire.KeyTypeShare + 1]atomic.Bool // by key type: ACLs seem to allow requests about made-up keys
 	kraft    atomic.Bool                             // a broker has shown that it runs in KRaft mode
-	voters   atomic.Pointer[partitions.Nodes]        // the last known quorum voters, for the advice while the quorum is down
+	voters   atomic.Pointer[partitions.Nodes]        // the last known quorum voters, to name them when the quorum is down
 }
 
 // learned returns the remembered facts about the cluster that the pool is connected to. After a long outage, the pool
 // starts over from the bootstrap addresses, and may reach another cluster. While that is possible, learned returns an
-// empty value. It keeps the old facts in case the pool reaches the same cluster again.
+// empty value. The old facts are kept, in case the pool reaches the same cluster again.
 func (i *Inspector) learned() *learned {
 	if i.cluster.MaySwitch() {
 		return new(learned)

@@ -9,8 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// BrokerStates returns the state of each broker, in the Evidence field of a view without topics. It returns quickly even
-// in an outage, because it doesn't wait for brokers that the pool has already failed to reach.
+// BrokerStates finds out the state of each broker, such as up or down. It returns a view that has no topics, with the
+// states in [View.Evidence]. It returns quickly even in an outage, because it doesn't wait for brokers that the pool has
+// already failed to reach.
 func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, error) {
 	connections := map[int32]pool.BrokerState{}
 	unreachable := map[int32]error{}

@@ -28,7 +28,7 @@ func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int3
 }
 
 // LostLeaders finds the running followers that have fallen out of an ISR of this topic. It maps each such follower to the
-// leaders of the partitions in which it lags.
+// leaders that it has fallen behind.
 func (t *Topic) LostLeaders() partitions.LostLeaders {
 	lost := partitions.LostLeaders{}
 	t.addLostLeaders(lost)
@@ -53,7 +53,8 @@ func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
 	return indexes
 }
 
-// hasFailedFollower reports whether commits on a partition that node leads may be waiting for a failed broker.
+// hasFailedFollower reports whether a partition that node leads has a follower that is still in the ISR, but has failed or
+// may have just died. Commits to such a partition hang while the leader waits for that follower.
 func (t *Topic) hasFailedFollower(node int32) bool {
 	evidence := cmp.Or(t.Evidence, new(partitions.Evidence))
 	hasFailed := func(follower int32) bool {
@@ -78,8 +79,8 @@ func (t *Topic) Names(indexes []int32) string {
 	return english.Some(names, maxNamed, len(names))
 }
 
-// Responses records, by partition index, what each partition's leader said when it was probed. It needs no lock, because
-// each goroutine uses only the elements for the partitions of the leader that it asks.
+// Responses records, by partition index, what each leader answered when coordsvc asked whether it serves the partition. It
+// needs no lock, because each goroutine asks one leader, and uses only the elements for that leader's partitions.
 type Responses []partitions.Response
 
 // Of returns the response for a partition.
@@ -98,13 +99,13 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 	}
 }
 
-// refusalTimeout is how long coordsvc retries a partition that its leader refuses. A new leader learns of its partitions
-// only a moment after Metadata names it.
+// refusalTimeout is how long coordsvc keeps asking a leader that refuses to serve one of its partitions. A brief refusal
+// is normal, because Metadata can name a new leader a moment before that broker knows that it leads.
 const refusalTimeout = 2 * time.Second
 
 // askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
-// the broker refuses a partition, askLeader retries for up to refusalTimeout. The result late reports whether it retried.
-// The result why is set if coordsvc could not get an answer.
+// the broker refuses a partition, askLeader retries for up to refusalTimeout, and returns true as late. If it gets no
+// usable answer, it returns the cause as why.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -134,7 +135,8 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 		}
 
 		unresolved = topic.ledWith(node, partitions.Refuses)
-		// Before Kafka 4.0, a broker refuses the partitions that are queued for loading, so count them as loading too.
+		// Before Kafka 4.0, a broker refuses the partitions that are still queued for loading. So if it is loading any
+		// partition, count those that it refuses as loading too.
 		if topic.ledWith(node, partitions.Loads) != nil {
 			topic.Responses.set(unresolved, partitions.Loads)
 			return Cause{}, late
@@ -145,8 +147,8 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	}
 }
 
-// probeLeader gets a connection to the leader and calls askLeaderOn. If that times out, it tries once more. It doesn't
-// retry a timeout for share partitions, where the likely cause is a pending commit that would delay the retry too.
+// probeLeader gets a connection to the leader and calls askLeaderOn. After a timeout it tries once more, except for share
+// partitions. Their timeouts usually come from a pending commit, which would delay the second attempt too.
 func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	ask := func(ctx context.Context, lease *pool.Lease) (Cause, error) {
 		return i.askLeaderOn(ctx, lease, view, topic, node, indexes)
@@ -161,14 +163,16 @@ func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, n
 		return why, err
 	}
 
-	// Normally only brokers send this request, so a proxy may block it although the broker is healthy.
+	// The connection was closed during ReadShareGroupStateSummary. Normally only brokers send that request, so a proxy may
+	// be blocking it although the broker is healthy.
 	view.noteUnread(topic.unprobedGap(), node, err)
 	topic.Responses.set(indexes, partitions.CannotTell)
 
 	return Cause{Text: reason(err)}, nil
 }
 
-// unprobedGap returns the gap to report when a leader doesn't answer the question whether it serves its partitions.
+// unprobedGap returns the gap to report when coordsvc has asked a leader whether it serves its partitions, and got no
+// answer.
 func (t *Topic) unprobedGap() Gap {
 	return Gap{Kind: GapServing, Fact: "the partitions of " + t.Name, Topic: t}
 }
@@ -234,10 +238,10 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation keeps new share partitions from being reported as broken, because creating them can take seconds. It
-// looks at the partitions that the broker leads but doesn't serve. If they are all in their first leader epoch, it marks
-// them CannotTell and returns a Cause. Such partitions were empty when the broker got them, so loading them cannot have
-// failed.
+// allowForCreation keeps new partitions of the share coordinator from being reported as broken while the broker is still
+// creating them, which can take seconds. It looks at the partitions that the broker leads but doesn't serve. If they are
+// all in their first leader epoch, it marks them CannotTell and returns a Cause. The broker can't have failed to load such
+// partitions, because they were empty when it became their leader.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
@@ -252,7 +256,7 @@ func (t *Topic) allowForCreation(node int32) Cause {
 }
 
 // probeIfAllowed asks the broker whether it serves the keys. Kafka logs each key that it denies, so probeIfAllowed sends a
-// single key first, and stops if that is denied. It skips this step if Kafka allowed the previous request of this kind.
+// single key first, and stops if Kafka denies that key. It sends all keys at once if ACLs are already known to allow them.
 func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view *View, topic *Topic, node int32, keys []string) ([]kafkawire.ErrorCode, error) {
 	t := topic.KeyType
 	if t == kafkawire.KeyTypeShare { // the caller has checked for CLUSTER_ACTION, so send all keys at once
@@ -280,12 +284,12 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership handles the partitions that a broker refuses to serve while it names another broker as their
-// coordinator. It reads that broker's own Metadata, and updates t.Responses:
+// checkLeadership finds out why a broker has refused to serve the partitions in indexes and has named another broker as
+// their coordinator. It reads the refusing broker's own Metadata, and updates t.Responses for each partition:
 //
-//   - If the broker no longer leads the partition, it stores HasLeft.
+//   - If the broker no longer leads the partition, the response becomes HasLeft.
 //   - If the broker still leads it, the broker must be hashing keys with an old partition count (see
-//     facts_partition_count.go). The refusal then proves nothing, so it stores NotAsked.
+//     facts_partition_count.go). The refusal then proves nothing, so the response becomes NotAsked.
 func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) error {
 	if indexes == nil {
 		return nil
@@ -317,7 +321,7 @@ func responseOf(code kafkawire.ErrorCode) partitions.Response {
 
 func isAboutPartition(code kafkawire.ErrorCode) bool { return responseOf(code) != partitions.NotAsked }
 
-// namesAnother reports whether a broker names another coordinator for a key.
+// namesAnother sends FindCoordinator for the key to node, and reports whether the response names a different broker.
 func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, key string, node int32) (bool, error) {
 	var resp kafkawire.FindCoordinatorResponse
 	err := lease.Do(ctx, &kafkawire.FindCoordinatorRequest{KeyType: t, Keys: []string{key}}, &resp)
@@ -328,9 +332,9 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns, for each partition in indexes, an unused key that hashes to it. The indexes must be sorted. The
-// search can fail for a partition if Metadata left out some partitions. Its entry is then probeKey, which may hash to any
-// partition.
+// madeUpKeys returns, for each partition in indexes, an unused key that hashes to that partition. The indexes must be
+// sorted. If Metadata left out some of the topic's partitions, madeUpKeys may find no key for a partition. It then uses
+// probeKey, which may hash to any partition.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // far more attempts than a partition needs
 	keys := fill(make([]string, len(indexes)), probeKey)
@@ -345,9 +349,11 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 	return keys
 }
 
-// madeUpKey returns a different unused key for each n. A share key consists of a group, a topic and a partition. Kafka
-// logs an error unless that partition exists, so madeUpKey uses the partitions of the internal topic itself. Consecutive
-// share keys have the same group, so that they fit into one request.
+// madeUpKey returns a different unused key for each n.
+//
+// A share key names a group, a topic and a partition, and Kafka logs an error if that partition doesn't exist. So share
+// keys name the partitions of the internal topic itself. Consecutive share keys have the same group, so that they fit into
+// one request.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return probeKey + "-" + strconv.Itoa(n)

@@ -12,7 +12,7 @@ import (
 )
 
 // probe asks a broker whether it serves the keys, like [pool.Lease.Probe]. Brokers reject the empty transactional id, so
-// probe sends the constant likeEmpty in its place.
+// probe replaces it with likeEmpty, an id that hashes to the same partition.
 func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
 	if t == kafkawire.KeyTypeTransaction {
 		keys = slices.Clone(keys)
@@ -23,12 +23,12 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 	return lease.Probe(ctx, t, keys)
 }
 
-// shareTimeout returns how long to wait for a share coordinator. The wait grows with the latency of the link and with the
-// call's timeout, but leaves time for the call's other requests.
+// shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions. The wait is
+// longer on a slow network or if the call has a long timeout, but leaves time for the call's other requests.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
-	// While a follower is down, commits hang, and so does the response for a partition that the broker serves. Only a
-	// refusal is likely to arrive, and it comes at once, so a short wait is enough.
+	// A share coordinator confirms a partition only after its pending commits finish, and these hang while a follower is
+	// down. So the only response that is likely to arrive is a refusal. That comes at once, so a short wait is enough.
 	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}
@@ -40,8 +40,9 @@ func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) tim
 // probeShares asks a broker whether it serves the share keys, like [pool.Lease.Probe]. The keys must all name the same
 // existing topic.
 //
-// An error, such as a timeout, doesn't mean that the broker is unhealthy. A coordinator refuses a key immediately, but
-// before it confirms a key, it waits for earlier writes to the partition. That wait blocks no broker thread.
+// An error, such as a timeout, doesn't mean that the broker is unhealthy. A coordinator refuses a key immediately. But if
+// it does serve the key, it responds only after earlier writes to the partition are committed. That wait blocks no broker
+// thread.
 func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout time.Duration) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
@@ -81,8 +82,8 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the partition's error code, or an error if the code doesn't show whether the broker serves the
-// partition. For example, COORDINATOR_NOT_AVAILABLE may only mean that a write timed out.
+// shareCode returns the error code that resp has for the partition. It fails if that code doesn't show whether the broker
+// serves the partition. For example, COORDINATOR_NOT_AVAILABLE may only mean that a write timed out.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {
@@ -96,8 +97,8 @@ func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int
 	}
 }
 
-// likeEmpty is a transactional id with the same hash as the empty id, so it belongs to the same partition. Probes use it
-// as a stand-in, because every broker rejects the empty id, whether it leads that partition or not.
+// likeEmpty is a transactional id with the same hash as the empty id, so it belongs to the same partition. The function
+// probe sends it instead of the empty id, which brokers reject whether they lead that partition or not.
 const likeEmpty = "f5a5a608"
 
 // probeKey is a key that no real client uses. coordsvc asks about it to test whether a broker serves a partition.

@@ -15,10 +15,10 @@ type Watch struct {
 	inspector  *Inspector
 	deniedFor  time.Duration
 	denied     map[watchedFact]time.Time // when each denied fact may be requested again
-	generation int64                     // the pool's generation when the denials were recorded
+	generation int64                     // identifies the cluster that denied them; see [pool.Cluster.Generation]
 }
 
-// A watchedFact is one kind of fact about one internal topic.
+// A watchedFact identifies something that Kafka can deny a Watch, such as the configs of one internal topic.
 type watchedFact struct {
 	keyType kafkawire.KeyType
 	kind    GapKind
@@ -54,7 +54,7 @@ func (w *Watch) Read(ctx context.Context) (*View, error) {
 	topics := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return !w.mayAsk(t.KeyType, GapServing) })
 	skipped := view.Brokers.Where(func(node int32) bool {
 		b := view.Evidence.Broker(node)
-		return !b.Responds() && !b.OutOfTime // a broker that was only too slow for the roll call gets a second chance
+		return !b.Responds() && !b.OutOfTime // if a broker was merely slow to return its broker list, still ask it
 	})
 	for n, why := range each(topics, func(t *Topic) Cause { return w.inspector.askLeaders(ctx, view, t, skipped) }) {
 		if why.MissingACL != (ACL{}) || why == onlyForBrokers {

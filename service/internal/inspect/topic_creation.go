@@ -9,16 +9,18 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// This file keeps lookups from blocking a broker while ZooKeeper is down. If an internal topic is missing, the broker that
-// gets a lookup creates the topic in ZooKeeper, which occupies a request handler thread. coordsvc retries slow lookups, so
-// it would soon block all of these threads. Therefore, until the topic is known to exist, each call first looks up just
-// one of its keys, the "trial key". The pool sends only one such request at a time.
+// This file keeps lookups from blocking a broker while ZooKeeper is down. If an internal topic is missing, a lookup makes
+// the broker create it, and one of the broker's request handler threads then waits for ZooKeeper. coordsvc retries slow
+// lookups, so it would soon block all of these threads. Therefore, until the topic is known to exist, each call first
+// looks up just one of its keys, the "trial key". The pool sends only one such request at a time.
 
-// trialKeyTimeout is how long CheckCreation waits for the lookup of its first key. After that, it reads Metadata to see
-// whether the topic exists. It tries the lookup first, because the Metadata response can be megabytes long.
+// trialKeyTimeout is how long CheckCreation waits for the lookup of the call's first key. If the lookup takes longer,
+// CheckCreation reads Metadata to see whether the topic exists. The lookup comes first because the Metadata response can
+// be megabytes long.
 const trialKeyTimeout = 500 * time.Millisecond
 
-// MayCreateTopic reports whether a lookup needs [Inspector.CheckCreation] first. It sends no request.
+// MayCreateTopic reports whether a lookup might make a broker create the internal topic in ZooKeeper. If so, call
+// [Inspector.CheckCreation] before the lookup. MayCreateTopic sends no request.
 func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
 	known := i.learned()
 	return t != kafkawire.KeyTypeShare && !known.kraft.Load() && !known.seen[t].Load()
@@ -53,10 +55,10 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup detects that the response to a lookup from lookUpTrialKey was lost, and tells the pool to stop waiting
-// for it. It asks the broker that received the lookup. If that broker now lists the internal topic, it can't still be
-// waiting for ZooKeeper to create it. Another broker's Metadata would prove nothing, because brokers learn of a new topic
-// at different times.
+// checkLostLookup tells the pool to stop waiting for an unanswered lookup from lookUpTrialKey, if its response must have
+// been lost. To find out, it reads Metadata from the broker that received the lookup. If that broker now lists the
+// internal topic, it can't still be waiting for ZooKeeper to create the topic. Another broker's Metadata would prove
+// nothing, because brokers learn of a new topic at different times.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -75,9 +77,11 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey looks up only the first key, to test whether a lookup hangs on ZooKeeper. If Kafka denies that key, it
-// tries all keys. It skips the test if the cluster uses KRaft or the topic is known to exist. It reports whether the
-// caller can safely look up the keys, and if not, err says why. It takes at most half of the remaining time.
+// lookUpTrialKey tests whether a lookup hangs on ZooKeeper, by looking up only the first key. If Kafka denies that key,
+// the test uses all keys. There is no test if the cluster uses KRaft or the topic is known to exist.
+//
+// The result harmless is true if the caller can safely look up the keys. Otherwise err says why not. The test takes at
+// most half of the remaining time.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

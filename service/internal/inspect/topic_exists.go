@@ -22,8 +22,8 @@ type seenTopics [kafkawire.KeyTypeShare + 1]atomic.Bool
 // An Absence means that an internal topic doesn't exist, or may not. coordsvc must then not look up its keys, because a
 // lookup might create the topic.
 type Absence struct {
-	// Hidden means that coordsvc can't tell whether the topic exists: it can't see the topic, and it found no
-	// coordinator.
+	// Hidden means that coordsvc can't tell whether the topic exists: Metadata doesn't show the topic, and no broker was
+	// found to serve the keys.
 	Hidden bool
 	// Denied holds the keys that coordsvc is not authorized to describe. It is filled only if Hidden is true.
 	Denied map[string]kafkawire.ErrorCode
@@ -121,17 +121,17 @@ func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 	view.correctMissing(i.checkMissing(ctx, view))
 }
 
-// minConfirmWait is the shortest time that checkMissing waits for the remaining brokers after the first has answered.
+// minConfirmWait is the minimum time that checkMissing still waits for the other brokers once it has a conclusive answer.
 const minConfirmWait = 500 * time.Millisecond
 
 // checkMissing double-checks the internal topics that Metadata reports as unknown. Some Kafka-compatible servers don't
-// show these topics but serve their keys anyway, so it asks the brokers directly.
+// show these topics but serve their keys anyway, so it asks the brokers whether they serve any key.
 //
-// This runs on every cluster that has never used transactions, so one slow broker must not delay it. After the first
-// conclusive answer, the other brokers get only a few more round trips.
+// A missing topic is common: any cluster that has never used transactions lacks one. So one slow broker must not delay
+// this check. After the first conclusive answer, the other brokers get only a little more time.
 func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	nodes := view.quickerThan(max(minConfirmWait, 3*view.latency().request))
-	wait := max(minConfirmWait, 6*view.latency().request) // a probe may have to wait for the call's other requests
+	wait := max(minConfirmWait, 6*view.latency().request) // this check may queue behind the call's other requests
 	unknown := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return t.State != Missing })
 
 	return each(unknown, func(topic *Topic) keySearch {
@@ -172,7 +172,7 @@ type keySearch struct {
 	topic  *Topic
 	serves bool
 	denied map[string]kafkawire.ErrorCode
-	err    error // set only if the search failed, so that the topic may still exist
+	err    error // set if the search failed, in which case the topic may exist after all
 }
 
 // probesPerRound is how many keys probeUntil sends to a broker before it checks whether it can stop early.
@@ -181,9 +181,9 @@ const probesPerRound = 100
 // anyServes looks for signs that an internal topic exists: one of the nodes serves or is loading one of the keys, or lists
 // any key at all. It asks about every key rather than a sample, because ACLs and leaders differ by key.
 //
-// The argument answered is a callback that tells the caller that it need not wait for the remaining brokers. It is called
-// when a broker serves a key, when a broker has returned its list of keys, or when all nodes have refused the keys. A
-// single refusal proves nothing, because every broker but the coordinator refuses a key.
+// anyServes calls answered as soon as the result is conclusive, so that the caller can stop waiting for slow brokers. That
+// is when a broker serves a key, when a broker has returned its list of keys, or when all nodes have responded about the
+// keys. A single refusal proves nothing, because every broker but the coordinator refuses a key.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, answered func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
@@ -230,9 +230,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a request that asks a broker whether it serves the keys, in batches of probesPerRound. If the broker
-// serves or is loading a key, the request sets the flag serves. The requests to all brokers share that flag, and stop once
-// it is set. The request returns the keys that Kafka denied.
+// probeUntil returns a request that asks a broker whether it serves the keys, in batches of probesPerRound. The request
+// sets *serves if the broker serves or is loading a key. The requests to all brokers share *serves, so they all stop once
+// one of them has set it. The result of the request holds the keys that Kafka denied.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

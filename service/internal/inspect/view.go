@@ -30,16 +30,15 @@ type View struct {
 	SeesAllGroups bool
 	// ZooKeeper is set if a request failed because ZooKeeper seems to be down, and describes that failure.
 	ZooKeeper Cause
-	// Redpanda reports that the cluster is Redpanda, which assigns keys to partitions by
-	// rules of its own.
+	// Redpanda reports that the cluster is Redpanda, which assigns keys to partitions differently from Kafka.
 	Redpanda bool
 	// Evidence holds the state of each broker, such as up or down. The Evidence field of each topic is the same pointer.
 	Evidence *partitions.Evidence
-	// Quorum is the state of the controller quorum. It is nil if coordsvc did not ask, because Kafka would deny the
-	// request or the cluster is Redpanda.
+	// Quorum is the state of the controller quorum. It is nil if coordsvc did not ask for it, for example because Kafka
+	// would deny the request or the cluster is Redpanda.
 	Quorum *Quorum
 
-	roll                *rollCall // nil if the view came from bareView alone
+	roll                *rollCall // the other brokers' broker lists; nil unless currentView built the view
 	noted               *notedFailures
 	version             kafkawire.Version // the API version of the Metadata response
 	began               time.Time         // when the call for this view began
@@ -65,8 +64,8 @@ type Topic struct {
 	MinInSync int32
 	// SeveralBrokers reports that the cluster has more than one broker, so a partition could have several replicas.
 	SeveralBrokers bool
-	// Responses records what the leaders said about their partitions, and Evidence holds the broker states.
-	// [Topic.Health] uses both.
+	// Responses records whether each partition's leader said that it serves the partition. Evidence holds the state of
+	// each broker, such as up or down. [Topic.Health] uses both.
 	Responses Responses
 	Evidence  *partitions.Evidence
 
@@ -75,9 +74,9 @@ type Topic struct {
 	inFirstEpoch   []int32                          // partitions that still have their first leader
 	clusterAction  bool                             // coordsvc has CLUSTER_ACTION on CLUSTER
 	noMinInSync    Cause                            // why MinInSync is 0
-	inherited      bool                             // MinInSync is the default of a broker
+	inherited      bool                             // the topic doesn't set MinInSync, so it is one broker's default
 	unconfirmed    error                            // the error that kept coordsvc from confirming that the topic is missing
-	settingsDenied bool                             // Kafka recently denied the configs, so a Watch skips them
+	settingsDenied bool                             // Kafka recently denied the topic's configs, so don't request them
 }
 
 // Size returns the number of partitions.
@@ -117,10 +116,12 @@ const (
 	Present TopicState = iota
 	// Missing means that the topic does not exist.
 	Missing
-	// Hidden means that coordsvc can't tell whether the topic exists. Either coordsvc isn't authorized to describe it, or
-	// this Kafka version reports denied and missing topics in the same way, or no broker confirmed that it is missing.
+	// Hidden means that coordsvc can't tell whether the topic exists. There are three possible causes: coordsvc isn't
+	// authorized to describe the topic, this Kafka version reports denied and missing topics in the same way, or
+	// checkMissing failed.
 	Hidden
-	// Unlisted means that Metadata does not know the topic, although the brokers serve its keys.
+	// Unlisted means that Metadata reports the topic as unknown, although the brokers serve its keys. Some
+	// Kafka-compatible servers behave like that.
 	Unlisted
 )
 
@@ -168,8 +169,8 @@ func readTopic(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType) (*To
 	return &newView(m, types).Topics[0], nil
 }
 
-// allOnCluster has the bits of all operations on a cluster: CREATE (bit 5), and ALTER through IDEMPOTENT_WRITE (7 to
-// 12).
+// allOnCluster is the ACL bit mask with every operation that applies to a cluster: CREATE (bit 5), and ALTER through
+// IDEMPOTENT_WRITE (bits 7 to 12).
 const allOnCluster kafkawire.ACLOperations = 1<<5 | 0b111111<<7
 
 func newView(m *metadata, types []kafkawire.KeyType) *View {
@@ -234,8 +235,8 @@ func (t *Topic) readIdentity(m *metadata) {
 	}
 }
 
-// resetEvidence gives the view a new, empty Evidence, and each topic new, empty Responses. A cloned view then doesn't
-// share them with the original.
+// resetEvidence clears what the view has recorded about broker states (Evidence) and the leaders' answers (Responses). It
+// allocates new values, so that a cloned view doesn't share them with the original.
 func (view *View) resetEvidence() {
 	view.Evidence = new(partitions.Evidence)
 	view.noted = new(notedFailures)
@@ -246,8 +247,9 @@ func (view *View) resetEvidence() {
 	}
 }
 
-// checkAuthorizer asks the broker whether it has an authorizer, if its Metadata is too old to show what ACLs may hide.
-// Without an authorizer nothing is hidden, so the Hidden topics become Missing.
+// checkAuthorizer asks the broker whether it has an authorizer, which is needed with old brokers: their Metadata doesn't
+// show coordsvc's permissions, or whether a topic is denied or missing. Without an authorizer nothing is denied, so the
+// Hidden topics become Missing.
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
@@ -279,9 +281,9 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	return nil
 }
 
-// findMissing marks Hidden topics as Missing if they don't exist. This is needed with old brokers, whose Metadata can't
-// tell the two apart. It uses DescribeConfigs, which never creates a topic, and checks the permission first, so "unknown
-// topic" really means missing.
+// findMissing changes the state of Hidden topics to Missing if they don't exist. It is needed with old brokers, whose
+// Metadata reports denied and missing topics in the same way. It sends DescribeConfigs, which never creates a topic. Kafka
+// checks the permission for that request first, so "unknown topic" really means that the topic is missing.
 func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	if !view.needsExistenceCheck {
 		return nil
@@ -295,10 +297,12 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	return view.noteConfigsFailure(err)
 }
 
-// noteConfigsFailure decides whether a call can go on after a request for topic configs has failed. It can in two cases:
-// the pool reports an overdue response, usually because ZooKeeper is down, or the connection was closed, perhaps by a
-// proxy that blocks this API. noteConfigsFailure then records the cause and returns nil. It returns other errors
-// unchanged.
+// noteConfigsFailure decides whether a call can go on after a request for topic configs has failed. If the call can,
+// noteConfigsFailure records the cause in the view and returns nil. Otherwise it returns err. A call can go on in two
+// cases:
+//
+//   - A broker still hasn't answered an earlier request, usually because ZooKeeper is down.
+//   - The connection was closed, perhaps by a proxy that blocks this API.
 func (view *View) noteConfigsFailure(err error) error {
 	if err == nil {
 		return nil
@@ -343,9 +347,11 @@ func (view *View) names(state TopicState) (names []string) {
 	return names
 }
 
-// addSettings adds the topic configs to a view. The argument meanwhile is a function that runs while the request is in
-// flight, and may change the view. ctx must carry the call's own deadline, not that of a read that several calls share, so
-// that the call has time left to report a ZooKeeper outage.
+// addSettings adds the topic configs to a view. While the request is in flight, it calls meanwhile, which may change the
+// view.
+//
+// If ZooKeeper is down, the request hangs, and must give up early enough for the call to report the outage. So ctx must
+// carry the call's own deadline, not the deadline of a read that several calls share.
 func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func()) error {
 	if view.Redpanda {
 		meanwhile()

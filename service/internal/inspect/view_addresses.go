@@ -34,16 +34,16 @@ func (i *Inspector) confirmCluster(ctx context.Context, view *View) {
 	}
 }
 
-// MayBeDown reports whether p may be a false alarm, because its brokers are simply down. The pool suspects a wrong address
-// if it can't reach a broker that Kafka keeps listing. But without a controller quorum, Kafka keeps listing dead brokers
-// too.
+// MayBeDown reports whether the addresses in p may be correct after all, and their brokers simply down. The pool suspects
+// a wrong address if it can't reach a broker that Kafka keeps listing. But while the controller quorum is down, Kafka
+// keeps listing dead brokers too.
 func (view *View) MayBeDown(p *AddressProblem) bool {
 	othersWereReached := len(p.Nodes) < len(view.Brokers)
 	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
 }
 
 // askNodeOrAddress is like askNode, but doesn't give up on an [AddressProblem]. If the node's advertised address leads to
-// another broker, it asks that broker. If the address is unreachable, it asks any broker.
+// another broker, the request goes to that other broker. If the address is unreachable, the request goes to any broker.
 func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
 	p, isAddressProblem := errors.AsType[*AddressProblem](err)
@@ -78,11 +78,12 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified handles the brokers whose id the pool has just failed to verify. Their addresses may lead to other
-// brokers, so it marks them as not checked. If such a broker refused to serve a partition, it discards that response.
+// distrustUnidentified deals with brokers whose addresses are unverified, because the pool's request for a broker id has
+// just failed. Such an address may lead to another broker. So the broker is marked as not checked, and its refusals to
+// serve a partition are discarded.
 //
-// Some Kafka-compatible servers never answer the request for the id. So if no broker at all was verified, it marks only
-// the brokers that refused a partition.
+// Some Kafka-compatible servers never answer the request for a broker id. So if the pool has verified no broker at all,
+// only the brokers that refused a partition are marked.
 func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
@@ -118,9 +119,9 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// canCheckAddress reports whether it is worth using a broker's list of keys to verify that its address leads to the right
-// broker. It isn't if the pool has already verified the address. Nor does it work with Redpanda or an Unlisted topic,
-// because other vendors assign keys to partitions differently.
+// canCheckAddress reports whether a broker's list of keys can help to verify that its address leads to the right broker.
+// It returns false if the pool has already verified the address. It also returns false with Redpanda or an Unlisted topic,
+// because servers other than Kafka assign keys to partitions differently.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
@@ -137,8 +138,8 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 
 // checkList discards a broker's list of keys if a wrong address led coordsvc to another broker.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// Also check the list if the broker refuses partitions that it should lead, because that is a typical sign of reaching
-	// the wrong broker.
+	// Skip lists that are already known to be incomplete, unless the cause is that the broker refuses partitions that it
+	// should lead. That is a typical sign of reaching the wrong broker.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -151,7 +152,8 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals finds out whether a coordinator refuses its keys because its address leads to another broker.
+// checkRefusals finds out why a coordinator has refused its own keys: its address may lead to another broker. If so, the
+// explanations in refused are changed to say that the coordinator is unreachable.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
@@ -175,9 +177,10 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists discards a list of keys that two brokers returned, because that means that both addresses lead to the
-// same broker. It keeps the list of the broker that leads the first key's partition, and marks the other as incomplete.
-// This catches the wrong addresses that checkList misses when coordsvc isn't authorized to describe the keys.
+// dropDuplicateLists looks for two brokers that returned the same list of keys, which means that both addresses lead to
+// one broker. The broker that leads the first key's partition keeps the list. The other broker's list is emptied and
+// marked as incomplete. This catches the wrong addresses that checkList misses when coordsvc isn't authorized to describe
+// the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

@@ -15,14 +15,14 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// The function read, if set, replaces bareView. It is called only if the view from the first Metadata response is
-	// missing or may be stale.
+	// The function read, if set, reads the view instead of bareView. Neither is called if the call's first Metadata
+	// response already contains an up-to-date view.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
 	// The function complete adds more facts to the view, while the request for the quorum is in flight.
 	complete func(context.Context, *View) error
 	quorum   quorumUse
-	// askAll makes currentView check every broker. Otherwise, unless it sees a fault, it checks only a few random brokers,
-	// plus the brokers that the function concerned returns.
+	// askAll makes currentView ask every broker for its broker list. Otherwise currentView asks only a few random brokers,
+	// plus those that concerned returns, unless it sees a sign of a fault.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
 	// rollWait is the minimum time that currentView waits for a broker to return its broker list. Zero means minSilence.
@@ -46,7 +46,8 @@ const (
 //  1. It asks any broker for the list of brokers.
 //  2. It asks several brokers for their own broker lists (the roll call; view_witnesses.go chooses whom to ask). The
 //     brokers that respond and appear in all lists count as up to date. They are called sources.
-//  3. It reads the view from one source, and the state of the quorum from another, in parallel.
+//  3. It reads the view from one source, and the state of the quorum from another, in parallel. If the broker in step
+//     1 is a source, its response may already contain the view.
 //  4. If the quorum shows that a source is behind, it drops that source and reads the view again.
 func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {
 	began := time.Now()
@@ -90,9 +91,9 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned reads a view from a broker with up-to-date metadata, and passes it to plan.complete. If the call's first
-// response came from such a broker, it reuses the view from that response. The argument began is the earliest time at
-// which the view's request may have been sent.
+// readPlanned reads a view from a broker with up-to-date metadata, and passes the view to plan.complete. If the call's
+// first response came from such a broker, it reuses the view from that response. Any request that it shares with other
+// calls must have been sent after the time in began.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -110,7 +111,8 @@ func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCa
 	return view, plan.complete(ctx, view)
 }
 
-// View reads the internal topics of the given key types, their configs and the quorum.
+// View returns the current state of the internal topics for the given key types, including their configs. It also checks
+// every broker and the controller quorum.
 func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
 	return i.viewWithMoves(ctx, viewPlan{types: types, complete: i.completeView, askAll: true})
 }
@@ -142,9 +144,9 @@ func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes records that Kafka won't deny requests about made-up keys, if the view shows that ACLs don't restrict
-// coordsvc. Later checks then send all their keys at once. Otherwise they try a single key first, because Kafka logs every
-// key that it denies.
+// allowProbes remembers that coordsvc may ask about made-up keys, if the view shows that ACLs don't restrict coordsvc.
+// probeIfAllowed then sends all its keys at once. Otherwise it tries a single key first, because Kafka logs every key that
+// it denies.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

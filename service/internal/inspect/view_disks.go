@@ -9,12 +9,13 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// This file keeps a restart from looking like a failed disk. Offline replicas on a listed broker normally mean a failed
-// disk. But with ZooKeeper, Metadata also shows them while the broker shuts down, and for a moment when it starts. So if a
-// broker has no working replica at all, its disk counts as failed only if its own Metadata shows the offline replicas too.
+// This file keeps a restart from looking like a failed disk. If a broker that Metadata lists has offline replicas, that
+// normally means a failed disk. But in a ZooKeeper cluster, a broker also has offline replicas while it shuts down, and
+// for a moment when it starts. So if a broker has no working replica at all, coordsvc asks that broker for its own
+// Metadata, and reports a failed disk only if the replicas are offline there too.
 
-// confirmDisks removes false reports of failed disks from the view's partitions. It takes the brokers that seem to be
-// merely restarting out of each partition's OnFailedDisk.
+// confirmDisks removes false reports of failed disks from the view. If a broker seems to be merely restarting, it is
+// removed from each partition's OnFailedDisk list.
 func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	i.findRestarting(ctx, view, view.internalHosts())
 	if view.restarting == nil {
@@ -30,9 +31,9 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting tells failed disks from restarts, which look alike with ZooKeeper. It checks the brokers that have
-// offline replicas and no working one. If a broker's own Metadata shows its offline replicas, the broker is added to
-// view.lostDisks, and otherwise to view.restarting. It skips the brokers that are already in either list.
+// findRestarting distinguishes a failed disk from a restart. In a ZooKeeper cluster, both can leave a broker with only
+// offline replicas, so it asks each such broker for its own Metadata. If the replicas are offline there too, the broker is
+// added to view.lostDisks, and otherwise to view.restarting. Brokers that are already in either list are skipped.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {
@@ -66,8 +67,8 @@ func readOffline(ctx context.Context, lease *pool.Lease) (partitions.Nodes, erro
 	return m.offline, err
 }
 
-// keepsRunning reports whether a broker is listed, and doesn't seem to be starting or shutting down. Only then does an
-// offline replica mean a failed disk.
+// keepsRunning reports whether Metadata lists a broker, and the broker doesn't seem to be starting or shutting down. Only
+// then does an offline replica mean a failed disk.
 func (view *View) keepsRunning(node int32) bool {
 	return view.Brokers.Has(node) && !view.restarting.Has(node)
 }

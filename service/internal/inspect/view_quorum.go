@@ -14,33 +14,35 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// A Quorum is the state of the KRaft controller quorum. Voters is nil with ZooKeeper, or if NotSeen is set.
+// A Quorum is the state of the KRaft controller quorum. Its field Voters is nil in a ZooKeeper cluster, or if coordsvc
+// could not read the quorum (see NotSeen).
 type Quorum struct {
 	Leader int32
 	// Voters are the ids of the voters, sorted. Lagging are the voters that are down or behind the leader.
 	Voters, Lagging []int32
-	// ByOffsets reports that lag was judged by offsets, because this Kafka version doesn't report timestamps. A dead voter
-	// in an idle cluster then looks up to date.
+	// ByOffsets reports that coordsvc measured the voters' lag in offsets, because this Kafka version doesn't report when
+	// they last caught up. In an idle cluster, a dead voter then looks up to date.
 	ByOffsets bool
 	// NotSeen says why the quorum could not be read. That alone doesn't mean that the quorum is down; see Silent.
 	NotSeen Cause
-	// Silent reports that the quorum has no leader, or did not respond although it had enough time.
+	// Silent reports that the quorum seems to be down: it has no leader, or it did not respond although coordsvc waited
+	// long enough.
 	Silent    bool
 	ZooKeeper bool
-	// Replaced are voters whose disk was replaced. Such a node is listed twice: as a lagging voter, and as an observer
-	// that keeps up.
+	// Replaced are the voters whose disk seems to have been replaced. DescribeQuorum lists such a node twice: as a lagging
+	// voter, and as an observer that keeps up.
 	Replaced []int32
 
 	current, behind partitions.Nodes // the voters and observers that keep up with the leader, and those that don't
 	fetching        partitions.Nodes // the nodes that are behind, but have fetched recently
 	observers       []int32          // observers that keep up: brokers and non-voting controllers
 	addresses       []kafkawire.MetadataBroker
-	listedMoves     partitions.Nodes // with ZooKeeper, the broker that listed reassignments in checkMigration
+	listedMoves     partitions.Nodes // with ZooKeeper, the broker whose request in checkMigration succeeded
 }
 
 const (
-	// controllerTimeout limits a request that a broker forwards to the controller. Without a quorum, the broker would
-	// take a minute to respond.
+	// controllerTimeout is the timeout for a request that a broker forwards to the controller. While the quorum is down,
+	// the broker would take a minute to respond.
 	controllerTimeout = 5 * time.Second
 	// maxVoterLag is how far a node may be behind the quorum leader and still count as up to date. It is the default of
 	// controller.quorum.fetch.timeout.ms.
@@ -54,8 +56,8 @@ func (q *Quorum) Works() (works, known bool) {
 	return hasMajority, q.Silent || q.Voters != nil
 }
 
-// addQuorum stores the state of the quorum in the view, and copies what it shows about the nodes to view.Evidence. q may
-// be nil.
+// addQuorum stores the state of the quorum in the view. It also records in view.Evidence which nodes are voters, and
+// either which nodes keep up or that the quorum is down. q may be nil.
 func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	view.Quorum = q
 	if q == nil {
@@ -69,7 +71,7 @@ func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	if voters := known.voters.Load(); voters != nil {
 		view.Evidence.Voters = *voters
 	}
-	if q.NotSeen == missing(describeCluster) { // the view may show that coordsvc has this permission
+	if q.NotSeen == missing(describeCluster) { // don't ask for this ACL if the view shows that coordsvc already has it
 		view.Quorum = &Quorum{NotSeen: view.refusal("describe the quorum")}
 	}
 	if works, known := q.Works(); known && !works {
@@ -99,12 +101,12 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 	}
 }
 
-// quickQuorum is how long currentView waits for the state of the quorum with the option quorumIfQuick. Twice the duration
-// of the call's first request is added to it.
+// quickQuorum, plus twice the duration of the call's first request, is how long currentView waits for the state of the
+// quorum if the plan says quorumIfQuick.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the quorum, in at most half of the remaining time. If Kafka would deny the request, it
-// returns nil without asking, except with quorumAlways.
+// quorumFor reads the state of the quorum, in at most half of the remaining time. If Kafka would deny the request, or the
+// cluster is Redpanda, it returns nil without asking, unless use is quorumAlways.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	// DescribeQuorum needs DESCRIBE on CLUSTER. SeesAllGroups tells us whether coordsvc has that permission.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
@@ -120,11 +122,11 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 	return i.sharedQuorum(ctx, roll, began)
 }
 
-// sharedQuorum returns the state of the controller quorum. Concurrent calls share one request, but only a request that was
-// sent after the time in began is reused.
+// sharedQuorum returns the state of the controller quorum. Concurrent calls share one request. To keep its result fresh, a
+// call shares only a request that was sent after the time in began.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
-	// Start with the second broker in the list. The first is busy with the request for the view, so asking it would take
-	// another connection.
+	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
+	// would need another connection.
 	sources := rotate(roll.sources, 1)
 	// With ZooKeeper, ask the controller last. checkMigration can detect a migration to KRaft only at a broker that
 	// Metadata doesn't name as the controller.
@@ -141,9 +143,10 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		// A single unanswered request doesn't prove that the quorum is down, because its broker may be cut off, or a
-		// proxy may have lost the response. So send several, early enough that each has time to complete. At most two go
-		// to each broker, which leaves a connection for other requests.
+		// A single unanswered request doesn't prove that the quorum is down: the broker may be cut off from the
+		// controllers, or a proxy may have lost the response. So while there is no response, send more requests, early
+		// enough that each has time to complete. At most two go to each broker, which leaves a connection for other
+		// requests.
 		const maxRequests, perBroker = 4, 2
 		requests := min(maxRequests, perBroker*max(1, len(sources)))
 		return askHedged(ctx, i.cluster, sources, requests, enough/maxRequests, i.quorumWait.timed(readQuorum))
@@ -169,9 +172,10 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum catches a quorum that coordsvc has overlooked: the brokers that it asked don't support DescribeQuorum, but
-// another broker does. It then marks the quorum as not checked, so that the call doesn't treat the cluster as having none.
-// Call it as late as possible, because the pool may connect to that other broker only during the call.
+// requireQuorum keeps a call from wrongly concluding that the cluster has no controller quorum. That could happen if the
+// brokers that coordsvc asked don't support DescribeQuorum, but another broker does. In that case, requireQuorum marks the
+// quorum as not checked. Call it as late as possible, because the pool may connect to that other broker only during the
+// call.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 	if wasSkipped && i.quorumDescribers() != nil {
@@ -191,8 +195,8 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 }
 
 // A quorumWait measures how long the controller quorum has left our requests unanswered. Time spent waiting for a
-// connection doesn't count. The time adds up across consecutive requests, because calls share requests, so one call may
-// wait through several.
+// connection doesn't count. If one request times out and another follows soon, their times add up. That is needed because
+// calls share these requests, so one call may wait for several in a row.
 type quorumWait struct {
 	mu           sync.Mutex
 	inFlight     int
@@ -201,7 +205,7 @@ type quorumWait struct {
 	refusedAt    time.Time
 }
 
-// timed wraps a request so that w measures how long it waits.
+// timed wraps a request for the quorum's state, so that w records how long the request goes unanswered.
 func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 	return func(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 		w.mu.Lock()
@@ -284,8 +288,9 @@ func showsZooKeeper(lease *pool.Lease) bool {
 }
 
 // checkMigration returns an error if the cluster is migrating to KRaft and its controller quorum is down. A broker in
-// ZooKeeper mode can't describe the quorum, so we send ListPartitionReassignments. During a migration, the broker
-// forwards that request to the quorum. Otherwise it responds by itself.
+// ZooKeeper mode doesn't support DescribeQuorum, so the test is a ListPartitionReassignments request. During a migration,
+// the broker forwards that request to the quorum, so it times out if the quorum is down. Without a migration, the broker
+// answers the request itself.
 func (q *Quorum) checkMigration(ctx context.Context, lease *pool.Lease) error {
 	if !lease.Offers(kafkawire.APIKeyDescribeTransactions) { // before Kafka 3.0, which cannot migrate
 		return nil

@@ -28,7 +28,8 @@ type rollCall struct {
 	// sources are the brokers whose metadata is up to date: they have responded, and all other responses list them. The
 	// order is random, except that first.node comes last, because it may still be busy with an earlier request.
 	sources []int32
-	// view is first.view if the broker that sent it is in sources, and nil otherwise.
+	// view is the view from the call's first response, if it is still current: its broker is in sources, and has returned
+	// the same broker list again. Otherwise it is nil.
 	view *View
 }
 
@@ -79,16 +80,16 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 	return first, err
 }
 
-// runRollCall asks the brokers that i.witnesses selects for their broker lists. If one of them fails, or returns a
-// different list than the first response had, it asks all brokers.
+// runRollCall asks some brokers for their broker lists, to find out which are up to date. [Inspector.witnesses] chooses
+// them. If one of them fails, or its list differs from that in the call's first response, runRollCall asks all brokers.
 func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstResponse) *rollCall {
 	r := &rollCall{first: first, mayAsk: plan.mayAsk, minWait: cmp.Or(plan.rollWait, minSilence), replies: map[int32]rollReply{}}
 	i.extendRollCall(ctx, r, i.witnesses(plan, first))
 	return r
 }
 
-// extendRollCall asks more brokers (witnesses) for their broker lists, and adds the replies to r. If any reply is an error
-// or differs from the first response, it asks all brokers. It asks no broker twice.
+// extendRollCall asks the given brokers for their broker lists, and adds the replies to r. If a broker fails, or its list
+// differs from that in the call's first response, extendRollCall asks all brokers. It asks no broker twice.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
@@ -97,8 +98,8 @@ func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses p
 }
 
 // askForLists asks the nodes for their broker lists, and records the replies in r. It skips the nodes that were already
-// asked, and waits only briefly for silent ones. Before Kafka 0.10 it only connects, because each response would include
-// all topics.
+// asked, and waits only briefly for a reply. With brokers older than Kafka 0.10, it only connects and sends no request,
+// because their Metadata would include all topics.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -132,7 +133,7 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 
 // awaitDNS waits for a DNS lookup that is holding up the dial to a broker, for at most half of the call's remaining time.
 // It returns true if there was such a lookup and it has ended. askForLists gives each broker only a short time, so without
-// this extra wait, slow DNS would make it fail however long the call's timeout is.
+// this extra wait, slow DNS would fail the broker even in a call with a long timeout.
 func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 	const poll = 100 * time.Millisecond
 
@@ -159,7 +160,7 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
-	const slowFactor = 3 // the CLI has yet to dial the other brokers, and each may be as slow as the first
+	const slowFactor = 3 // a freshly started process must still dial the other brokers, which may be as slow as the first
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/slowFactor)
@@ -177,8 +178,9 @@ func (r *rollCall) isUnanimous() bool {
 	return true
 }
 
-// chooseSources sets r.sources to the brokers that responded and appear in the broker list of every reply. If the first
-// response came from one of these brokers, it also sets r.view.
+// chooseSources decides which brokers have up-to-date metadata, and stores them in r.sources. These are the brokers that
+// responded and appear in the broker list of every reply. If the call's first response came from one of them,
+// chooseSources also sets r.view.
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 	r.view = nil
@@ -201,8 +203,8 @@ func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	return nodes
 }
 
-// quickestFirst returns the sources, sorted by how quickly they replied. A broker that has just woken up from a pause
-// therefore comes last, which matters because its metadata is still stale.
+// quickestFirst returns the up-to-date brokers (r.sources), sorted by how quickly they replied. A broker that replied late
+// may have just resumed after a pause, with metadata that is still stale, so it is better to ask it last.
 func (r *rollCall) quickestFirst() []int32 {
 	return slices.SortedFunc(slices.Values(r.sources), func(a, b int32) int { return cmp.Compare(r.replies[a].total, r.replies[b].total) })
 }
@@ -279,7 +281,8 @@ func rotate(nodes []int32, n int) []int32 {
 	return slices.Concat(nodes[n:], nodes[:n])
 }
 
-// addRollCall records the state of each broker in view.Evidence, based on its reply in view.roll. Call addQuorum first.
+// addRollCall records the state of each broker in view.Evidence, based on how the broker answered the request for its
+// broker list. Call addQuorum first, because the states also depend on the controller quorum.
 func (i *Inspector) addRollCall(view *View) {
 	r := view.roll
 	for node, reply := range r.replies {
@@ -302,8 +305,8 @@ func (view *View) sources() []int32 {
 	return view.roll.sources
 }
 
-// quickerThan returns the view's brokers, except those that timed out or took d or longer to return their broker list. If
-// that would leave no broker with up-to-date metadata, it returns all brokers.
+// quickerThan returns the view's brokers, without the slow ones: those that timed out, or took d or longer, when asked for
+// their broker list. If all brokers with up-to-date metadata are slow, it returns all brokers.
 func (view *View) quickerThan(d time.Duration) partitions.Nodes {
 	isQuick := func(node int32) bool {
 		reply := view.roll.replies[node]

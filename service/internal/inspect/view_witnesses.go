@@ -12,8 +12,8 @@ import (
 // square of the cluster size. Calls such as ok-to-stop do it anyway, because they need the state of each broker. Most
 // other calls ask only a few brokers, called witnesses, and ask the rest only if they see a sign of a fault.
 
-// fewWitnesses is how many brokers coordsvc samples for their broker lists when it doesn't ask all brokers. It also asks
-// the brokers that the function viewPlan.concerned returns.
+// fewWitnesses is how many brokers coordsvc asks for their broker lists when it doesn't ask all brokers. The brokers that
+// viewPlan.concerned returns are asked in addition to these.
 const fewWitnesses = 5
 
 // witnesses returns the brokers to ask first for their broker lists. That is a small sample, unless plan.askAll is set or
@@ -31,7 +31,7 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 }
 
 // laterWitnesses returns the brokers to ask for their broker lists in a second round, once the view and the quorum are
-// known. If either shows a fault, it returns all brokers.
+// known. If either shows a fault, it returns all brokers. Otherwise it returns those that plan.concerned selects.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
@@ -63,8 +63,7 @@ func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
 		_, asked := r.replies[node]
 		return !asked
 	})
-	// Use a separate rollCall, because askForLists changes its sources, and other goroutines may still be reading
-	// r.sources.
+	// Use a separate rollCall, because askForLists would overwrite r.sources, which other goroutines may still be reading.
 	rest := &rollCall{first: r.first, minWait: r.minWait, replies: map[int32]rollReply{}}
 	i.askForLists(ctx, rest, left)
 	for node, reply := range rest.replies {
@@ -72,7 +71,8 @@ func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
 	}
 }
 
-// replicasOf returns a function for viewPlan.concerned that selects the replicas of the keys' partitions.
+// replicasOf returns a function for viewPlan.concerned. That function selects the brokers that have replicas of the keys'
+// coordinator partitions.
 func replicasOf(keys []string) func(*View) partitions.Nodes {
 	return func(view *View) (replicas partitions.Nodes) {
 		for _, key := range keys {
