@@ -20,10 +20,11 @@
 //   - A batch lingers when it waits up to 0.5 ms for more keys, which it does only if the Finder is busy.
 //   - To hedge a batch is to send its keys again, to another broker if possible, while the first request is still in flight.
 //   - A suspect is a key whose requests got no valid response twice in a row, so the key itself may be the cause.
-//   - A sample is a few keys of each partition, which the Finder looks up in place of all the keys of a large call.
+//   - A sample is a few keys from each partition of the internal topic. For a large call, the Finder looks up a sample
+//     first, which may make it unnecessary to send the other keys.
 //   - A result is final if the Finder will not retry the key: it has a coordinator, or an error that a retry won't fix.
 //   - A verdict says whether brokers are safe to stop, or whether the cluster is healthy.
-//   - The second look checks the brokers, the controller quorum and the ISRs once more before a safe verdict is returned.
+//   - The second look is a last check of the brokers, the controller quorum and the ISRs, before a safe verdict is returned.
 //   - Overtime is extra time after the timeout of a call, for computing a verdict and for the second look.
 package service
 
@@ -34,12 +35,12 @@ package service
 //
 //  1. Find makes a lookup for each key. If two calls want the same key at the same time, the second call joins the
 //     lookup of the first, unless that lookup was already sent (finder_pending.go).
-//  2. The first pending key starts a batch. If the Finder is busy, the batch waits briefly for more keys.
+//  2. The first queued key starts a batch. If the Finder is busy, the batch waits briefly for more keys.
 //  3. The batch waits for a connection, and only then takes keys. From here on no call can join them, so each call
 //     gets results from requests that were sent after it began (finder_batch.go).
 //  4. The broker answers, and each row of the response is matched to its key (finder_response.go).
-//  5. The batch delivers the final results (finder_batch_finish.go). Every other key becomes pending again, and avoids
-//     the brokers that it has tried. finder_retry.go has the table of which errors are final.
+//  5. The batch delivers the final results (finder_batch_finish.go). Every other key is queued again, preferably
+//     for a broker that it hasn't tried. finder_retry.go has the table of which errors are final.
 //  6. Find returns when all of its keys have a final result, or at its deadline (finder_deadline.go).
 //
 // There are three special cases:
@@ -47,5 +48,5 @@ package service
 //   - If a broker is slow, its keys also go to another broker, and the first final result counts (finder_hedge.go).
 //   - If requests keep getting lost, their keys become suspects and are sent in smaller and smaller batches, to find
 //     the key that breaks the requests (finder_isolate.go).
-//   - A call with 200 or more groups or transactional ids first sends a sample. If the brokers have no authorizer, the
-//     other keys get the result of their partition (finder_by_partition.go).
+//   - A call with 200 or more groups or transactional ids first sends a sample, if possible. If the brokers have no
+//     authorizer, each other key gets the result of a sampled key in the same partition (finder_by_partition.go).

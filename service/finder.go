@@ -24,8 +24,8 @@ var (
 
 // A Finder asks Kafka which brokers coordinate keys. It is safe for concurrent use.
 //
-// A Finder has no cache, so every result comes from a request that was sent after the call began. It keeps the load on
-// the brokers low in another way: the keys of concurrent calls travel together, in batches.
+// A Finder caches no results, so every result comes from a request that was sent after the call began. To keep the load
+// on the brokers low, it combines the keys of concurrent calls into batches.
 type Finder struct {
 	cluster *pool.Cluster
 	cfg     FinderConfig
@@ -38,8 +38,8 @@ type Finder struct {
 	// waiting is the number of keys that all calls together are waiting for.
 	waiting atomic.Int64
 
-	// stop is the context of all batches. They can't use a caller's context, because a batch serves many calls. Close
-	// cancels stop, and then waits for the goroutines that work counts.
+	// stop is the context of all batches. A batch serves many calls, so it can't use one caller's context. Close cancels
+	// stop, and then waits for the Finder's goroutines with work.Wait.
 	stop   context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup
@@ -67,8 +67,8 @@ func NewFinder(cluster *pool.Cluster, cfg FinderConfig) *Finder {
 
 // Find looks up the keys, and returns one result for each of them, in the same order and including duplicates.
 //
-// Find retries a retriable error until ctx reaches its deadline. A key that has no final result by then gets its last
-// error, or DEADLINE_EXCEEDED if it had none. So a deadline never costs the caller the keys that were found in time.
+// Find retries a retriable error until ctx reaches its deadline. The keys that were found by then keep their
+// coordinators. Every other key gets its last error, or DEADLINE_EXCEEDED if it had none.
 //
 // The returned error concerns the whole call. It is [ErrTooManyWaiting], [ErrFinderClosed] or [context.Canceled], or it
 // wraps [kafkawire.ErrKeyType] or [kafkawire.ErrKeyTooLong]. All other errors are in the results.
@@ -114,7 +114,7 @@ func (f *Finder) findEach(ctx context.Context, p *pending, c *call) ([]Result, e
 	return results, nil
 }
 
-// begin adds the keys of a call to the pending keys. It returns false if the Finder is closed.
+// begin queues the keys of a call in p. It returns false if the Finder is closed.
 func (f *Finder) begin(p *pending, c *call) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -37,8 +37,9 @@ func (b *batch) failUnanswered(err error) {
 	}
 }
 
-// reportFound tells the pool if the batch's broker has returned a coordinator for any key. If other brokers had failed
-// to find that key's coordinator, the fault was theirs, so reportFound also makes the pool avoid them for a while.
+// reportFound tells the pool that the batch's broker works, if it has returned at least one coordinator. If the same key
+// had failed on other brokers before, those brokers were probably at fault, so reportFound asks the pool to avoid them
+// for a while.
 func (b *batch) reportFound() {
 	reported := false
 	for i := range b.results {
@@ -74,7 +75,7 @@ func (b *batch) settle(brokers int) {
 	p.batches--
 	p.inFlight -= len(b.lookups)
 	if b.hedged {
-		p.hedged-- // the hedge has already queued the keys again
+		p.hedged-- // no retry, because hedgeIfDue has already queued the keys again
 	} else {
 		b.retry(brokers)
 	}
@@ -87,8 +88,9 @@ func (b *batch) settle(brokers int) {
 	p.dispatch()
 }
 
-// deliver gives the waiting calls the results that it has not given them yet. An error that will be retried is only
-// noted, in case a call runs out of time. brokers is the number of known brokers. The caller holds Finder.mu.
+// deliver passes the batch's new results, b.results[b.delivered:], to the waiting calls. If a key will be retried, its
+// error is only provisional: a call returns that error only if the call runs out of time. brokers is the number of known
+// brokers. The caller holds Finder.mu.
 func (b *batch) deliver(brokers int) {
 	for ; b.delivered < len(b.results); b.delivered++ {
 		i := b.delivered
@@ -97,7 +99,7 @@ func (b *batch) deliver(brokers int) {
 		switch {
 		case b.decide(i, brokers) == final:
 			l.deliver(r)
-		case !b.hedged || r.Err.Kafka: // after a hedge, a connection error here must not replace the newer batch's error
+		case !b.hedged || r.Err.Kafka: // if the key was sent again, don't overwrite its error with a connection error
 			l.noteError(r)
 		}
 		if b.hedged && i < b.answered {
@@ -112,8 +114,9 @@ func (b *batch) decide(i, brokers int) decision {
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// Another key may have caused the failure, unless this key was alone in the request that failed. With one key
-		// per request, that is the first unanswered request, because the broker never read the later ones.
+		// Another key may have caused the failure, unless this key was alone in the request that failed. If each key has
+		// its own request, only the first unanswered request counts as failed, because the broker never read the later
+		// ones.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()
@@ -126,7 +129,7 @@ func (b *batch) decide(i, brokers int) decision {
 
 // retry queues each key of the batch again if a call is still waiting for it. The caller holds Finder.mu.
 func (b *batch) retry(brokers int) {
-	later := map[int][]*lookup{} // the key is the number of earlier retries, which determines the pause
+	later := map[int][]*lookup{} // grouped by the number of earlier retries, which determines the pause
 	retried := 0
 	for i, l := range b.lookups {
 		wanted := l.wanted()

@@ -2,12 +2,14 @@ package service
 
 import "time"
 
-// A broker that is slow to respond may be frozen, so the Finder must ask another broker in time. But all brokers may be
-// just as slow, so the Finder must not give up on the first one either. It therefore hedges: it also sends the keys to
-// another broker, or to the same broker if there is no other, and the first final result of each key counts.
+// If a response is late, the broker may be frozen, so the Finder must ask another broker in time. But all brokers may be
+// equally slow, so the Finder must not give up on the first request either. It therefore hedges: it keeps waiting, and
+// also sends the keys to another broker, or to the same broker if there is no other. Each key gets the first final result
+// that arrives.
 //
-// A batch of suspects (finder_isolate.go) is not hedged. Any other batch is hedged at most once, at the earlier of two
-// times:
+// A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is not hedged. Any other batch is
+// hedged at most once, at the earlier of the two times below. Here a call's timeout means the time that the call has left
+// when the batch begins.
 //
 //   - If there is another broker, and the batch's broker has been silent on all connections: after half of the shortest
 //     timeout among the waiting calls, but after at least 0.25 s and at most 1 s.
@@ -21,8 +23,9 @@ import "time"
 const (
 	minHedge = 250 * time.Millisecond
 	maxHedge = time.Second
-	// minExchange is the minimum timeout of a batch, even if its calls have less time left. Giving up on a response
-	// would cost the pool the connection. Only RequestTimeout and the timeout for suspects can be shorter.
+	// minExchange is the minimum timeout of a batch, even if its calls have less time left, because the pool must close a
+	// connection whose request times out. There are two exceptions: a shorter RequestTimeout, and a batch of suspects
+	// (see isolate).
 	minExchange = time.Second
 )
 
@@ -34,7 +37,8 @@ type times struct {
 	deadline      time.Time
 }
 
-// timesFor returns when to hedge a batch that begins now, and when it times out. The caller holds Finder.mu.
+// timesFor returns the times for a batch that begins now: when to send its keys to another broker too, and when it times
+// out. The comment at the top of this file has the rules. The caller holds Finder.mu.
 func (p *pending) timesFor(lookups []*lookup) times {
 	now := time.Now()
 	limit := p.f.cfg.RequestTimeout
@@ -74,7 +78,8 @@ func (b *batch) armHedge() {
 }
 
 // hedgeIfDue runs when the timer b.hedge fires, and queues the unanswered keys for another broker. But if the batch's
-// broker is answering other requests, it is only slow and not frozen, so it gets until b.times.hedge.
+// broker is answering other requests, that broker is only slow and not frozen. In that case hedgeIfDue first waits until
+// b.times.hedge.
 func (b *batch) hedgeIfDue() {
 	f := b.p.f
 	f.mu.Lock()
@@ -94,8 +99,8 @@ func (b *batch) hedgeIfDue() {
 	b.sendElsewhere()
 }
 
-// sendElsewhere queues copies of the unanswered lookups for another broker. Calls that arrive later can join only the
-// copies, so they don't get the response to a request that was sent before they began. The caller holds Finder.mu.
+// sendElsewhere queues copies of the unanswered lookups for another broker. It copies them because new calls can join a
+// queued lookup, and such calls must not get the response to the older request. The caller holds Finder.mu.
 func (b *batch) sendElsewhere() {
 	p := b.p
 	brokers := p.f.cluster.Known()

@@ -5,27 +5,28 @@ import (
 	"time"
 )
 
-// One bad key can make a broker or a proxy close the connection, send an invalid response, or go silent. The request is
-// then lost for all of its keys. The Finder isolates such a key, so that the other keys get their results.
+// One bad key can make a broker or a proxy close the connection, send an invalid response, or go silent. Such a request
+// is called lost, and none of its keys gets a result. This file isolates the bad key, so that the other keys succeed.
 //
-// A key becomes a suspect when its requests are lost twice in a row. One loss is not enough, because every restart of a
-// broker closes connections. Suspects are sent separately from other keys, one batch at a time, so that they never
-// occupy more than one connection. After each further loss, a suspect's next batch has at most an eighth as many keys,
-// until the suspect is alone. A key stops being a suspect as soon as a broker answers for it, even if the response is
-// so late that the Finder has already counted the request as lost.
+// A key becomes a suspect when two of its requests in a row are lost. One loss is not enough, because every restart of a
+// broker closes connections. Suspects are sent separately from other keys, one batch per key type at a time, so that they
+// can't tie up many connections. After each loss, a suspect's next batch has an eighth as many keys, until the suspect is
+// alone. A key stops being a suspect as soon as a broker answers for it, however late.
 //
-// While a suspect is in flight, new calls for that key are held back until its next batch. That way, calls that repeat
-// a bad key don't put it into batches with good keys.
+// While a suspect is in flight, new calls for that key wait for the suspect's next batch. Otherwise each new call would
+// put the bad key into a batch with good keys again.
 
 const (
 	// suspectAfter is the number of lost requests in a row that makes a key a suspect.
 	suspectAfter = 2
-	// splitFactor is how many times smaller a suspect's next batch is than the batch that was lost.
+	// splitFactor divides the batch size after a lost request. For example, if a request with 80 suspects is lost, they
+	// are retried in batches of at most 10.
 	splitFactor = 8
-	// The timeout of a batch of suspects starts at minSuspectTimeout. It is short because the other suspects must wait
-	// for that batch. It doubles each time that it expires, up to maxSuspectTimeout, because the brokers may just be slow.
+	// minSuspectTimeout and maxSuspectTimeout bound the timeout of a batch of suspects. The timeout starts short, because
+	// only one such batch runs at a time, and the other suspects must wait. It doubles whenever a batch times out,
+	// because the brokers may just be slow.
 	minSuspectTimeout, maxSuspectTimeout = 250 * time.Millisecond, 3 * time.Second
-	// failuresBeforePause is the number of failed batches of suspects in a row after which the next batch must pause.
+	// failuresBeforePause is how many batches of suspects must fail in a row before the Finder pauses between them.
 	failuresBeforePause = 3
 )
 
@@ -50,24 +51,26 @@ func (s *suspicion) countLoss(keys int, now time.Time) {
 
 func (s *suspicion) suspect() bool { return s.lost >= suspectAfter }
 
-// isolation holds the state that determines the timeout of a batch of suspects, and the pause before it.
+// isolation holds the state from which the next batch of suspects gets its timeout and its initial delay. Suspects are
+// keys that may be breaking their requests.
 type isolation struct {
 	timeout  time.Duration // how long the next batch waits for a response
-	failures int           // how many batches in a row were lost
-	// lateAt is when a batch last turned out to be only slow: it took long enough to be hedged, but did not time out.
-	// lateTook is how long that batch took.
+	failures int           // how many batches of suspects in a row got no valid response
+	// lateAt and lateTook describe the last batch that was slow enough to be hedged (sent again), but did not time out.
+	// lateAt is when that batch ended, and lateTook is how long it took.
 	lateAt   time.Time
 	lateTook time.Duration
 }
 
-// timeoutAfter returns a timeout that leaves ample time to a broker whose last response took the given time.
+// timeoutAfter returns the timeout for a batch of suspects, given how long a recent response took. It leaves ample time
+// for another response that is just as slow.
 func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
 
-// timeoutFor returns how long a batch of these suspects waits for a response. The wait is longer if a slow response has
-// arrived since one of them first lost a request, because the cause may then be a slow broker and not a bad key. A short
-// timeout would close a working connection, and make the pool avoid a healthy broker.
+// timeoutFor returns how long a batch of these suspects waits for a response. It allows more time if some batch has been
+// slow, but has not timed out, since one of these keys first lost a request. The cause may then be a slow broker and not
+// a bad key. In that case, a short timeout would close a working connection and make the pool avoid a healthy broker.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -75,8 +78,8 @@ func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	return s.timeout
 }
 
-// pause returns how long the next batch of suspects waits before it starts. It backs off after repeated failures,
-// because the brokers may be at fault instead of the keys.
+// pause returns how long to delay the next batch of suspects (keys that may be breaking their requests). There is a delay
+// only after several such batches have failed in a row, because the brokers may then be at fault, and not the keys.
 func (s *isolation) pause() time.Duration {
 	if s.failures < failuresBeforePause {
 		return 0
@@ -95,8 +98,9 @@ func (p *pending) isolate(b *batch) {
 	}
 }
 
-// mergeHeldCalls adds to l the calls that asked for its key while the key was in flight as a suspect. Until now, those
-// calls have waited on a placeholder (see isolate). The caller holds Finder.mu.
+// mergeHeldCalls adds more waiting calls to l, if its key was in flight as a suspect (a key that may be breaking its
+// requests). Calls that asked for the key during that time have waited on a placeholder lookup (see isolate), and now
+// move to l. The caller holds Finder.mu.
 func (p *pending) mergeHeldCalls(l *lookup) {
 	if !l.held {
 		return
@@ -108,9 +112,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding is for a lookup that was sent as a suspect, but won't be retried as one. Calls that asked for its key in
-// the meantime are waiting on a placeholder (see isolate), so stopHolding queues an ordinary lookup for them. The caller
-// holds Finder.mu.
+// stopHolding queues an ordinary lookup for the calls that are waiting on the placeholder for l's key (see isolate). Call
+// it if l won't be retried as a suspect, because no batch would serve those calls otherwise. It does nothing if l was not
+// sent as a suspect. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -118,16 +122,16 @@ func (p *pending) stopHolding(l *lookup) {
 	}
 }
 
-// clearSuspect turns a suspect back into an ordinary key, because a broker has answered for it after all. The response
-// was so late that hedgeIfDue had already counted the request as lost. If the key stayed a suspect, new calls for it
-// would wait behind other suspects and get their short timeout. The caller holds Finder.mu.
+// clearSuspect turns a suspect back into an ordinary key, because a broker has answered for the key after all. The
+// response was so late that hedgeIfDue had already counted the request as lost. If the key stayed a suspect, new calls
+// for it would wait behind other suspects, and would get the short timeout for suspects. The caller holds Finder.mu.
 func (p *pending) clearSuspect(key string) {
 	suspect := p.suspects.keys[key]
 	if suspect == nil {
 		return
 	}
 	p.suspects.remove(suspect)
-	cleared := suspect.again("", 0) // a copy, because the line may still point to the suspect
+	cleared := suspect.again("", 0) // a copy, because p.suspects may still have an obsolete entry for the original
 	cleared.suspicion = suspicion{}
 	p.addAgain(cleared)
 	p.dispatch()
@@ -154,9 +158,8 @@ func (b *batch) updateSuspicions() {
 	b.p.isolation.adapt(b, loss, now)
 }
 
-// countLostRequest adds one to the count of lost requests of each unanswered key, and returns the lookups that it has
-// counted. If each key had its own request, it counts only the first one, because the broker never got to the later
-// requests.
+// countLostRequest records a lost request for each unanswered lookup, and returns those lookups. If each key had its own
+// request, only the first unanswered lookup is counted and returned, because the broker never read the later requests.
 func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup {
 	if b.single {
 		unanswered = unanswered[:min(1, len(unanswered))]
@@ -167,8 +170,9 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame adds "this happens only for this key" to a key's error, if the key is evidently the cause. That is so if its
-// requests keep getting lost, it was alone in the last one, and brokers have answered for other keys in the meantime.
+// blame adds "this happens only for this key" to the error of a lost request, if its key is evidently the cause. That
+// takes three signs: the key was alone in the request, it has lost several requests in a row, and brokers have answered
+// other lookups in the meantime.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)
@@ -179,8 +183,8 @@ func (b *batch) blame(lost []*lookup) {
 	}
 }
 
-// adapt updates the timeout and the pause for the next batch of suspects, after the batch b has finished. loss is the
-// error of b's lost request, or nil if it lost none.
+// adapt updates the timeout and the delay for the next batch of suspects, after the batch b has finished. loss is the
+// error of b's request if that request got no valid response, and nil otherwise.
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

@@ -2,16 +2,16 @@ package service
 
 import "slices"
 
-// A line holds the lookups of one key type that are waiting for a batch. It has two queues: the long queue for calls
-// with more than longCall keys, and the short queue for the others. Batches take from the queues in turn, so that a
-// single key doesn't wait behind 10,000 keys of another call. Finder.mu guards all fields.
+// A line holds the lookups of one key type that are waiting for a batch. It has two queues. The "long" queue is for large
+// calls, with more than longCall keys, and the "short" queue is for small calls. Batches take from the two queues in
+// turn, so that a single key doesn't wait behind 10,000 keys of another call. Finder.mu guards all fields.
 type line struct {
 	keys map[string]*lookup // the lookups that a new call can join
 	// queues holds the lookups in the order of their arrival. Deleting an entry from the middle would be slow, so a
 	// removed lookup stays in its queue, and is skipped when it reaches the front. See waitsIn.
 	queues [2][]*lookup
 	turn   int // the queue that the next batch takes its keys from
-	queued int // the number of lookups that are waiting in both queues
+	queued int // the number of lookups that are waiting in the two queues together
 }
 
 const (
@@ -31,8 +31,8 @@ func (l *lookup) queue() int {
 	return shortQueue
 }
 
-// waitsIn reports whether the lookup's entry in a queue is still valid. The entry is obsolete if the lookup has been
-// removed from the line, or has moved to the short queue.
+// waitsIn reports whether the lookup is still waiting in the given queue. A queue can have obsolete entries, because an
+// entry stays behind when its lookup is removed or moves to the other queue.
 func (l *lookup) waitsIn(queue int) bool { return l.queued && l.queue() == queue }
 
 func (n *line) enqueue(l *lookup) {
@@ -64,8 +64,8 @@ func (n *line) remove(l *lookup) {
 	}
 }
 
-// leave is called when a call stops waiting, and removes the queued lookups that no other call needs. The argument
-// results holds that call's results, which name its keys.
+// leave removes the queued lookups of a call that has stopped waiting, unless other calls still need them. results holds
+// that call's results, which name its keys.
 func (n *line) leave(results []Result) {
 	for i := range results {
 		if results[i].final {
@@ -81,8 +81,8 @@ func (n *line) leave(results []Result) {
 	}
 }
 
-// first returns the lookup that the next batch begins with, or nil if the line is empty. If the queue whose turn it is
-// has no lookup, the turn passes to the other queue.
+// first returns the lookup that the next batch begins with, or nil if both queues are empty. It looks in the queue n.turn
+// first, and switches n.turn to the other queue if nothing is waiting there.
 func (n *line) first() *lookup {
 	for range n.queues {
 		queue := n.queues[n.turn]
@@ -98,9 +98,9 @@ func (n *line) first() *lookup {
 	return nil
 }
 
-// take removes and returns up to limit lookups from the queue whose turn it is. It stops once the keys add up to
-// maxBatchBytes. It skips lookups that have already tried this broker, and suspects that must be sent in a smaller batch
-// (see suspicion.atMost).
+// take removes and returns up to limit lookups from the queue n.turn, and then switches n.turn to the other queue. It
+// stops early once the keys add up to maxBatchBytes. It skips a lookup that has already tried this broker, or that needs
+// a smaller batch because its requests keep getting lost (see suspicion.atMost).
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil

@@ -21,7 +21,7 @@ type Observer interface {
 	Answered(t kafkawire.KeyType, results []Result)
 }
 
-// A Tracer makes spans for the traced calls.
+// A Tracer creates spans for the batches and requests that serve traced calls.
 type Tracer interface {
 	// Traced reports whether the call with this context is traced. The Finder keeps only the contexts of traced calls,
 	// and passes them to Batch.
@@ -29,11 +29,12 @@ type Tracer interface {
 	// Batch begins the span of a batch. calls holds the contexts of the traced calls that are waiting for the batch,
 	// and is never empty. The returned context is derived from ctx, and done ends the span.
 	Batch(ctx context.Context, calls []context.Context, t kafkawire.KeyType, keys int) (batch context.Context, done func([]Result))
-	// Exchange begins a span within a batch for one exchange with a broker. done ends the span.
+	// Exchange begins a child span of a batch's span, for sending requests to a broker and reading the responses. done
+	// ends the child span.
 	Exchange(batch context.Context) (done func(Exchange))
 }
 
-// Exchange describes the requests of a batch to a broker, and their result.
+// Exchange describes the requests that a batch has sent to a broker, and their outcome.
 type Exchange struct {
 	KeyType kafkawire.KeyType
 	Version kafkawire.Version // the FindCoordinator version
@@ -57,8 +58,8 @@ func (f *Finder) traced(ctx context.Context) context.Context {
 	return ctx
 }
 
-// traceBatch begins the span of a batch for the traced calls that are waiting for its keys. A batch gets no span if
-// none of its calls is traced, or if it has no connection. The caller holds Finder.mu.
+// traceBatch begins a span for the batch, linked to the traced calls that are waiting for its keys. A batch gets no span
+// if none of its calls is traced, or if it has no connection. The caller holds Finder.mu.
 func (f *Finder) traceBatch(b *batch) (trace context.Context, end func([]Result)) {
 	if calls := f.tracedCalls(b.lookups); len(calls) > 0 && b.lease != nil {
 		return f.cfg.Tracer.Batch(f.stop, calls, b.p.keyType, len(b.lookups))
@@ -89,8 +90,8 @@ func (f *Finder) tracedCalls(lookups []*lookup) []context.Context {
 	return traced
 }
 
-// acquire waits for a connection that supports at least this FindCoordinator version. It uses a broker from the list
-// avoid only if there is no other broker.
+// acquire waits for a connection that supports at least this FindCoordinator version. It avoids the brokers in the list
+// avoid, as long as another healthy broker is connected.
 func (f *Finder) acquire(version kafkawire.Version, avoid []string) (*pool.Lease, error) {
 	start := time.Now()
 	lease, err := f.cluster.AcquireBut(f.stop, version, avoid...)
@@ -155,7 +156,7 @@ func (f *Finder) answered(t kafkawire.KeyType, results []Result) {
 // FinderStats describes the current load of a Finder.
 type FinderStats struct {
 	// WaitingKeys is the number of keys that calls are waiting for, and MaxWaitingKeys is its limit. UnsentKeys is the
-	// number of distinct keys that no batch has taken yet.
+	// number of distinct keys that are queued for a batch.
 	WaitingKeys, MaxWaitingKeys, UnsentKeys int
 	// Batches is the number of batches that wait for a connection or a response.
 	Batches int

@@ -43,8 +43,8 @@ func splitKeys(keys []string, perRequest int) (requests [][]string) {
 	return requests
 }
 
-// exchangeOnce sends the requests, and returns their results in the order of the keys. If one bad key may have failed a
-// whole request, it asks again for each key of that request separately.
+// exchangeOnce sends the requests, and returns their results in the order of the keys. If it looks as if one bad key made
+// a whole request fail, exchangeOnce repeats that request's keys one at a time.
 func (f *Finder) exchangeOnce(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, requests [][]string) ([]Result, error) {
 	var byRequest [][]Result
 	x := lookupExchange{lease: lease, keyType: t, received: func(results []Result) { byRequest = append(byRequest, results) }}

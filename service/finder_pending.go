@@ -9,9 +9,9 @@ import (
 
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
-// Only one batch at a time waits for a connection (plus one for the suspects), and it takes its keys only once it has
-// the connection. So while all connections are busy, the keys gather into a larger batch, and the pool's own queue stays
-// short.
+// Only one batch at a time waits for a connection, plus one for suspects (keys that may be breaking their requests). A
+// batch takes its keys only once it has a connection. So while all connections are busy, keys accumulate for one larger
+// batch, and the pool's own queue stays short.
 type pending struct {
 	f          *Finder
 	keyType    kafkawire.KeyType
@@ -24,9 +24,9 @@ type pending struct {
 	taking    bool          // a batch has started, and has yet to take its keys from p.fresh
 	isolating bool          // a batch of suspects is under way
 	batches   int           // the number of batches that are waiting for a connection or a response
-	hedged    int           // how many of those batches have been hedged
+	hedged    int           // how many of those batches are so late that their keys were queued again
 	inFlight  int           // the number of keys in all batches
-	gathered  chan struct{} // closing this channel wakes the lingering batch; nil if no batch is lingering
+	gathered  chan struct{} // closed to wake the batch that is waiting for more keys; nil if there is no such batch
 	single    bool          // the broker of the last batch takes only one key per request
 }
 
@@ -34,7 +34,7 @@ const (
 	// linger is how long a batch waits for more keys if the Finder is busy. See shouldLinger.
 	linger      = 500 * time.Microsecond
 	lingerAbove = 16  // the Finder is busy only if calls are waiting for more keys than this
-	lingerBelow = 100 // with this many pending keys, a batch is large enough and doesn't linger
+	lingerBelow = 100 // once this many keys are queued, a batch doesn't wait for more
 
 	// maxBatchBytes limits the total length of the keys in a batch. A group id can have 32,767 bytes, and a broker closes
 	// the connection if a request exceeds its socket.request.max.bytes.
@@ -77,8 +77,8 @@ func (p *pending) add(c *call) {
 	p.dispatch()
 }
 
-// joinable returns the unsent lookup of a key, which a new call can share, or nil if there is none. It also returns
-// where the key belongs: in p.suspects or in p.fresh.
+// joinable returns the key's unsent lookup, which a new call can share, and the queue that holds it. If there is none, it
+// returns nil and p.fresh, the queue for ordinary keys.
 func (p *pending) joinable(key string) (*lookup, *line) {
 	if suspect := p.suspects.keys[key]; suspect != nil {
 		return suspect, &p.suspects
@@ -107,15 +107,15 @@ func (p *pending) addAgain(l *lookup) {
 		to.enqueue(l)
 	case same.queued:
 		same.join(l.slots...)
-	default: // same is the placeholder for the calls that another batch with this key is holding back
+	default: // same is a placeholder, on which calls wait while another batch has this key; see isolate
 		l.join(same.slots...)
 		to.remove(same)
 		to.enqueue(l)
 	}
 }
 
-// addLater queues retries after a pause. A new call for one of these keys gets its own lookup in the meantime, so the
-// pause doesn't delay it.
+// addLater queues retries after a pause. A call that asks for one of these keys during the pause gets its own lookup, and
+// so doesn't have to wait.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -128,8 +128,9 @@ func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	})
 }
 
-// dispatch starts batches for the queued keys. It starts one for p.fresh unless a batch is already about to take those
-// keys, and one for p.suspects unless a batch of suspects is under way. The caller holds Finder.mu.
+// dispatch starts batches for the queued keys. It starts one for the ordinary keys, unless an earlier batch is still
+// about to take them. It starts another for the suspects (keys that may be breaking their requests), unless such a batch
+// is already running. The caller holds Finder.mu.
 func (p *pending) dispatch() {
 	if p.f.closed {
 		return
@@ -152,9 +153,9 @@ func (p *pending) startBatch(from *line) {
 	p.f.work.Go(func() { p.send(from) })
 }
 
-// gather may delay a new batch before it asks for a connection. A batch of suspects pauses after repeated failures, and
-// any other batch waits briefly for more keys if the Finder is busy. gather returns the brokers that the first queued
-// key has already tried, which the batch should avoid.
+// gather runs before a new batch asks for a connection, and may delay the batch. An ordinary batch waits briefly for more
+// keys if the Finder is busy. A batch from p.suspects backs off after repeated failures. gather returns the brokers to
+// avoid, which are those that the first queued key has already tried.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
@@ -187,8 +188,8 @@ func (p *pending) shouldLinger() bool {
 	return busy && hasRoom
 }
 
-// activeBatches returns the number of batches that are likely to finish soon. It leaves out the hedged batches, whose
-// broker is late and may never respond.
+// activeBatches returns the number of batches that are likely to finish soon. It leaves out the batches that are so late
+// that their keys were queued again, because their brokers may never respond.
 func (p *pending) activeBatches() int { return p.batches - p.hedged }
 
 func (p *pending) endLinger() {
@@ -198,9 +199,9 @@ func (p *pending) endLinger() {
 	}
 }
 
-// capacity returns how many keys a batch on this connection should take. A broker before FindCoordinator v4 needs a
-// request for each key, and handles the requests of a connection one at a time. For such a broker, the keys are spread
-// over all connections. The caller holds Finder.mu.
+// capacity returns how many keys a batch on this connection should take. Before FindCoordinator v4, a broker needs a
+// request for each key, and it handles a connection's requests one at a time. So for such a broker, a batch takes only
+// its share of the keys, and the other connections send the rest in parallel. The caller holds Finder.mu.
 func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	if !takesOneKey(lease) {
 		return p.f.cfg.ChunkKeys
@@ -214,9 +215,9 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 
 // keysToSpread returns how many keys [pending.capacity] divides among the connections. The caller holds Finder.mu.
 //
-// Normally that is the queued keys plus the keys in flight, which gives batches of equal size and few round trips. It is
-// only the queued keys if this broker is slower than the others, or if round trips are very fast. Each batch is then
-// smaller than the one before, and the last keys go to whichever connection is free first, so a slow broker gets fewer.
+// Normally it counts both the queued keys and the keys in flight, which gives batches of equal size and few round trips.
+// If this broker is slower than the others, or if round trips are very fast, it counts only the queued keys. The batches
+// then shrink as the queue drains, so a slow broker can't hold up many of the last keys.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 	if lease.Latency() < fastLink || lease.IsSlower() {

@@ -16,8 +16,8 @@ import (
 type lookupExchange struct {
 	lease   *pool.Lease
 	keyType kafkawire.KeyType
-	// received is called with the results of each response as soon as it is decoded, so that they don't have to wait for
-	// a later response.
+	// received is called with the results of each response as soon as it is decoded, so that callers don't have to wait
+	// for later responses.
 	received func([]Result)
 
 	requests  []kafkawire.Request
@@ -114,8 +114,8 @@ func brokerText(s string) string {
 	return fmt.Sprintf("the broker says %q", pool.Excerpt(s))
 }
 
-// oneKeyMayHaveFailedAll reports whether a single bad key may have made the broker fail all keys of a request. The sign
-// is that all keys got INVALID_REQUEST, or that all got UNKNOWN_SERVER_ERROR, which Kafka 4.0.0 returns for a malformed
+// oneKeyMayHaveFailedAll reports whether a single bad key may have made the broker fail all keys of a request. It assumes
+// so if all keys got INVALID_REQUEST, or if all got UNKNOWN_SERVER_ERROR. Kafka 4.0.0 returns the latter for a malformed
 // share partition.
 func oneKeyMayHaveFailedAll(results []Result) bool {
 	if len(results) < 2 {

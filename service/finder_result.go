@@ -16,7 +16,7 @@ type Result struct {
 	Coordinator Coordinator
 	Err         *LookupError
 	// APIVersion is the FindCoordinator version of the response, and AnsweredBy is the host:port of the broker that sent
-	// it. Both are zero if no broker has responded.
+	// it. Both are zero if the result doesn't come from a response, as with a connection error.
 	APIVersion kafkawire.Version
 	AnsweredBy string
 
@@ -36,7 +36,7 @@ type Coordinator struct {
 // error, because a nil pointer would make a non-nil error.
 type LookupError struct {
 	Contract
-	// Detail is the text of the connection error, or the broker's own error message if it sent one.
+	// Detail adds specifics, such as the text of a connection error or the broker's own error message. It may be empty.
 	Detail string
 	// doubted means that the broker may have denied the key only because the SASL session is expiring; see
 	// doubtRefusals.
@@ -65,8 +65,8 @@ func kafkaFailure(code kafkawire.ErrorCode) *LookupError {
 	return &LookupError{Contract: ContractOfCode(code)}
 }
 
-// timeoutFailure returns a DEADLINE_EXCEEDED error. If err says that a Kafka quota is throttling coordsvc, the error
-// describes that quota and what to do about it, instead of the given detail and the general advice.
+// timeoutFailure returns a DEADLINE_EXCEEDED error with the given detail. But if err says that a Kafka quota is
+// throttling coordsvc, the result describes that quota instead, and says what to do about it.
 func timeoutFailure(err error, detail string) *LookupError {
 	e := failure(ReasonDeadlineExceeded, detail)
 	if quota, ok := errors.AsType[*pool.QuotaError](err); ok {

@@ -13,9 +13,10 @@ import (
 //	error                                               what the Finder does
 //	--------------------------------------------------  --------------------------------------------------
 //	none, SHUTTING_DOWN, or INTERNAL                    deliver the result
-//	no connection: the pool has tried every broker      deliver a final error, retry a retriable one later
+//	no connection: the pool has tried every broker      retry later if retriable, otherwise deliver it
 //	retriable, such as COORDINATOR_NOT_AVAILABLE        retry until the call's deadline
-//	final, but other keys were in the request           retry: another key may be the reason
+//	not retriable, but another key may have kept the    retry
+//	  request from getting a valid response
 //	a protocol, TLS or SASL error on a connection       retry until every known broker has failed,
 //	  that used to work                                   and at least twice
 //	a denial near the end of a SASL session             retry up to 4 times: the session may have expired
@@ -24,7 +25,8 @@ import (
 //	any other, such as GROUP_AUTHORIZATION_FAILED       deliver it
 //
 // A retry goes to another broker if there is one. The first retry is immediate if another broker or a new connection may
-// help. Later retries wait 0.1 to 1 s, except for suspects, which have their own pauses (finder_isolate.go).
+// help. Other retries wait about 0.1 to 1 s. Suspects (keys that may be breaking their requests) have their own delays,
+// which are in finder_isolate.go.
 
 // A decision says whether a key's result is delivered or the key is retried.
 type decision uint8
@@ -37,11 +39,11 @@ const (
 
 // An attempt describes how a key got its error.
 type attempt struct {
-	retries   int  // the number of attempts before this one
-	rechecks  int  // how many of those attempts were repeated only to confirm a final error
+	retries   int  // the number of earlier attempts that ended with an error
+	rechecks  int  // how many retries were made only to confirm a non-retriable error
 	connected bool // the pool had a connection, so a broker was asked
 	shared    bool // the request that failed may have failed because of another key
-	suspect   bool // the key is a suspect, and batches of suspects have their own pauses
+	suspect   bool // the key's requests keep getting lost, so finder_isolate.go decides how long a retry waits
 	brokers   int  // the number of brokers that the pool knows
 	failed    int  // how many brokers have given a protocol, TLS or SASL error for the key, including this attempt
 }
@@ -112,8 +114,9 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	return next
 }
 
-// again returns a copy of the lookup for another batch, with the calls that are still waiting. It adds addr to the
-// brokers that the copy avoids. If that would exclude all known brokers, the copy avoids only addr.
+// again returns a copy of the lookup for another batch, with the calls that are still waiting. The copy avoids the broker
+// at addr, in addition to the brokers that l avoids. If no known broker would be left, the copy avoids only addr. brokers
+// is the number of known brokers.
 func (l *lookup) again(addr string, brokers int) *lookup {
 	next := *l
 	next.slots = nil
@@ -131,7 +134,8 @@ func (l *lookup) again(addr string, brokers int) *lookup {
 	return &next
 }
 
-// withAddr returns a list that contains addr. It never changes the given list, because lookups share it.
+// withAddr returns the list with addr added, unless addr is already in it. It never changes the given list, because
+// lookups share it.
 func withAddr(list []string, addr string) []string {
 	if slices.Contains(list, addr) {
 		return list
@@ -144,8 +148,8 @@ const (
 	retryCap  = time.Second
 )
 
-// backoff returns the pause before a retry, given the number of earlier retries. It doubles from 0.1 s up to 1 s, and
-// varies by up to a fifth, so that keys that failed together don't all come back together.
+// backoff returns the pause before a retry, given the number of earlier retries. The pause doubles from 0.1 s up to 1 s.
+// It varies randomly by up to 20%, so that keys that failed together aren't all retried at the same moment.
 func backoff(retries int) time.Duration {
 	d := retryCap
 	if retries < 4 {

@@ -7,20 +7,21 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A sample is the subset of a call's keys that is looked up in place of all keys. It takes two or more keys from each
-// partition, if the call has that many. It relies on the leader of a key's partition being the key's coordinator.
+// A sample is a subset of a call's keys, which the Finder looks up in place of all the keys. It has at least two keys
+// from each partition of the internal topic, where the call has that many. This works because all keys of a partition
+// have the same coordinator: the partition's leader.
 type sample struct {
 	topic      []partitions.Partition // the partitions of the internal topic, as Metadata lists them
 	partitions []int32                // the partition of each key of the call
 	chosen     []int                  // the keys of the sample, as indexes into the call's keys
 }
 
-// maxChance is the highest acceptable probability that a sample gets the expected coordinators by coincidence, from
-// brokers that assign keys to partitions differently than coordsvc does.
+// maxChance is the accepted risk that a sample is misleading. Brokers that assign keys to partitions differently than
+// coordsvc does could still return the expected coordinator for every sampled key, by coincidence. See proves.
 const maxChance = 1e-9
 
-// newSample chooses enough keys to confirm that the brokers assign keys to partitions as coordsvc does (see proves). It
-// returns nil if that takes more than half of the keys, or is not possible at all.
+// newSample returns a sample of the keys that is large enough to confirm that the brokers assign keys to partitions as
+// coordsvc does (see proves). It returns nil if no sample of at most half the keys is large enough.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {
@@ -39,9 +40,11 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 	return nil
 }
 
-// choose puts up to perPartition distinct keys of each partition into the sample. It prefers keys that would be in
-// different partitions if the topic had twice as many partitions. If partitions have just been added, such keys are
-// likely to get different coordinators, which shows that s.topic is out of date.
+// choose puts up to perPartition distinct keys of each partition into the sample.
+//
+// The choice also helps to detect that partitions were added since s.topic was read. Within a partition, choose prefers
+// keys that would be separated if the partition count doubled. After partitions are added, such keys are likely to get
+// different coordinators, so the sample no longer matches s.topic.
 func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
 	s.chosen = nil
@@ -63,11 +66,11 @@ func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	}
 }
 
-// proves reports whether enough keys have their expected coordinator to rule out a coincidence, and so to show that the
-// brokers assign keys to partitions as coordsvc does. The argument confirmed holds the indexes of those keys.
+// proves reports whether the confirmed keys are enough evidence that the brokers assign keys to partitions as coordsvc
+// does. confirmed holds the indexes of the keys whose coordinator is the expected one, the leader of their partition.
 //
-// If the brokers used another assignment, a key could still get the expected broker by chance. The probability is the
-// fraction of the partitions that this broker leads. The product over all keys must not exceed maxChance.
+// If the brokers assigned keys differently, a key could still get the expected broker by chance. The probability of that
+// is the fraction of the partitions that this broker leads. The product of these probabilities must not exceed maxChance.
 func (s *sample) proves(confirmed []int) bool {
 	led := map[int32]int{}
 	for i := range s.topic {
@@ -80,5 +83,6 @@ func (s *sample) proves(confirmed []int) bool {
 	return chance <= maxChance
 }
 
-// leader returns the expected coordinator of the call's key with this index.
+// leader returns the expected coordinator of a key, which is the leader of its partition. key is an index into the call's
+// keys.
 func (s *sample) leader(key int) int32 { return s.topic[s.partitions[key]].Leader }

@@ -29,8 +29,7 @@ func isRefusal(code kafkawire.ErrorCode) bool {
 	}
 }
 
-// dropLostSession makes the pool close the connection if a result shows that the broker no longer considers it
-// authenticated.
+// dropLostSession makes the pool close the connection if a result shows that the connection is no longer authenticated.
 func dropLostSession(lease *pool.Lease, results []Result) {
 	for i := range results {
 		if sessionLost(results[i].Err) {

@@ -35,7 +35,7 @@ const (
 // message. Each Contract is one row of the error contract, the table of errors that clients can rely on.
 type Contract struct {
 	Reason Reason
-	// Kafka is true if the row stands for a Kafka error code, which is then in Code.
+	// Kafka is true if the reason is a Kafka error code, which is then in Code.
 	Kafka bool
 	Code  kafkawire.ErrorCode
 	// Retriable means that the same lookup may succeed later without any change. The Finder itself retries such an error
@@ -146,7 +146,7 @@ func Contracts() []Contract {
 	return append(rows, ownRows...)
 }
 
-// ContractOfReason returns the row of one of coordsvc's own reasons. It panics for any other reason.
+// ContractOfReason returns the Contract for one of coordsvc's own reasons. It panics for any other reason.
 func ContractOfReason(r Reason) Contract {
 	c, ok := byReason[r]
 	if !ok {
@@ -155,7 +155,7 @@ func ContractOfReason(r Reason) Contract {
 	return c
 }
 
-// ContractOfCode returns the row of a Kafka error code, even if coordsvc does not know the code.
+// ContractOfCode returns the Contract for a Kafka error code, even if coordsvc does not know the code.
 func ContractOfCode(code kafkawire.ErrorCode) Contract {
 	if c, ok := byCode[code]; ok {
 		return c
@@ -175,8 +175,8 @@ func meaning(code kafkawire.ErrorCode) string {
 	return ", which coordsvc does not know"
 }
 
-// contractOf returns the Contract for an error from the pool. If the error already names its cause and says what to do,
-// the fields Happened and Do are empty, because their general texts would only distract.
+// contractOf returns the Contract for an error from the pool. If the error's own text already gives the cause and advice,
+// contractOf clears the fields Happened and Do, whose general texts would only distract.
 func contractOf(e *pool.Error) Contract {
 	c := generalContractOf(e)
 	c.Do = pool.WithSettingNames(e, c.Do)

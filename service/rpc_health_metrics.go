@@ -15,8 +15,8 @@ import (
 type KeyPartitions struct {
 	KeyType                             kafkawire.KeyType
 	Healthy, CommitsFail, NoCoordinator int
-	// NotServed counts the partitions whose leader is silent, is still loading them, or refuses their keys. NotChecked
-	// counts the partitions for which coordsvc could not check whether commits work.
+	// NotServed counts the partitions whose leader doesn't respond, is still loading the partition, or refuses its keys.
+	// NotChecked counts the partitions for which coordsvc could not check whether commits work.
 	NotServed, NotChecked int
 	// CommitsKnown is false if coordsvc cannot read min.insync.replicas. In that case Healthy is meaningless, and
 	// CommitsFail may be too low.
@@ -53,7 +53,8 @@ func (s *CoordinatorService) lastHealth() *healthSnapshot {
 const (
 	// retryDeniedAfter is the minimum time before WatchKeyPartitions repeats a request that Kafka has denied.
 	retryDeniedAfter = 15 * time.Minute
-	// watchTimeout limits one read, so that a slow read can't leave outdated counts in place for long.
+	// watchTimeout limits each read by WatchKeyPartitions, so that a slow read can't leave outdated counts in place for
+	// long.
 	watchTimeout = 10 * time.Second
 )
 
@@ -109,8 +110,8 @@ func (s *CoordinatorService) readHealth(ctx context.Context, watch *inspect.Watc
 }
 
 // wouldShowOutage reports whether enough was read from Kafka to notice an outage of the controller quorum or ZooKeeper.
-// With KRaft, the quorum's voters must be known. With ZooKeeper, the topic configs must have been read, because none of
-// the other requests needs ZooKeeper.
+// With KRaft, the quorum's voters must be known. With ZooKeeper, the topic configs must have been read, because that is
+// the only request of the health check that needs ZooKeeper.
 func wouldShowOutage(view *inspect.View) bool {
 	q := view.Quorum
 	if q != nil && q.ZooKeeper {

@@ -10,14 +10,15 @@ import (
 // This file tells the server how large a request may be and what kind of call it is, so that the server can decide
 // whether to admit the call.
 
-// entryLimits gives the maximum length of each repeated field of a request. The field keys is limited by Limits.MaxKeys
+// entryLimits gives the maximum length of each repeated field of a request. The field "keys" is limited by Limits.MaxKeys
 // instead.
 var entryLimits = map[string]int{
 	"node_ids": maxEntries, "hosts": maxEntries, "racks": maxEntries, "ignore_topics": maxEntries, "ignore_brokers": maxEntries,
 	"states": maxEntries, "partitions": maxPartitions,
 }
 
-// maxPartitions limits the field partitions. It is far above the number of partitions of an internal topic.
+// maxPartitions is the maximum length of a request's "partitions" field. It is far above the partition count of an
+// internal topic.
 const maxPartitions = 10_000
 
 // MaxEntries returns the maximum length of a repeated field of a request, given its name in the .proto. fixed is false
@@ -50,7 +51,7 @@ func IsList(req any) bool {
 	}
 }
 
-// Limits of the pages of ListKeys.
+// These constants limit the size of a ListKeys page.
 const (
 	defaultPageSize = 1_000
 	maxPageSize     = 10_000
@@ -63,8 +64,8 @@ func PageSize(req *coordsvcv1.ListKeysRequest) int {
 	return int(min(max(cmp.Or(req.GetPageSize(), defaultPageSize), 1), maxPageSize))
 }
 
-// A Reserve reserves memory for data that stays in use after a call has returned. Its result is a function that releases
-// the memory, or nil if not enough memory is free.
+// A Reserve reserves memory for data that stays in use after a call has returned. It returns a function that releases the
+// memory, or nil if not enough memory is free.
 type Reserve func(bytes int64) (release func())
 
 type reserveKey struct{}

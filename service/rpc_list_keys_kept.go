@@ -18,10 +18,11 @@ const (
 // keptListings keeps the key lists that ListKeys has read from Kafka, to serve their later pages
 // (docs/adr/0001-no-cache.md).
 //
-// Each listing is in a slot. Callers that ask for the same key type, brokers and partitions (the same selection) share a
-// slot, which holds the newest of their listings. A page token names the slots that it may use, by their random ids.
-// ListKeys adds an id to a token only after it has read the keys from Kafka for that very token. So a later page never
-// comes from a listing that is older than the first page.
+// Each listing is stored in a slot with a random id. Callers that ask for the same key type, brokers and partitions (the
+// same selection) share a slot, which holds the newest of their listings.
+//
+// A page token lists the ids of the slots that it may use. ListKeys adds an id only right after it has read the keys from
+// Kafka for that caller. So a later page never comes from a listing that is older than the caller's first page.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first

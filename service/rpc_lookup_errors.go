@@ -7,14 +7,15 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// maxFullMessageBytes is the total length of a response's error messages after which errorWriter shortens further
-// messages.
+// maxFullMessageBytes is a budget for the error messages of one response. Once they add up to this length, errorWriter
+// shortens further messages.
 const maxFullMessageBytes = 512 << 10
 
 // An errorWriter writes the error messages of one response.
 //
-// A gRPC client rejects a response above 4 MiB by default, and would then also lose the keys that were found. So after
-// maxFullMessageBytes, only the first key of each reason gets a full message, and the other keys refer to it.
+// By default, a gRPC client rejects a response above 4 MiB, so long error messages could cost it the keys that were
+// found. Once the messages add up to maxFullMessageBytes, a key therefore gets a full message only if no earlier key had
+// the same reason. The other keys get a short message that refers to the earlier one.
 type errorWriter struct {
 	keyType kafkawire.KeyType
 	iam     bool // Amazon MSK checks IAM policies instead of ACLs

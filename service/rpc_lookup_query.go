@@ -21,9 +21,10 @@ type query struct {
 	began    time.Time
 	deadline time.Time
 	// staleSource is the address of a broker that returned one of the results although it is cut off from the
-	// controllers, or "". The response then gets a warning. It is set right after the lookup and not when the response
-	// is built, so that a broker that is found to be cut off in between causes no warning without a retry (see
-	// replaceIfStale).
+	// controllers. If it is not empty, the response gets a warning.
+	//
+	// replaceIfStale sets it while deciding whether to repeat the lookup. A separate, later check could find a newly
+	// cut-off broker, and would then warn although the lookup was never repeated.
 	staleSource string
 }
 
@@ -65,7 +66,8 @@ func (s *CoordinatorService) newQuery(ctx context.Context, req lookupRequest, fi
 	}, nil
 }
 
-// checkKeys adds a violation for each invalid key. Only the first violation explains the format of a share partition.
+// checkKeys adds a violation for each invalid key. To avoid repetition, only the first violation includes shareKeyHint,
+// the example of a valid share partition.
 func (v *violations) checkKeys(t kafkawire.KeyType, field string, keys []string) {
 	for i, key := range keys {
 		err := CheckKey(t, key)

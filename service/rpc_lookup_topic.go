@@ -8,10 +8,12 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// guardInternalTopic decides whether a lookup may be sent, given that it makes the broker create the key type's internal
-// topic if that doesn't exist yet. A read-only lookup must not cause this, and no lookup should wait on a creation that
-// hangs. It returns nil if the lookup may go ahead. Otherwise it returns a failed result for each key, and the caller
-// must not send the lookup.
+// guardInternalTopic decides whether a lookup may be sent. FindCoordinator makes the broker create a missing internal
+// topic, such as __consumer_offsets. A read-only lookup must not cause that, and no lookup should be sent while that
+// creation is stuck.
+//
+// guardInternalTopic returns nil if the lookup may go ahead. Otherwise it returns a failed result for each key, and the
+// caller must not send the lookup.
 func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) ([]Result, error) {
 	switch {
 	case q.readOnly:
@@ -41,7 +43,7 @@ func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query)
 }
 
 // refuseIfCreationHangs keeps lookups from piling up on a broker that is waiting for ZooKeeper to create the internal
-// topic. Each of them would block one of the broker's request handler threads.
+// topic. Each such lookup would block one of the broker's request handler threads.
 func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()
@@ -59,8 +61,8 @@ func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query
 	return s.refuse(q, hanging, nil), nil
 }
 
-// refuse fails all keys of a query with the error e. A key in the map denied gets its Kafka error code from that map
-// instead. The keys count in the metrics as if the Finder had looked them up.
+// refuse returns a failed result for each key of the query. A key gets the Kafka error code that the map denied has for
+// it, or else the error e. The keys count in the metrics as if the Finder had looked them up.
 func (s *CoordinatorService) refuse(q *query, e *LookupError, denied map[string]kafkawire.ErrorCode) []Result {
 	results := make([]Result, len(q.keys))
 	for i, key := range q.keys {
@@ -73,7 +75,7 @@ func (s *CoordinatorService) refuse(q *query, e *LookupError, denied map[string]
 	return results
 }
 
-// topicAbsent returns the error of a key whose internal topic coordsvc has not found. The advice names a permission
+// topicAbsent returns the error for a key if coordsvc can't find the key's internal topic. The advice names a permission
 // only if an ACL may be hiding the topic.
 func (s *CoordinatorService) topicAbsent(mayBeHidden bool) *LookupError {
 	e := failure(ReasonTopicMissing, "")

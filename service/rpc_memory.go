@@ -28,9 +28,9 @@ func (s *CoordinatorService) readWithin(memory *reads.Memory) {
 	s.roster = inspect.NewRoster(s.cluster, memory)
 }
 
-// Call runs method, which is an RPC of s. A lookup without explain runs unchanged. For any other RPC, the requests to
-// Kafka get a lower priority than lookups, and the call fails if their responses exceed the limit of [LimitResponses].
-// [Clusters] runs every RPC through Call, except ListBrokers and ListClusters.
+// Call runs method, which is an RPC of s, and applies a priority and a memory limit. The RPC's requests to Kafka get a
+// lower priority than lookups, and the RPC fails if Kafka's responses exceed the limit set by [LimitResponses]. Neither
+// applies to a lookup without explain. [Clusters] runs every RPC through Call, except ListBrokers and ListClusters.
 func Call[Request, Response any](
 	ctx context.Context, s *CoordinatorService, req Request, method func(*CoordinatorService, context.Context, Request) (*Response, error),
 ) (resp *Response, err error) {
@@ -40,7 +40,7 @@ func Call[Request, Response any](
 	if IsList(req) {
 		ctx = reads.ForList(ctx)
 	}
-	if waits.Of(ctx) == nil { // the server has already added a record if it wants to log the waits
+	if waits.Of(ctx) == nil { // record what the call waits for, unless the server is already doing so for its log
 		ctx = waits.With(ctx, new(waits.Record))
 	}
 	ctx, end := s.memory.BeginCall(ctx)
@@ -53,8 +53,8 @@ func Call[Request, Response any](
 	return resp, withLongestWait(err, waits.Of(ctx).Longest())
 }
 
-// withLongestWait adds a call's longest wait to the message of a DEADLINE_EXCEEDED status, to show where the time went.
-// It returns any other error unchanged.
+// withLongestWait extends the message of a DEADLINE_EXCEEDED status with what the call waited for longest, to show where
+// the time went. It returns any other error unchanged.
 func withLongestWait(err error, longest waits.Wait) error {
 	if status.Code(err) != codes.DeadlineExceeded || longest.Took == 0 {
 		return err

@@ -29,7 +29,7 @@ const maxViolations = 50
 type violations struct {
 	named     []*errdetails.BadRequest_FieldViolation
 	count     int
-	cause     string // goes into the ErrorInfo, if programs need to recognize the mistake
+	cause     string // an optional code for the ErrorInfo, by which programs can recognize the mistake
 	retriable bool   // the same request may be valid later
 }
 
@@ -60,7 +60,7 @@ func (v *violations) status() error {
 	return newStatus(codes.InvalidArgument, message, info, &errdetails.BadRequest{FieldViolations: v.named})
 }
 
-// keyFailure returns the status of a GetCoordinator whose key has no coordinator.
+// keyFailure returns the gRPC status of a GetCoordinator call whose key has no coordinator.
 func keyFailure(r *Result, message string) error {
 	return errorStatus(r.Err, message, map[string]string{"answered_by": r.AnsweredBy})
 }
@@ -82,8 +82,8 @@ func wholeFailure(results []Result) error {
 	return statusOf(worst)
 }
 
-// wholeReasons are the reasons that can fail a whole FindCoordinators call. They do so only if every key has one of
-// them.
+// wholeReasons are the reasons that aren't specific to a key, such as an unreachable broker. If every key fails for one
+// of these reasons, wholeFailure fails the whole FindCoordinators call.
 var wholeReasons = map[Reason]bool{
 	ReasonBrokerUnreachable: true, ReasonTLSFailed: true, ReasonSASLFailed: true, ReasonNotAKafkaBroker: true,
 	ReasonDeadlineExceeded: true, ReasonOverloaded: true, ReasonShuttingDown: true, ReasonInternal: true,
@@ -110,14 +110,14 @@ func tooManyWaiting(most int) error {
 	return errorStatus(e, wholeMessage(e), map[string]string{"cause": "WAITING_KEYS", "setting": setting, "limit": strconv.Itoa(most)})
 }
 
-// errorStatus returns the gRPC status for e, with the given message. The non-empty entries of the map more are added to
-// the metadata of its ErrorInfo.
+// errorStatus returns the gRPC status for e, with the given message. The argument more holds extra metadata for the
+// status's ErrorInfo. Its empty values are left out.
 func errorStatus(e *LookupError, message string, more map[string]string) error {
 	metadata := map[string]string{"retriable": strconv.FormatBool(e.Retriable)}
 	if e.Kafka {
 		metadata["kafka_code"] = strconv.Itoa(int(e.Code))
 	}
-	if e.Reason == ReasonOverloaded { // the default cause is an exhausted pool, and the caller's metadata can replace it
+	if e.Reason == ReasonOverloaded { // by default, blame a lack of free connections; more["cause"] overrides this
 		metadata["cause"] = "CONNECTIONS"
 	}
 	for name, value := range more {

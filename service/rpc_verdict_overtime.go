@@ -8,21 +8,22 @@ import (
 
 const minOvertime = time.Second
 
-// overtime returns how much extra time OkToStop, IsWhole and ListPartitions get after their timeout. They need it to
-// compute the verdict and to confirm it with LookAgain, because one silent broker can use up the whole timeout. The
-// client in package remote waits longer to match.
+// overtime returns how much extra time OkToStop, IsWhole and ListPartitions get after their timeout. One silent broker
+// can use up the whole timeout, and the call must then still compute its verdict and recheck the cluster (LookAgain). The
+// client in package remote allows for this extra time.
 func overtime(timeout time.Duration) time.Duration { return max(minOvertime, timeout/5) }
 
-// endOfOvertime returns the time by which a call that begins now should have its verdict: after its timeout, plus the
-// extra time that overtime allows.
+// endOfOvertime returns the time by which a call that begins now should have its verdict. That is the call's timeout plus
+// some extra time (see overtime).
 func endOfOvertime(timeout time.Duration) time.Time {
 	return time.Now().Add(timeout + overtime(timeout))
 }
 
-// withOvertime returns the context for confirming a verdict with LookAgain, which may run after the call's timeout. Call
-// it when the call begins. The context expires at end, or shortly before the caller's own deadline if that is earlier.
-// The call's other reads stop a safety margin before that deadline (see withMargin), and this context lasts halfway into
-// the margin.
+// withOvertime returns the context for the last check of the cluster before a verdict is returned (LookAgain). That check
+// may run after the call's timeout. Call withOvertime when the call begins.
+//
+// The context expires at the time end, or shortly before the caller's deadline if that is earlier. It keeps only half of
+// the usual margin before that deadline (see withMargin), so it outlasts the call's other reads.
 func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
 	limit := time.Until(end)
 	if deadline, ok := caller.Deadline(); ok {
@@ -34,8 +35,8 @@ func withOvertime(caller context.Context, end time.Time) (context.Context, conte
 	return context.WithTimeout(caller, limit)
 }
 
-// interruption returns a function that long computations call to find out whether they must stop. The function returns a
-// gRPC status once ctx is canceled or the deadline in the argument end has passed, and nil until then.
+// interruption returns a function that long computations call to find out whether they must stop. The function returns
+// nil at first, and a gRPC status once ctx is canceled or the given end time has passed.
 func interruption(ctx context.Context, end time.Time) func() error {
 	return func() error {
 		switch {
