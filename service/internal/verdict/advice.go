@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A choice is advice with two options: remove a risk by following remedy, or accept it by adding flags to the command.
-// flags is empty if the risk should not be accepted, for example because stopping fewer nodes avoids it.
+// A choice is advice that gives the operator two options: follow remedy to remove a risk, or add flags to the command to
+// accept it. flags is empty if the risk should not be accepted, for example because stopping fewer nodes avoids it.
 type choice struct{ cause, remedy, flags string }
 
 var (
@@ -25,7 +25,7 @@ func (c choice) String() string {
 	return c.remedy + ", or add " + c.flags + " to accept the risk."
 }
 
-// reason returns a reason that has the choice as its advice.
+// reason returns a Reason with the given message, and with c as its advice.
 func (c choice) reason(message string) *Reason {
 	r := &Reason{Message: message, Advice: c.String(), choice: c, cause: c.cause}
 	if r.stopsTooMany() {
@@ -39,9 +39,9 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the steps of r's advice, adjusted to the other reasons in the same report. Reasons with the same
-// remedy get one identical step that has all their --ignore flags, so the remedy is printed only once. If any reason
-// advises stopping fewer nodes, no flags are offered.
+// stepsAmong returns the steps of r's advice, worded so that they can be merged with the steps of the other reasons. If
+// several reasons have the same remedy, each returns the same step, which lists the --ignore flags of them all. The report
+// can then print that step only once. If any reason advises stopping fewer nodes, the step offers no flags.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
@@ -54,8 +54,8 @@ func (r *Reason) stepsAmong(reasons []Reason) []string {
 	return []string{choice{remedy: r.choice.remedy, flags: flags}.String()}
 }
 
-// failure returns the reason for failing partitions of internal topics, or nil if there are none. predicate is the end of
-// the message, such as "would have no coordinator".
+// failure builds a Reason for failing partitions of internal topics, or returns nil if there are none. predicate is the
+// end of the message, such as "would have no coordinator".
 func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 	if failing == nil {
 		return nil
@@ -67,8 +67,8 @@ func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 	return s.reasonFor(&t, failing.String()+" "+predicate, filter(failing, Partition.lacksListener).brokers(func(p Partition) []int32 { return p.ToStart() }))
 }
 
-// topicFailure returns the reason for the failing partitions that t has counted, or nil if there are none. predicate is
-// the end of the message, such as "would go offline".
+// topicFailure builds a Reason for the failing partitions that t has counted, or returns nil if there are none. predicate
+// is the end of the message, such as "would go offline".
 func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	if t.partitions == 0 {
 		return nil
@@ -80,7 +80,7 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 // are the brokers that would have to lead these partitions, but lack the listener that coordsvc uses.
 func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 	switch {
-	case t.obstacle == tooFewReplicas && s.whole: // writes already fail, and more replicas may need new brokers
+	case t.obstacle == tooFewReplicas && s.whole: // adding replicas may need new brokers, so also offer a lower minimum
 		c := t.choice()
 		c.remedy = "Add replicas or lower min.insync.replicas for " + t.withObstacle.String()
 		return c.reason(message)
@@ -126,8 +126,8 @@ func (t *tally) choice() choice {
 	return c
 }
 
-// isInvalidName reports whether --ignore-topic would refuse the name of a topic, or match other topics too.
-// Kafka allows no such name, but a broker can send one.
+// isInvalidName reports whether a topic name can't be passed to --ignore-topic, because the flag would reject it or treat
+// part of it as a wildcard. Kafka doesn't allow such names, but a faulty broker could still send one.
 func isInvalidName(topic string) bool {
 	return CheckPattern(topic) != nil || strings.ContainsAny(topic, "*?")
 }
@@ -158,8 +158,8 @@ func (s *Stop) waitForReplicas(message string) *Reason {
 	return r
 }
 
-// blameDown changes r's cause to say that the given brokers are down, and r's action to bringing them back. It does
-// nothing if nodes is nil.
+// blameDown makes r say that the given brokers are down, and tell the operator to bring them back. It replaces r.cause and
+// r.action. It does nothing if nodes is nil.
 func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	if nodes == nil {
 		return
@@ -172,8 +172,8 @@ func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	}
 }
 
-// blameCutOff changes r's cause to say that the given brokers are cut off from the controllers. It sets r's action to
-// match, unless s.outage already has that advice. It does nothing if nodes is nil.
+// blameCutOff makes r.cause say that the given brokers are cut off from the controllers. It also sets r.action to the
+// advice for that problem, unless s.outage already contains that advice. It does nothing if nodes is nil.
 func (s *Stop) blameCutOff(r *Reason, nodes []int32) {
 	if nodes == nil {
 		return

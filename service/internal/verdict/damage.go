@@ -9,14 +9,14 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// A damage counts the partitions that are already failing or under-replicated, regardless of the stop. It groups them by
-// what their clients notice.
+// A damage counts the partitions that are already failing or under-replicated, before any broker is stopped. It groups
+// them by the symptom that their clients see.
 type damage struct {
 	failures // of user topics
 
 	noListener, lagging tally
-	// internal and user count the partitions of internal topics and of user topics whose leader or in-sync follower has
-	// failed. Metadata doesn't show that failure yet, and won't while the controller quorum is down.
+	// internal and user count the partitions whose leader or in-sync follower has failed, in internal topics and in user
+	// topics. Metadata doesn't show these failures yet, and won't while the controller quorum is down.
 	internal, user stuckPartitions
 	// coordinators holds the failures of each internal topic, by key type.
 	coordinators [kafkawire.KeyTypeShare + 1]failures
@@ -64,8 +64,8 @@ type stuckPartitions struct {
 	byLeader, byFollower tally
 }
 
-// noteStuck records a partition in s.damage if it is blocked by a failed leader or in-sync follower that Kafka still
-// lists. It reports whether it recorded the partition.
+// noteStuck checks whether a partition is stuck, because its leader or an in-sync follower has failed and Kafka hasn't
+// noticed yet. If so, it records the partition in s.damage, and returns true.
 func (s *Stop) noteStuck(topic string, p *placement) bool {
 	if p.leaderless() || !slices.ContainsFunc(p.InSync, s.failingBrokers.Has) {
 		return false
@@ -85,8 +85,8 @@ func (s *Stop) noteStuck(topic string, p *placement) bool {
 	return true
 }
 
-// noteDamage records a partition that is already under-replicated or failing in s.damage, under the symptom that its
-// clients see.
+// noteDamage adds a partition that is already under-replicated or failing to s.damage. It picks the tally for the symptom
+// that the partition's clients see.
 func (s *Stop) noteDamage(topic string, p *placement) {
 	inSync := 0
 	for _, node := range p.InSync {
@@ -170,12 +170,14 @@ func (s *Stop) damageClauses() (list []string) {
 	return list
 }
 
-// onlyHost names the brokers that host the offline single-replica partitions, such as "one of brokers 2 and 3".
+// onlyHost returns words such as "broker 2" or "one of brokers 2 and 3". They name the brokers of the partitions that are
+// offline because their only replica is down.
 func (f *failures) onlyHost() string {
 	return english.Form(len(f.onlyReplica.awaited), "broker ", "one of brokers ") + english.And(distinct(f.onlyReplica.awaited))
 }
 
-// coordinatorWords says who uses each internal topic, and what they can't do without a leader or without writes.
+// coordinatorWords holds the phrases for each internal topic: who uses the topic, and what those users can't do if their
+// partition has no leader, or rejects writes.
 var coordinatorWords = map[kafkawire.KeyType]struct{ users, withoutLeader, withoutWrites string }{
 	kafkawire.KeyTypeGroup:       {"groups", "they can't join or commit", "can't commit"},
 	kafkawire.KeyTypeTransaction: {"transactional ids", "their transactions can't begin or end", "can't commit"},

@@ -35,9 +35,9 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether it matters to the verdict that topic configs could not be read. The argument why is the
-// cause of that failure. It always matters for stopping a broker. It rarely matters for the cluster's health, so is-whole
-// tolerates a missing permission or a lack of time.
+// needsConfigs reports whether the verdict needs topic configs that could not be read. why is the cause of that failure.
+// ok-to-stop needs the configs whenever a broker stops. is-whole rarely needs them, so it goes on without them if, for
+// example, coordsvc lacked a permission or ran out of time.
 func (s *Stop) needsConfigs(why inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil
@@ -66,9 +66,10 @@ func (s *Stop) unreadDoubts() (doubts []doubt) {
 	return doubts
 }
 
-// needsFact reports whether the verdict must be Unknown because one broker did not return a fact. gap is from
-// [inspect.Facts.Unread]. The result is false if the broker doesn't respond at all, because the rule brokerSilent reports
-// that. It is also false if the broker was merely slow, and the stop doesn't depend on it.
+// needsFact reports whether the verdict must be Unknown because a request to one broker failed. gap is an element of
+// [inspect.Facts.Unread], and names that broker. The result is false if the broker doesn't respond at all, because the
+// rule brokerSilent reports that. It is also false for a broker that was merely slow, if that broker is not stopping and
+// the verdict doesn't rely on it.
 func (s *Stop) needsFact(gap inspect.Gap) bool {
 	node := gap.Brokers[0]
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)
@@ -201,8 +202,8 @@ func topicsNotSeen(s *Stop) *Reason {
 	return r
 }
 
-// knowsHiddenNames reports whether coordsvc knows the names of the hidden topics, so that it could verify that
-// --ignore-topic lists all of them.
+// knowsHiddenNames reports whether coordsvc knows the names of the topics that ACLs hide from it. Only then can it verify
+// that --ignore-topic lists all of them.
 func (s *Stop) knowsHiddenNames() bool {
 	isUnlisted := func(node int32) bool {
 		v := s.facts.Visibility[node]
@@ -237,7 +238,7 @@ func notCheckedClause(gaps []inspect.Gap) string {
 func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	gaps := slices.Clone(s.facts.Gaps)
 	for n := range gaps {
-		if s.facts.Mixed != nil && gaps[n].Kind == inspect.GapCluster { // the reason MIXED_CLUSTERS says the same
+		if s.facts.Mixed != nil && gaps[n].Kind == inspect.GapCluster { // the rule MIXED_CLUSTERS already reports this
 			gaps[n].InSummary = true
 		}
 	}
@@ -281,8 +282,8 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 }
 
 // topicsWithGap returns the internal topics for which coordsvc could not check the given kind of fact, and advice on what
-// to do. It skips ignored topics. It also skips failures that a ZooKeeper outage has caused, because the rule
-// zooKeeperSilent reports those.
+// to do. It skips ignored topics. It also skips a topic if a ZooKeeper outage prevented the check, because the rule
+// zooKeeperSilent reports that outage.
 func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string, waitingHelps bool) {
 	var causes []string
 	waitingHelps = true

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// An Effect is the harm that a stop would do to one partition, or that the partition already suffers. A greater value is
-// worse. The values match the API's enum Effect, which documents them.
+// An Effect is the harm that stopping brokers would do to one partition, or that the partition already suffers. A greater
+// value is worse. The values match the API's enum Effect, which documents them.
 type Effect int
 
 // These are the effects, from harmless to worst.
@@ -22,8 +22,8 @@ const (
 	effects // the number of effects
 )
 
-// A placement holds what is needed to predict how a stop affects one partition of any topic: the partition's replicas,
-// the topic's configs, and any reassignment in progress.
+// A placement is a partition of any topic, together with its topic's configs and any reassignment in progress. That is
+// enough to predict what happens to the partition if brokers stop.
 type placement struct {
 	partitions.Partition
 
@@ -47,8 +47,8 @@ func (p placement) neverWorks() bool { return p.Hidden || len(p.Replicas) < p.ne
 // needed returns how many in-sync replicas the partition needs for a write.
 func (p placement) needed() int { return max(1, p.Required(p.minInSync)) }
 
-// effectOn returns what the stop would do to the partition, or what is already wrong with it. The first case that applies
-// decides.
+// effectOn returns what stopping the brokers would do to the partition, or what is already wrong with the partition. If
+// several effects apply, it returns the worst.
 func (s *Stop) effectOn(p *placement) Effect {
 	touched, left := s.removesInSync(p), 0
 	for _, node := range p.InSync {
@@ -77,8 +77,8 @@ func (s *Stop) effectOn(p *placement) Effect {
 	}
 }
 
-// losesListener reports whether the stop would move the partition to a leader that lacks the listener that coordsvc uses.
-// Clients of that listener would then find no leader.
+// losesListener reports whether stopping the brokers would move the partition to a leader that lacks the listener that
+// coordsvc uses. Clients of that listener would then find no leader.
 func (s *Stop) losesListener(p *placement) bool {
 	if len(p.Offline) == 0 || !s.stops(p.Leader) {
 		return false
@@ -87,7 +87,7 @@ func (s *Stop) losesListener(p *placement) bool {
 	return fate == partitions.NoCoordinator && s.inSync(p, next)
 }
 
-// removesInSync reports whether the stop takes away a working in-sync replica of the partition.
+// removesInSync reports whether a stopping broker has a working in-sync replica of the partition.
 func (s *Stop) removesInSync(p *placement) bool {
 	return slices.ContainsFunc(p.InSync, func(node int32) bool { return s.stops(node) && !slices.Contains(p.OnFailedDisk, node) })
 }
@@ -109,7 +109,7 @@ func (s *Stop) behind(p *placement) []int32 {
 	return filter(p.Replicas, func(node int32) bool { return !s.inSync(p, node) && !slices.Contains(s.IgnoreBrokers, node) })
 }
 
-// awaited returns the out-of-sync replicas that must catch up before the stop. It leaves out the stopping brokers. It
+// awaited returns the out-of-sync replicas that the operator should wait for. It leaves out those on stopping brokers. It
 // also leaves out replicas that a reassignment is still copying, because a copy may take hours.
 func (s *Stop) awaited(p *placement) []int32 {
 	return filter(s.behind(p), func(node int32) bool {
@@ -118,19 +118,19 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether the node holds up a reassignment because it is not running. The node must be a target of
-// that reassignment. Only is-whole cares, so the result is false for ok-to-stop.
+// blocksMove reports whether a reassignment is stuck because the node is not running. Call it only for a node to which the
+// reassignment adds a replica. Only is-whole reports this problem, so the result is false for ok-to-stop.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
 
-// isGone reports whether a node is an ignored broker whose replica of the partition no longer works.
+// isGone reports whether a node is listed in --ignore-broker, and its replica of the partition is down or out of sync.
 func (s *Stop) isGone(p *placement, node int32) bool {
 	serves := s.runs(node) && s.inSync(p, node) && !slices.Contains(p.OnFailedDisk, node)
 	return slices.Contains(s.IgnoreBrokers, node) && !serves
 }
 
-// isGivenUp reports whether a failing partition can't recover without an ignored broker.
+// isGivenUp reports whether a failing partition can recover only if a broker in --ignore-broker comes back.
 func (s *Stop) isGivenUp(p *placement) bool {
 	stays := func(node int32) bool { return !s.isGone(p, node) }
 	if p.leaderless() && !slices.ContainsFunc(p.ToStart(), stays) {
@@ -140,12 +140,12 @@ func (s *Stop) isGivenUp(p *placement) bool {
 	return left < len(p.Replicas) && left < p.needed()
 }
 
-// repairs reports whether the partition has a replica on a failed disk of a stopping broker. Repairing the disk needs a
-// restart, so the partition's current failure must not block the stop.
+// repairs reports whether the partition has a replica on a failed disk of a stopping broker. The broker must be stopped to
+// repair that disk, so the verdict must not wait for the partition to recover first.
 func (s *Stop) repairs(p *placement) bool { return slices.ContainsFunc(p.OnFailedDisk, s.stops) }
 
-// An obstacle is a lasting problem that makes a stop harm a partition even with all replicas in sync, such as a
-// replication factor of 1. Waiting doesn't remove it.
+// An obstacle is a problem that waiting can't fix, such as a replication factor of 1. With an obstacle, stopping the
+// brokers would harm a partition even if all its replicas were in sync.
 type obstacle int
 
 // If partitions have different obstacles, the advice addresses the obstacle with the greatest value.

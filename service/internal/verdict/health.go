@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// This file has the rules for brokers that Metadata shows as running, although they do not do all of their work.
+// This file has the rules for brokers that are running, but have a problem: stale metadata, a failed disk, partitions that
+// they don't serve, or no contact with the controllers.
 
 func metadataOutdated(s *Stop) *Reason {
 	n := slices.IndexFunc(s.facts.Gaps, func(g inspect.Gap) bool { return g.Kind == inspect.GapMetadata })
@@ -39,9 +40,9 @@ func (s *Stop) repairDisks(message string) *Reason {
 	}
 }
 
-// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It normally
-// leaves out ignored brokers, and also stopping brokers, because a disk repair needs a restart anyway. It leaves out none
-// if is-whole is waiting for the partition to get a leader.
+// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It leaves out
+// ignored brokers. It also leaves out stopping brokers, because repairing their disks requires stopping them anyway. The
+// exception is a leaderless partition that is-whole reports, for which no broker is left out.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk
@@ -71,8 +72,8 @@ func notServed(s *Stop) *Reason {
 	return r
 }
 
-// cutOff returns the brokers that are cut off from the controllers and that the verdict depends on, except for stopping
-// brokers.
+// cutOff returns the brokers that the verdict depends on, but that are cut off from the controllers. It leaves out
+// stopping brokers.
 func (s *Stop) cutOff() []int32 {
 	matters := partitions.NodesOf(s.involved, s.lagging, s.withoutLeader, s.expected)
 	return s.remaining(s.in(partitions.BrokerCutOff).Where(matters.Has))

@@ -8,8 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ignorableBrokers returns the stopped brokers for which the advice can suggest --ignore-broker. It applies the rules
-// again as if the flag were set, and returns nil if any problem that these brokers cause would remain.
+// ignorableBrokers returns the stopped brokers for which the advice can suggest --ignore-broker. To find out whether the
+// flag would help, it takes the rules that blamed these brokers, and runs them again as if the flag were set. It returns
+// nil if any of those rules still finds a problem.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	var stopped partitions.Nodes
 	var caused []string
@@ -55,8 +56,8 @@ func (r *Report) goOnWithout(who string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), who, state)
 }
 
-// awaitsLeader reports whether p has no leader, and is-whole must report that as a problem. It need not if all replicas
-// of p are on brokers in --ignore-broker, and none of them works.
+// awaitsLeader reports whether is-whole must report p as leaderless. The result is false for ok-to-stop. It is also false
+// if all replicas of p are on failed brokers that --ignore-broker lists.
 func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
@@ -68,8 +69,8 @@ func (s *Stop) noteIndispensable(p *placement) {
 	}
 }
 
-// abandoned returns the brokers that the operator has given up, so that the advice doesn't say to start them. These are
-// the brokers in --ignore-broker, except for those that some partition needs to get a leader.
+// abandoned returns the brokers that the advice must not tell the operator to start. These are the brokers in
+// --ignore-broker, except for those without which some partition can't get a leader.
 func (s *Stop) abandoned() partitions.Nodes {
 	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
 }

@@ -12,8 +12,8 @@ import (
 // for [inspect.UserTopic.At].
 type position struct{ topic, partition int32 }
 
-// IndexByBroker speeds up later calls of [Judge.Stop] for single brokers. Without the index, a verdict for each broker
-// would scan all partitions of the cluster once per broker.
+// IndexByBroker indexes the partitions of user topics by broker, which speeds up later calls of [Judge.Stop] for a single
+// broker. Without the index, each such call scans all user topics of the cluster.
 func (j *Judge) IndexByBroker() {
 	j.byBroker = map[int32][]position{}
 	j.resilient = make([]resilientTopics, len(j.facts.Brokers))
@@ -87,8 +87,8 @@ func (j *Judge) isResilient(p *partitions.Partition, minInSync int32) bool {
 	return hasSpare && p.Leader >= 0 && len(p.Offline) == 0
 }
 
-// count counts one partition of the topic. The caller must count the partitions of a topic consecutively. brokers is the
-// number of brokers in the cluster.
+// count adds one partition of the topic to the totals. The calls for one topic must be consecutive, or the topic is
+// counted twice. brokers is the number of brokers in the cluster.
 func (s *resilientTopics) count(topic *inspect.UserTopic, brokers int) {
 	if s.reliesOn == nil {
 		s.reliesOn = make([]bool, brokers)
@@ -102,8 +102,9 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, brokers int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addResilientTopics counts the topics that can safely lose the stopping broker as checked, using the totals from
-// [Judge.IndexByBroker]. If that index is used, concernedTopics doesn't yield these topics.
+// addResilientTopics accounts for the topics that can safely lose any single broker, without looking at their partitions.
+// It adds the totals that [Judge.IndexByBroker] has computed for the stopping broker to s.Topics. It does nothing unless
+// that index exists and exactly one broker stops.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return
@@ -119,9 +120,10 @@ func (s *Stop) addResilientTopics() {
 	}
 }
 
-// concernedTopics yields the user topics to check: those with a replica on a stopping broker, or all of them for
-// is-whole. It skips the topics that addResilientTopics counts. Each topic comes with a slice of partitions to check,
-// which may include partitions on other brokers. The slice is valid only until the next iteration.
+// concernedTopics yields the user topics to check: those with a replica on a stopping broker, or all of them for is-whole.
+// It skips the topics that addResilientTopics has already accounted for. With each topic it yields the positions of the
+// partitions to check, which may include some without a replica on a stopping broker. That slice is valid only until the
+// next iteration.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

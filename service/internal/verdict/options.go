@@ -10,7 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Options are the parameters of ok-to-stop and is-whole, apart from the nodes. OkToStopRequest in the API documents them.
+// Options are the parameters of ok-to-stop and is-whole, except for the list of nodes. The API's OkToStopRequest documents
+// the fields that have no comment here.
 type Options struct {
 	// Cluster is the cluster's name in coordsvc's settings, or "" if it has no name.
 	Cluster       string
@@ -36,16 +37,16 @@ type Judge struct {
 	ignored map[string]bool // the names of the ignored topics
 	used    map[string]bool // the ignore patterns that match at least one topic
 
-	failingBrokers partitions.Nodes              // brokers that are down or silent, although Metadata lists them
+	failingBrokers partitions.Nodes              // brokers that Metadata lists, but that are down or not responding
 	lostLeaders    func() partitions.LostLeaders // computed on first use, because it scans all partitions
-	brokerWarnings []string                      // warnings about ignored brokers, which are the same for every stop
+	brokerWarnings []string                      // warnings about ignored brokers, which are the same in every report
 	byBroker       map[int32][]position          // the user partitions on each broker; nil until IndexByBroker is called
 	resilient      []resilientTopics             // in the order of facts.Brokers; these topics are not in byBroker
 }
 
-// NewJudge returns a Judge. facts must have been completed by [inspect.Inspector.Complete] for every broker that the
-// Judge will be asked about. Matching patterns against topics can take long, so NewJudge regularly calls the function
-// interrupted, and gives up if that returns an error.
+// NewJudge returns a Judge. The caller must first run [inspect.Inspector.Complete] on facts, with all brokers that the
+// Judge will be asked about. Matching the --ignore-topic patterns against all topics can be slow, so NewJudge regularly
+// calls interrupted, and gives up if that function returns an error.
 func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (*Judge, error) {
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
 	j.failingBrokers = facts.Evidence.In(partitions.BrokerDown, partitions.BrokerSilent).Where(facts.Brokers.Has)
@@ -65,7 +66,7 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 	for _, topic := range facts.Topics {
 		own = append(own, topic.Name)
 	}
-	if facts.TopicsNotSeen != (inspect.Cause{}) { // the topic may exist
+	if facts.TopicsNotSeen != (inspect.Cause{}) { // the topics could not be listed, so assume that this one exists
 		own = append(own, remoteLogMetadata)
 	}
 
@@ -150,7 +151,7 @@ func (j *Judge) maySee(topic string) bool {
 
 // Ignored lists what the --ignore flags have excluded from a verdict.
 type Ignored struct {
-	// Topics are the ignored topics that have a replica on a stopping broker.
+	// Topics are the ignored topics that have a replica on a stopping broker (for is-whole, on any broker).
 	Topics  TopicList
 	Brokers []int32
 	Quorum  bool

@@ -7,13 +7,13 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// An Outcome is a group of partitions of internal topics on which the stop has the same result (Fate). Partitions that
-// move are also grouped by their next leader.
+// An Outcome is a group of partitions of internal topics that would have the same fate if the requested brokers stopped,
+// such as losing their coordinator. Partitions that would move are grouped by their next leader too.
 type Outcome struct {
 	Fate partitions.Fate
 	// NextLeader is the broker that takes over, if the fate is Moves.
 	NextLeader int32
-	// Cause says why the partitions fail. It is "" if they do not, or if their causes differ.
+	// Cause says why the partitions would fail. It is "" if they wouldn't fail, or would fail for different causes.
 	Cause      string
 	Partitions Partitions
 }

@@ -9,23 +9,24 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Partition is a partition of an internal topic, and what the stop does to it.
+// A Partition is a partition of an internal topic, and what would happen to it if the requested brokers stopped.
 type Partition struct {
 	placement
 
 	Topic *inspect.Topic
 
-	// NextLeader is the leader after the stop, or [kafkawire.NoNode].
+	// NextLeader is the leader once the requested brokers have stopped, or [kafkawire.NoNode].
 	NextLeader int32
 	Fate       partitions.Fate
-	// Keys is the number of groups or transactional ids in the partition. They are not counted if Fate is Stays, so Keys
-	// is then 0.
+	// Keys is the number of groups or transactional ids in the partition. It is 0 if Fate is Stays, because coordsvc
+	// counts keys only in partitions that would move or fail.
 	Keys uint32
 	// Counted reports that coordsvc has counted all keys of the partition. Otherwise Keys may be too low.
 	Counted bool
 }
 
-// lacksListener reports whether the leader, now or after the stop, lacks the listener that coordsvc uses.
+// lacksListener reports whether the current leader, or the broker that would take over, lacks the listener that coordsvc
+// uses.
 func (p Partition) lacksListener() bool {
 	return p.Hidden || p.Fate == partitions.NoCoordinator && p.NextLeader != kafkawire.NoNode
 }
@@ -72,7 +73,8 @@ func (list Partitions) brokers(of func(Partition) []int32) (nodes []int32) {
 	return distinct(nodes)
 }
 
-// String names the clients of the partitions, such as "51 groups and 3 transactional ids". It omits a number that is 0.
+// String says who uses the partitions, such as "51 groups and 3 transactional ids". It leaves out a count of 0, and gives
+// the number of partitions if both counts are 0.
 func (list Partitions) String() string {
 	var keys []string
 	add := func(t kafkawire.KeyType, noun string) {

@@ -12,7 +12,8 @@ import (
 // validPattern accepts the characters that Kafka allows in topic names, and the wildcards * and ?.
 var validPattern = regexp.MustCompile(`^[a-zA-Z0-9._*?-]+$`)
 
-// CheckPattern returns an error for a pattern that no topic can match.
+// CheckPattern returns an error if a pattern is empty, is longer than a topic name may be, or has a character that is
+// neither valid in a topic name nor a wildcard.
 func CheckPattern(pattern string) error {
 	const longestTopic = 249
 	if len(pattern) <= longestTopic && validPattern.MatchString(pattern) {
@@ -29,15 +30,15 @@ type nameSet uint64
 const maxMatcherNames = 64
 
 // A matcher compares a pattern with up to maxMatcherNames topic names at once, using bit operations. Matching the names
-// one by one would be too slow: for each topic, a pattern such as *aaab* costs its own length times the length of the
-// name, and a call may have 256 patterns.
+// one by one would be too slow. A call may have 256 patterns, and one such as *aaab* takes len(pattern) * len(name) steps
+// for each name.
 type matcher struct {
 	// having['x'][n] are the names with an x at position n. having['?'][n] are those with any character there.
 	having [utf8.RuneSelf][]nameSet
 	// ofLength[n] are the names with n characters.
 	ofLength []nameSet
-	// matching is scratch space for match. matching[n] are the names that match the pattern so far, if its stars stand
-	// for n characters in total.
+	// matching is scratch space for match, which reads the pattern from left to right. matching[n] holds the names that
+	// fit the part read so far, assuming that the stars in that part have consumed n characters in total.
 	matching []nameSet
 }
 
@@ -103,8 +104,8 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	return found
 }
 
-// stretch updates matching (see matcher.matching) for a star in the pattern. A star can stand for any number of
-// characters, so each name in matching[n] is also added to all later elements.
+// stretch advances matcher.matching past a star in the pattern. A star can consume any number of characters, so each name
+// in matching[n] is also added to all later elements.
 func stretch(matching []nameSet) {
 	var earlier nameSet
 	for n, names := range matching {
@@ -113,9 +114,9 @@ func stretch(matching []nameSet) {
 	}
 }
 
-// narrow updates matching (see matcher.matching) for a pattern character other than a star. It keeps a name in
-// matching[n] only if the name is also in having[n], which means that it has that character. It reports whether any name
-// remains.
+// narrow advances matcher.matching past a pattern character other than a star. having[n] holds the names that have this
+// character in the right place, assuming that the stars have consumed n characters. narrow removes all other names from
+// matching[n], and reports whether any name remains.
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 	for n, names := range having[:len(matching)] {

@@ -23,7 +23,8 @@ func (s *Stop) stopsVoter() bool {
 	return !s.IgnoreQuorum && slices.ContainsFunc(s.facts.Quorum.Voters, s.stops)
 }
 
-// BreaksQuorum reports whether the stop includes a voter, and would leave fewer up-to-date voters than a majority.
+// BreaksQuorum reports whether a voter is among the stopping nodes, and the up-to-date voters that remain would not be a
+// majority.
 func (s *Stop) BreaksQuorum() bool {
 	voters := s.facts.Quorum.Voters
 	return slices.ContainsFunc(voters, s.stops) && s.votersLeft() <= len(voters)/2
@@ -33,9 +34,9 @@ func (s *Stop) votersLeft() int {
 	return len(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.Nodes).Without(s.LaggingVoters()))
 }
 
-// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag accepts a quorum that is too small or
-// that coordsvc can't read. It has no effect on a verdict about brokers while the quorum is down, because Kafka then
-// can't move any leader.
+// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag lets the operator proceed if the quorum is
+// too small, or if coordsvc can't read it. While the quorum is known to be down, Kafka can't move any leader, so the flag
+// then works only for stopping dedicated controllers.
 func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
 
 func (s *Stop) maySkipQuorum() bool {
@@ -55,8 +56,8 @@ func (s *Stop) lostMajority() *Reason {
 	return r
 }
 
-// noMajority returns a reason if fewer than a majority of the voters would be up to date during the stop. It does so even
-// if no voter stops, because Kafka can't move any leader without a majority.
+// noMajority returns a reason if, with the requested nodes stopped, the up-to-date voters would not be a majority. This
+// applies even if no voter stops, because Kafka can't move any leader without a majority.
 func noMajority(s *Stop) *Reason {
 	if s.IgnoreQuorum {
 		return s.lostMajority()
@@ -139,15 +140,15 @@ func votersLagging(s *Stop) *Reason {
 	voters, lagging := len(s.facts.Quorum.Voters), s.LaggingVoters()
 	available := voters - len(lagging)
 	r.effects = []string{fmt.Sprintf("only %d of the %d quorum voters %s available", available, voters, english.Form(available, "is", "are"))}
-	if partitions.NodesOf(nodes).Without(s.down) != nil { // the cause may name only the brokers that are down
+	if partitions.NodesOf(nodes).Without(s.down) != nil { // name the voters, because r.cause may omit those that merely lag
 		r.effects[0] += english.Form(len(lagging), ". The unavailable voter is ", ". The unavailable voters are ") + english.Nodes(lagging, lagging)
 	}
 	return r
 }
 
-// rackMayHaveVoter returns a reason if the caller wants to stop a rack while a voter is missing and the quorum can't
-// afford to lose another. Kafka doesn't report racks for controllers, so a controller could go down with the rack
-// unnoticed.
+// rackMayHaveVoter returns a reason if the caller wants to stop a rack while a voter is down or lagging, and the quorum
+// can't afford to lose another. Kafka doesn't report racks for controllers, so coordsvc can't rule out that the rack
+// contains a voter.
 func rackMayHaveVoter(s *Stop) *Reason {
 	voters, lagging := s.facts.Quorum.Voters, s.LaggingVoters()
 	current := filter(s.remaining(voters), func(node int32) bool { return !slices.Contains(lagging, node) })

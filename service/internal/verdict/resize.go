@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// resizes returns the results of checking the internal topics for a changed partition count, or nil if the verdict
-// doesn't depend on them. It includes topics in --ignore-topic, because that flag accepts a temporary outage, but not the
-// loss of offsets or transaction state.
+// resizes returns, for each internal topic, whether its partition count has changed. It returns nil if the verdict doesn't
+// depend on that. Topics in --ignore-topic are included, because that flag only accepts a temporary outage, whereas a
+// restart after such a change loses offsets or transaction state.
 func (s *Stop) resizes() []inspect.Resize {
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil
@@ -41,7 +41,8 @@ func partitionsChanged(s *Stop) *Reason {
 	}
 }
 
-// resizeGaps returns a gap for each internal topic whose partition count coordsvc could not check.
+// resizeGaps returns a gap (a fact that coordsvc could not check) for each internal topic whose partition count could not
+// be verified.
 func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 	for _, r := range s.resizes() {
 		if r.NotSeen != (inspect.Cause{}) {
@@ -52,8 +53,9 @@ func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 	return gaps
 }
 
-// isDoubt reports whether the verdict's message should mention a gap from resizeGaps. It should only if the operator can
-// fix the gap, by trying again or by granting an ACL. Any other gap is permanent, and would clutter every message.
+// isDoubt reports whether the verdict's message should mention that a partition count could not be checked. That is useful
+// only if the operator can do something about it, by trying again or by granting an ACL. Any other cause is permanent, and
+// would clutter every message.
 func isDoubt(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }

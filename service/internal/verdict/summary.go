@@ -36,7 +36,7 @@ func (r *Report) Summary() Summary {
 	alsoDown := r.down != nil && lead.toStart == nil && lead.urgency() > urgencyOfStart
 
 	var s Summary
-	var said []string // clauses that the summary already contains besides the cause, so the effects skip them
+	var said []string // clauses that are already in the summary, and must not be repeated as effects
 	switch crash := slices.IndexFunc(r.Reasons, func(reason Reason) bool { return reason.suspects != nil }); {
 	case alsoDown:
 		said = append(said, down)
@@ -48,7 +48,7 @@ func (r *Report) Summary() Summary {
 	case r.facts.Evidence.Frozen && lead.toStart != nil:
 		s = r.frozenHeadline(lead)
 		said = append(said, r.facts.Evidence.FrozenClause())
-	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outage == "": // the crash matters more than a lag
+	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outage == "": // a crash matters more than lag
 		lead = r.Reasons[crash]
 		s = r.headline(", and ", english.Brokers(lead.suspects)+" may have just failed")
 		s.addEffects(lead.effects)
@@ -94,8 +94,8 @@ func (r *Report) frozenHeadline(lead Reason) Summary {
 	return s
 }
 
-// goodSummary returns the summary of a Safe verdict. The verdict may have caveats, namely facts that were not checked or
-// were ignored. If these don't fit into the headline, they are listed in Effects.
+// goodSummary returns the summary of a Safe verdict. Such a verdict may have caveats: facts that could not be checked, or
+// that an --ignore flag has excluded. If the caveats don't fit into the headline, they are listed in Effects.
 func (r *Report) goodSummary() Summary {
 	s := r.headline(r.separator(), r.Cause)
 	if s.Cause != "" || r.limits() == "" {
@@ -119,15 +119,15 @@ func (s *Summary) addNotChecked(gaps []inspect.Gap) {
 	}
 }
 
-// headline returns a summary whose headline consists of the answer (see [Report.answer]), the separator and the cause. If
-// that would exceed maxHeadline, the cause goes into Effects instead.
+// headline starts a summary. Its headline is the verdict in words (see [Report.answer]), followed by separator and cause.
+// If that would exceed maxHeadline, the cause goes into Effects instead.
 func (r *Report) headline(separator, cause string) Summary {
 	answer := r.answer(r.clusterName())
 	if cause == "" {
 		return Summary{Headline: answer + "."}
 	}
 	answers := []string{answer}
-	if r.Verdict != Safe && r.Cluster == "" { // only a Safe answer must name the cluster, so drop its id if the cause needs the room
+	if r.Verdict != Safe && r.Cluster == "" { // unless the verdict is Safe, the cluster id may be dropped to make room
 		answers = append(answers, r.answer(""))
 	}
 	for _, answer := range answers {
@@ -187,7 +187,7 @@ func (s *Summary) addEffects(clauses []string, except ...string) {
 	}
 }
 
-// lead returns the reason whose cause goes into the headline. It is the most urgent reason from [Report.leading].
+// lead picks the Reason that the headline gives as the cause. It is the most urgent of those from [Report.leading].
 func (r *Report) lead() Reason {
 	return slices.MinFunc(r.leading(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
 }
@@ -200,7 +200,7 @@ const (
 // urgency returns a lower number for a reason that the operator must deal with earlier.
 func (r Reason) urgency() int {
 	switch {
-	case r.Name == partitionsChangedName: // this goes first, because any other action may restart a broker and lose offsets
+	case r.Name == partitionsChangedName: // first, because other advice may lead to a restart, which would lose offsets
 		return 0
 	case r.stopsTooMany(), r.toStart != nil:
 		return urgencyOfStart
@@ -211,8 +211,9 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the operator's next step, which is normally the action of lead. If lead would go away by waiting but
-// another reason would not, it prefers the action of that other reason, unless brokers must be started first.
+// action returns the operator's next step. That is normally the action of lead, the reason in the headline. But if waiting
+// would fix lead and not some other reason, action returns the step for that other reason. Starting brokers that are down
+// always comes first, though.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {

@@ -57,7 +57,7 @@ type tally struct {
 	withObstacle TopicList // the topics that waiting won't help; see the type obstacle
 	obstacle     obstacle
 	awaited      []int32
-	noListener   []int32 // leaders, now or after the stop, that lack the listener that coordsvc uses
+	noListener   []int32 // current or future leaders that lack the listener that coordsvc uses
 	failedDisk   bool
 }
 
@@ -66,7 +66,7 @@ func (t *tally) String() string {
 	return english.Count(t.partitions, "partition") + " of " + t.topics.String()
 }
 
-// addTo counts one partition of the topic in t. It only updates the counts and the topic names; see also [Stop.count].
+// addTo adds one partition of the topic to t. Unlike [Stop.count], it updates only the counts and the topic names.
 func (s *Stop) addTo(t *tally, topic string) {
 	t.partitions++
 	if topic != t.topics.last {
@@ -74,8 +74,8 @@ func (s *Stop) addTo(t *tally, topic string) {
 	}
 }
 
-// count counts a partition in t. It also records what keeps the partition from being safe: lagging replicas, a failed
-// disk, or a permanent [obstacle]. It reports whether waiting would help the partition.
+// count adds a partition to t, together with what keeps the partition from being safe: lagging replicas, a failed disk, or
+// an [obstacle] such as a replication factor of 1. It reports whether waiting would help the partition.
 func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
 	s.addTo(t, topic)
 	t.awaited = union(t.awaited, s.awaited(p))
@@ -95,12 +95,13 @@ func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waiti
 	return false
 }
 
-// UserTopics says what a stop does to user topics.
+// UserTopics says what would happen to user topics if the requested brokers stopped.
 type UserTopics struct {
-	// Checked and CheckedPartitions count the topics and partitions that have a replica on a stopping broker.
+	// Checked and CheckedPartitions count the topics and partitions that have a replica on a stopping broker. Ignored
+	// topics don't count.
 	Checked, CheckedPartitions int
-	// Affected counts the topics with an [Effect] other than NoEffect. AtRisk counts the topics that the stop would make
-	// fail.
+	// Affected counts the topics with an [Effect] other than NoEffect. AtRisk counts those that would fail if the brokers
+	// stopped.
 	Affected, AtRisk int
 	// Worst lists up to maxListed affected topics whose names the caller may see, worst first.
 	Worst []AffectedTopic
@@ -113,8 +114,8 @@ func (t *UserTopics) Total(e Effect) (topics, partitions int) {
 	return t.tallies[e].topics.Count, t.tallies[e].partitions
 }
 
-// An AffectedTopic is a user topic that is in trouble, or that the stop would harm. Effect is the worst effect on any of
-// its partitions.
+// An AffectedTopic is a user topic that is already in trouble, or that stopping the brokers would harm. Effect is the
+// worst effect on any of its partitions.
 type AffectedTopic struct {
 	Name   string
 	Effect Effect
@@ -137,7 +138,8 @@ func (s *Stop) addUserTopics() {
 	}
 }
 
-// rank inserts a topic into Worst, if it is among the worst. In a tie, the topic that was added first stays ahead.
+// rank inserts a topic into the sorted list t.Worst, and cuts the list to maxListed entries. In a tie, the topic that was
+// added first stays ahead.
 func (t *UserTopics) rank(a AffectedTopic) {
 	at := slices.IndexFunc(t.Worst, func(b AffectedTopic) bool {
 		return cmp.Or(cmp.Compare(a.Effect, b.Effect), cmp.Compare(a.Partitions, b.Partitions)) > 0

@@ -19,18 +19,19 @@
 //	summary.go     how the reasons become a cause, its effects and one action
 //	damage.go      the partitions that are already failing or under-replicated
 //	stop.go        the facts that rules read
+//	index.go       an index that speeds up one verdict per broker
 //	effect.go      what a stop does to one partition of any topic
 //	topics.go      the effects of a stop, added up over topics
 //	quorum.go      the rules for the KRaft quorum
 //	health.go      the rules for failed disks, partitions that are not served, and brokers that are cut off
 //	resize.go      the rule for internal topics whose number of partitions has changed
 //	doubts.go      facts that coordsvc could not check, and which of them make the verdict unknown
-//	options.go     strictness and exceptions
+//	options.go     the Judge, and options such as --strict and --ignore-topic
 //	ignore.go      when an --ignore flag helps, and when it doesn't apply
 //	patterns.go    the patterns of ignored topics
 //	advice.go      the advice for failing partitions
 //	warnings.go    what the operator should know, whatever the verdict is
-//	partitions.go  lists of internal partitions, and their keys
+//	partitions.go  lists of internal partitions, and the number of groups and transactional ids in them
 //	outcomes.go    internal partitions, grouped by what happens to them
 package verdict
 
@@ -51,11 +52,12 @@ type Verdict int
 const (
 	// Safe means that no rule has found a problem.
 	Safe Verdict = iota + 1
-	// Wait means that the stop itself would break nothing, but the cluster has another problem, such as lagging replicas.
+	// Wait means that stopping the nodes would break nothing by itself, but the cluster has another problem, such as
+	// lagging replicas. For is-whole, it means that the cluster is not healthy.
 	Wait
 	// Unknown means that coordsvc could not check a fact on which the verdict depends.
 	Unknown
-	// NotSafe means that something would fail.
+	// NotSafe means that stopping the nodes would break something.
 	NotSafe
 )
 
@@ -72,25 +74,25 @@ type Reason struct {
 	WaitingHelps bool
 
 	// isFault reports that the reason describes a real problem in Kafka, and not just a fact that coordsvc could not
-	// check. [Reason.complete] sets it for every verdict except Unknown, so only a rule with that verdict sets it itself.
+	// check. Only rules with the verdict Unknown need to set it, because [Reason.complete] sets it for all others.
 	isFault bool
-	// covers reports whether this reason's action already tells the operator what to do about a gap (a fact that coordsvc
-	// could not check). Such a gap need not be shown separately. covers may be nil.
+	// covers takes a gap (a fact that coordsvc could not check), and reports whether the field action already says what to
+	// do about it. If so, the gap need not be shown separately. covers may be nil.
 	covers func(inspect.Gap) bool
-	choice choice // the parts of Advice, if it offers a choice
+	choice choice // set if Advice offers a remedy, or flags that accept the risk
 
 	// outageFirst reports that Advice must begin with Stop.outage, the advice for bringing back failed nodes. The rule's
 	// own advice, if any, follows.
 	outageFirst bool
 	steps       []string // the rule's own advice, split into steps so that the report can drop duplicates
-	explained   []int32  // unchecked brokers for which the field effects already gives the cause
+	explained   []int32  // brokers that could not be checked, for a cause that the field effects already gives
 
 	// The remaining fields are used to build the [Summary]. cause is a short clause for the headline, and defaults to
 	// Message. effects are clauses that describe the harm, and default to Message too. action is the operator's next
 	// step, and defaults to Advice.
 	cause, action string
 	effects       []string
-	toStart       []int32 // the brokers that are down, if they are the cause
+	toStart       []int32 // the brokers that are down, if this reason blames them
 	suspects      []int32 // brokers that could not be checked, but look as if they have just failed
 }
 
@@ -114,7 +116,7 @@ func (r *Reason) complete(from rule, s *Stop) {
 	}
 }
 
-// A Report is the verdict on a stop or on the cluster's health, with its reasons and advice.
+// A Report is the result of ok-to-stop or is-whole: the verdict, with its reasons and advice.
 type Report struct {
 	*Stop
 
@@ -201,7 +203,7 @@ func (r *Report) decide() {
 	}
 
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
-	if r.WaitingHelps = lasting == nil; !r.WaitingHelps { // advice to wait would mislead
+	if r.WaitingHelps = lasting == nil; !r.WaitingHelps { // advise only on the problems that waiting won't fix
 		deciding = lasting
 	}
 
@@ -221,9 +223,9 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons that the report gives as its cause. It prefers real problems in Kafka to facts that could
-// not be checked, because they tell the operator more. So it returns the real problems with the worst verdict, or all
-// reasons if there is no real problem.
+// leading returns the reasons that the report's message gives as the cause of the verdict. If any reasons are real
+// problems in Kafka, it returns the worst of these, because they tell the operator the most. Otherwise every reason is a
+// fact that could not be checked, and it returns them all.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {
@@ -243,7 +245,8 @@ func join(reasons []Reason, separator string, textOf func(Reason) string) string
 	return strings.Join(texts, separator)
 }
 
-// separator returns the text that goes between the answer, such as "It is safe to stop broker 3", and its cause.
+// separator returns the text that links the two halves of the report's message: the answer, such as "It is safe to stop
+// broker 3", and the cause.
 func (r *Report) separator() string {
 	switch {
 	case r.Verdict == Unknown:

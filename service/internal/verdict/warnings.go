@@ -13,7 +13,7 @@ import (
 func (s *Stop) warnings(verdict Verdict) (list []string) {
 	active, known := s.facts.ActiveController()
 	needsRepair := slices.Contains(s.facts.Hosts.FailedDisks, active)
-	if known && s.stops(active) && !needsRepair && verdict == Safe { // with any other verdict, this would distract from the action
+	if known && s.stops(active) && !needsRepair && verdict == Safe { // otherwise the warning would distract from the advice
 		name := english.Nodes([]int32{active}, filter(s.Controllers, func(node int32) bool { return node == active }))
 		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that the controller fails over only once.")
 	}
@@ -52,9 +52,9 @@ func (s *Stop) withoutListener() partitions.Nodes {
 	return s.in(partitions.BrokerNotChecked).Without(s.facts.Brokers)
 }
 
-// assumedControllers warns if coordsvc treats a node from the caller's arguments as a controller only because the node is
-// an observer of the quorum. That may be wrong: a new broker is also an observer until it has registered, and Kafka's
-// responses don't tell the two apart.
+// assumedControllers warns about each node that the caller has named, and that coordsvc takes for a controller only
+// because it is an observer of the quorum. That guess may be wrong, because a new broker is also an observer until it has
+// registered. Kafka's responses look the same in both cases.
 func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	named := partitions.NodesOf(s.expected).Without(s.IgnoreBrokers)
 	if verdict == Safe { // only a Safe verdict depends on the stopping nodes being controllers
