@@ -12,8 +12,8 @@ type Evidence struct {
 	// Current are the nodes that keep up with the controller quorum's metadata log, and Behind are the nodes that don't.
 	// For a node in neither set, coordsvc doesn't know.
 	Current, Behind Nodes
-	// Voters are the voters of the controller quorum. While the quorum is down, they are the voters that coordsvc saw
-	// last, or nil.
+	// Voters are the voters of the controller quorum. While the quorum is down, this is the last list that coordsvc saw,
+	// or nil if it has seen none.
 	Voters Nodes
 	// Frozen reports that the controller quorum or ZooKeeper is down, so that no leader and no ISR can change.
 	Frozen bool

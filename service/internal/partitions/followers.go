@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// LostLeaders maps each running follower to the leaders that it has fallen behind. It helps to find the broker at fault:
-// if several followers lag behind the same leader and no other, that leader is the likely cause.
+// LostLeaders maps each running follower to the leaders of the partitions in which it is out of sync. That helps to find
+// the broker at fault: if several followers lag behind the same leader and no other, that leader is the likely cause.
 type LostLeaders map[int32]Nodes
 
 // Add records the running followers that have left the ISR of a partition. The argument adding lists the replicas that a
@@ -18,7 +18,7 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 		return
 	}
 
-	for _, node := range p.Replicas { // a verdict calls Add for every partition, so this loop builds no lists
+	for _, node := range p.Replicas { // avoid allocations here, because Add runs for every partition of the cluster
 		hasLeft := !slices.Contains(p.InSync, node) && !slices.Contains(adding, node)
 		if !hasLeft || l[node].Has(p.Leader) {
 			continue
@@ -30,8 +30,9 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	}
 }
 
-// Advice returns the advice to check a leader that several lagging brokers may be unable to reach, or "" if there is no
-// such leader. The text begins with a space, so that it can be appended to other advice.
+// Advice looks for a leader that several followers, including one in lagging, seem unable to reach. It returns the advice
+// to check their connection to that leader, or "" if there is no such leader. The text begins with a space, so that it can
+// be appended to other advice.
 func (l LostLeaders) Advice(lagging []int32) string {
 	all := NodesOf(slices.Collect(maps.Keys(l)))
 	for _, node := range lagging {

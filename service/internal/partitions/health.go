@@ -76,16 +76,16 @@ func (p *Partition) LacksLeader(e *Evidence) bool {
 	return leader.Fails() && leader.Remedy != TryLonger
 }
 
-// SilentFollowers returns the in-sync followers that don't respond to coordsvc, and are not known to keep up with the
-// controller quorum either.
+// SilentFollowers returns the in-sync followers that don't respond to coordsvc. It leaves out followers that are known to
+// keep up with the controller quorum, because those are alive.
 func (p *Partition) SilentFollowers(e *Evidence) Nodes {
 	return NodesOf(p.InSync).Where(func(node int32) bool {
 		return node != p.Leader && !slices.Contains(p.Offline, node) && e.Broker(node).Fails() && !e.Current.Has(node)
 	})
 }
 
-// Blocking returns the unresponsive in-sync followers that block commits, because a commit waits for every in-sync
-// replica. A follower from SilentFollowers counts only if it is known to lag behind the controller quorum, or if the
+// Blocking returns the in-sync followers that hold up commits, which wait for every in-sync replica. Not responding to
+// coordsvc (see SilentFollowers) is not proof enough. The follower must also lag behind the controller quorum, unless the
 // quorum or ZooKeeper is down.
 func (p *Partition) Blocking(e *Evidence) Nodes {
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })

@@ -12,7 +12,8 @@ import (
 // same to coordsvc, so a remedy must be harmless whichever of them has happened.
 type Remedy int
 
-// remedyTexts has the wording of these remedies, except for Start.
+// These are the remedies. For what each one tells the operator, see remedyTexts. Start has no entry there, because it only
+// says to start the broker.
 const (
 	// These remedies are for a broker in the state BrokerDown.
 	Start Remedy = iota + 1
@@ -58,7 +59,8 @@ var remedyTexts = []struct {
 
 // An Outage lists the nodes that need the operator's attention.
 type Outage struct {
-	// Down and Silent are the brokers in the states BrokerDown and BrokerSilent.
+	// Down are the brokers that are down (BrokerDown). Silent are those that Kafka lists, but that don't respond
+	// (BrokerSilent).
 	Down, Silent Nodes
 
 	cutOff      Nodes
@@ -67,7 +69,8 @@ type Outage struct {
 }
 
 // Outage returns the nodes that are failing. It leaves out the nodes in ignored, because the operator knows that they are
-// lost, and should not be told to start them. An ignored broker in the state BrokerSilent is still included.
+// lost, and should not be told to start them. However, it includes an ignored broker that Kafka still lists and that
+// doesn't respond (BrokerSilent).
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 	return Outage{
@@ -79,11 +82,11 @@ func (e *Evidence) Outage(ignored []int32) Outage {
 	}
 }
 
-// Advice returns the steps that end the outage, in the order in which to take them, or "" if nothing fails. The commands
-// share this text, so that their advice agrees.
+// Advice returns the steps that end the outage, in the order in which to take them. It returns "" if o.Down and o.Silent
+// are empty, and the controller quorum or ZooKeeper is up. All commands use this text, so that their advice agrees.
 //
-// The quorum or ZooKeeper comes first, because a broker can't start without it. A restart comes last, because the cluster
-// may be unable to spare another node.
+// Restoring the quorum or ZooKeeper comes first, because a broker can't start without it. Restarting an unresponsive
+// broker comes last, because the cluster may be unable to spare that broker while other nodes are down.
 func (o Outage) Advice() string {
 	switch {
 	case o.evidence.ZooKeeperDown:
@@ -104,11 +107,12 @@ func (o Outage) Advice() string {
 }
 
 // CoversAll reports whether the text from Advice also says what to do about controllers that are down, and about brokers
-// that are cut off from the controllers. Advice includes those steps only before it advises a restart.
+// that are cut off from the controllers. Advice includes those steps only if it may go on to advise restarting an
+// unresponsive broker, because they must be done first.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
-// adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. It begins with the controllers,
-// unless a failing broker is known to be a voter itself.
+// adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to
+// start the controllers. If a failing broker is known to be a voter itself, the first step is to bring back that broker.
 func (o Outage) adviceWithoutQuorum() string {
 	failing := NodesOf(o.Down, o.Silent)
 	voters := failing.Where(o.evidence.Voters.Has)
@@ -153,8 +157,8 @@ func sequence(first, link, second string) string {
 	return first + " " + link + " " + strings.ToLower(second[:1]) + second[1:]
 }
 
-// Stopped takes brokers that are down, and returns those that are not already starting. Advice to start or replace a
-// broker makes sense only for these.
+// Stopped returns the brokers in down, except for those whose process is running (see [Broker.IsStarting]). It would make
+// no sense to advise starting or replacing a broker that is already starting.
 func (e *Evidence) Stopped(down []int32) Nodes {
 	return NodesOf(down).Where(func(node int32) bool { return !e.Broker(node).IsStarting() })
 }
@@ -178,7 +182,7 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 }
 
 // HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. If such a broker is
-// missing from Metadata, the other brokers probably just haven't learned yet that it was unfenced.
+// missing from Metadata, it has probably just been unfenced, and the other brokers don't know that yet.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".

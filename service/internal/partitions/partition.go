@@ -12,7 +12,7 @@
 //   - A silent broker doesn't respond, although Kafka still lists it.
 //   - A failing broker is known to be down or silent.
 //   - A cluster is frozen while its controller quorum or ZooKeeper is down, because no leader or ISR can change then.
-//   - The quorum hears a broker as long as the broker keeps up with the quorum's metadata log.
+//   - "The quorum hears a broker" means that the broker keeps up with the controller quorum's metadata log.
 package partitions
 
 import (
@@ -43,7 +43,7 @@ type Partition struct {
 	release Release
 }
 
-// A Release describes the behavior of the cluster's Kafka version, as far as it affects how to interpret a partition.
+// A Release holds the differences between Kafka versions that matter for interpreting a partition.
 type Release struct {
 	// Metadata is the API version of the Metadata response.
 	Metadata kafkawire.Version
@@ -80,12 +80,13 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		p.Leader = kafkawire.NoNode
 	}
 	if r.Metadata < 5 {
-		// These versions do not list offline replicas, but a broker that is down is not in the list of brokers.
+		// Metadata before v5 doesn't list offline replicas, so treat a replica as offline if its broker isn't listed.
 		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
-		// This code means that the leader lacks our listener, but Kafka 2.0 to 2.6 also returns it for a dead leader.
-		// Those brokers use Metadata versions below 10, so there we trust the code only if an in-sync replica is online.
+		// This error code means that the leader lacks our listener, but Kafka 2.0 to 2.6 also returns it for a dead
+		// leader. Those brokers use Metadata versions below 10. For such versions, trust the code only if an in-sync
+		// replica is online.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
@@ -100,8 +101,9 @@ func (p *Partition) electable() []int32 {
 	return both(p.Replicas, p.InSync)
 }
 
-// OrderUnknown reports whether the next leader can only be guessed. Kafka 0.10 elects leaders in assignment order, but
-// its Metadata response loses that order (KAFKA-5329). The ISR keeps the order only until a replica falls behind.
+// OrderUnknown reports whether the next leader can only be guessed, which is the case with Kafka 0.10 (Metadata v1 and
+// v2). That version elects leaders in assignment order, but its Metadata response doesn't list the replicas in that order
+// (KAFKA-5329). The ISR's order is the best guess, but it changes once a replica has fallen behind.
 func (p *Partition) OrderUnknown() bool { return p.release.Metadata == 1 || p.release.Metadata == 2 }
 
 func nodes(brokers []kafkawire.MetadataBroker) []int32 {
@@ -120,8 +122,8 @@ const (
 	Stays Fate = iota + 1
 	// Moves means that another broker takes over and can commit.
 	Moves
-	// CommitsFail means that the partition keeps a leader, but too few replicas are in
-	// sync to store anything. The coordinator then returns errors for offset commits.
+	// CommitsFail means that the partition would have a leader, but too few in-sync replicas to accept writes. The
+	// coordinator then returns errors for offset commits.
 	CommitsFail
 	// NoCoordinator means that no broker can lead the partition, or that the next
 	// leader lacks the listener that coordsvc uses.
@@ -157,7 +159,7 @@ func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, 
 }
 
 // IfStoppedNow is like IfStopped, but is also correct while the controller quorum or ZooKeeper is down (see
-// [Evidence.Frozen]). No leader moves and no ISR shrinks then.
+// [Evidence.Frozen]). During such an outage, Kafka can't elect a new leader or shrink the ISR.
 func (p *Partition) IfStoppedNow(stopping []int32, minInSync int32, e *Evidence) (leader int32, fate Fate) {
 	switch {
 	case !e.Frozen:
@@ -185,8 +187,9 @@ func (p *Partition) Hosts(brokers []int32) bool { return len(both(p.Replicas, br
 func (p *Partition) Lagging() []int32 { return without(p.Replicas, p.InSync) }
 
 // ToStart returns the brokers to start so that a leaderless partition gets a leader again. Normally these are the in-sync
-// replicas that are offline. From Kafka 4.1 on, the ISR is empty after its last replica has stopped. ToStart then returns
-// all offline replicas, although some of them may lack records. If no replica is offline, it returns all replicas.
+// replicas that are offline. But some Kafka versions, such as 4.1 and later, empty the ISR when its last replica stops.
+// ToStart then returns all offline replicas, although some of them may lack records. If no replica is offline, it returns
+// all replicas.
 func (p *Partition) ToStart() []int32 {
 	if offline := both(p.InSync, p.Offline); len(offline) > 0 {
 		return offline

@@ -10,7 +10,7 @@ const (
 	diskPage    = repairs + "#if-the-disk-is-dead"
 	// ResizePage is the URL of the repair steps for an internal topic to which partitions were added.
 	ResizePage = repairs + "#partitions-were-added-to-an-internal-topic"
-	// OneReplicaAdvice points to the repair for a partition of an internal topic that has one replica.
+	// OneReplicaAdvice links to the instructions for adding replicas to an internal topic that has only one.
 	OneReplicaAdvice = "To add replicas, see " + repairs + "#add-replicas-to-an-internal-topic."
 )
 
@@ -24,8 +24,7 @@ func SeveralBrokers(running []int32, list []Partition) bool {
 	return several
 }
 
-// A Loss describes brokers that may be permanently lost, or whose data may be. It words the last-resort advice for that
-// case.
+// A Loss describes brokers or disks that may never come back. Its methods return the last-resort advice for that case.
 type Loss struct {
 	Brokers []int32
 	// OnlyDisks reports that the brokers are running, and that each has a failed log directory.

@@ -2,11 +2,11 @@ package partitions
 
 import "github.com/coordsvc/coordsvc/kafkawire"
 
-// This file has the messages about an internal topic whose partition count changed while the brokers were running.
-// Explanations and verdicts share them, so that both say the same.
+// This file has the messages about an internal topic whose partition count changed while the brokers were running. The
+// commands explain, ok-to-stop and is-whole share them, so that they all say the same.
 
-// RestartCost returns a clause that says what a broker restart would break, now that the partition count of the internal
-// topic for t has changed.
+// RestartCost returns a clause that says what a broker restart would break after partitions were added to an internal
+// topic. t is the type of the keys in that topic.
 func RestartCost(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
@@ -18,8 +18,8 @@ func RestartCost(t kafkawire.KeyType) string {
 	}
 }
 
-// ResizeAdvice returns the steps that lose as little state as possible after the partition count of an internal topic has
-// changed.
+// ResizeAdvice returns the steps to take after the partition count of an internal topic has changed. They are meant to
+// lose as few offsets or transactions as possible.
 func ResizeAdvice(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
