@@ -31,7 +31,7 @@ func missingProblem(d *inspect.Description) keyProblem {
 
 func leaderlessProblem(d *inspect.Description) keyProblem {
 	effect := "gets no records from"
-	if d.Type == "streams" { // it also writes to its repartition and changelog topics
+	if d.Type == "streams" { // a Streams application also writes to its repartition and changelog topics
 		effect = "can't use"
 	}
 
@@ -42,8 +42,8 @@ func leaderlessProblem(d *inspect.Description) keyProblem {
 	}
 }
 
-// unownedProblem describes partitions that are assigned to no member. Its text must allow for the group being healthy,
-// because partitions are also unassigned for a while during a cooperative rebalance.
+// unownedProblem describes partitions that are not assigned to any subscribed member. The text must not claim that the
+// group is broken, because partitions are also unassigned for a while during a normal cooperative rebalance.
 func unownedProblem(u inspect.Unowned) keyProblem {
 	const (
 		ownGroups = "give each service a group id of its own, because some assignors can't handle different subscriptions in one group."
@@ -85,8 +85,8 @@ func partitionsText(some inspect.SomePartitions) string {
 	return english.Count(some.Count, "partition") + " of " + topicsOf(some)
 }
 
-// topicsOf names the topics of some partitions. Topics that coordsvc's policy hides from the caller are counted, but not
-// named.
+// topicsOf returns words such as `topics "orders" and "refunds"` for the topics of the given partitions. Topics that
+// coordsvc's policy hides from the caller are counted, but not named.
 func topicsOf(some inspect.SomePartitions) string {
 	if some.Names == nil {
 		return english.Count(some.Topics, "topic")
