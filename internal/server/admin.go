@@ -24,7 +24,7 @@ import (
 //	/readyz  200 while the instance can answer calls, else 503. With ?cluster=NAME, only
 //	         that Kafka cluster counts. Without the parameter, one ready cluster is enough.
 //
-// more holds the optional pages, by path (see adminPages).
+// The parameter "more" holds additional pages, such as /metrics, by path (see adminPages).
 func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more map[string]http.HandlerFunc) http.Handler {
 	pages := map[string]http.HandlerFunc{
 		"/livez": func(w http.ResponseWriter, _ *http.Request) {
@@ -79,9 +79,9 @@ func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more 
 	})
 }
 
-// requestedCluster returns the cluster that the query of a probe names. It refuses a parameter whose name looks like a
-// misspelling of "cluster", because that probe would succeed without checking the intended cluster. It ignores other
-// parameters, such as Kubernetes' "verbose".
+// requestedCluster returns the cluster that a /readyz request names in ?cluster=NAME. It refuses a parameter that looks
+// like a misspelling of "cluster", because the probe could otherwise succeed without checking the intended cluster. It
+// ignores other parameters, such as Kubernetes' "verbose".
 func requestedCluster(ctx context.Context, query url.Values, clusters Clusters) (name string, given bool, err error) {
 	if clusters == nil {
 		return "", false, nil

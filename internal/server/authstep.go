@@ -22,8 +22,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// authenticate refuses callers without valid credentials, before their request has been read. Like the admin port, gRPC
-// health needs no credentials.
+// authenticate returns the interceptor that refuses callers without valid credentials, before their request is read. gRPC
+// health needs no credentials, just like the probes on the admin port.
 func authenticate(a *access) step {
 	check := func(ctx context.Context, method string) error {
 		if isHealthMethod(method) {
@@ -53,8 +53,8 @@ func authenticate(a *access) step {
 	}
 }
 
-// policy returns the step that refuses a request if the authorization policy doesn't allow it for this caller. It needs
-// the request's fields, so it runs after the admission step, which reads them.
+// policy returns the interceptor that refuses a request if the authorization policy doesn't allow it for this caller. It
+// needs the request's fields, so it runs after the admission interceptor, which reads them.
 func policy(a *access, clusters Clusters) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -85,7 +85,8 @@ func policy(a *access, clusters Clusters) step {
 	}
 }
 
-// clusterOf returns the name of the Kafka cluster that a request is for, or "" if the request has no cluster field.
+// clusterOf returns the name of the Kafka cluster that a request is for. It returns "" if the request has no cluster
+// field, or if the cluster has no name.
 func clusterOf(ctx context.Context, req any, clusters Clusters) (string, error) {
 	r, ok := req.(interface{ GetCluster() string })
 	if !ok || clusters == nil {
@@ -150,9 +151,9 @@ const maxDeniedKeys = 50
 // issuerRetry is how long a client should wait before it retries, if the OIDC issuer does not respond.
 const issuerRetry = time.Second
 
-// refusalStatus converts an *auth.RefusalError to a gRPC status. The status doesn't quote the denied keys, because fifty
-// long keys would not fit into a gRPC trailer. It names their fields instead, such as keys[3], which it gets by calling
-// field with the key's index.
+// refusalStatus converts an *auth.RefusalError to a gRPC status. The status identifies each denied key by its position in
+// the request, such as keys[3], because maxDeniedKeys long keys would not fit into a gRPC trailer. The function field
+// turns a key's index into that text.
 func refusalStatus(err error, field func(i int) string) error {
 	var refused *auth.RefusalError
 	if !errors.As(err, &refused) {

@@ -39,8 +39,8 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pageFactor is the multiplier for the size of a console request when it is counted against the memory limit and the
-// message size limit. Such a request costs more, because the HTML page contains several escaped copies of each key.
+// Each byte of a request for a console page counts pageFactor times against the memory limit and the message size limit. A
+// page costs more than an API call, because its HTML contains several escaped copies of each key.
 const pageFactor = 4
 
 // reservePage reserves the memory for one of the API calls that a console page makes.

@@ -10,8 +10,8 @@
 //
 //   - authenticate (authstep.go) checks the client certificate and the Authorization header, before the rest of the
 //     request is read.
-//   - admission (limits.go) takes a permit, and only then reads the request, through grpcRequest (receive.go) for gRPC,
-//     or restCall (restrequest.go) for REST.
+//   - admission (limits.go) counts the call as in flight, and only then reads the request, through grpcRequest
+//     (receive.go) for gRPC, or restCall (restrequest.go) for REST.
 //   - policy (authstep.go) checks whether the caller may make this request.
 //   - sharing (shares.go) keeps one cluster, or one kind of call, from using up the limits.
 //
@@ -24,7 +24,7 @@
 //   - A permit counts a call against the limit on calls in flight, and holds the call's reservation.
 //   - A reservation is the estimated memory of one call, which counts against the limit for all calls.
 //   - A share is the part of a limit that one cluster, or one kind of call, may use.
-//   - A slot counts one inspection, running or waiting, against a share of the calls in flight.
+//   - A slot is one place under a limit on the number of inspections. A waiting inspection holds slots too.
 //   - A turn is an inspection's permission to run, for which it may have to wait in a queue (turns.go).
 //
 // # Adding an RPC
@@ -45,7 +45,7 @@
 // fields of a request from the query or JSON body according to their types in the .proto. It can't read nested messages,
 // except Duration.
 //
-// If you add a field to the result of a lookup, also add it to internal/apicodec, which encodes long responses by hand.
+// If you add a field to the result of a lookup, also add it to internal/apicodec, which encodes those results by hand.
 //
 // To add an interceptor, insert it into the chain in New (server.go).
 package server

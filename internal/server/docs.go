@@ -27,8 +27,8 @@ var docsIndex []byte
 //go:embed docs/start.js
 var docsStart []byte
 
-// docsPolicy is the Content-Security-Policy that lets the page load only from this server. It allows inline styles,
-// because Swagger UI's script sets them.
+// docsPolicy is the Content-Security-Policy of /docs, which lets the browser load resources only from this server. It
+// allows inline styles, because Swagger UI's script sets them.
 const docsPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; " +
 	"img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
@@ -67,8 +67,8 @@ func page(contentType string, text []byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { writePage(w, contentType, text) }
 }
 
-// compressedPage serves a page that is stored as gzip. For clients that don't accept gzip, it unpacks the page once and
-// keeps the result, because unpacking a megabyte for each request would use memory that no limit covers.
+// compressedPage returns a handler for a page that is stored as gzip. For clients that don't accept gzip, the page is
+// unpacked once and then kept. Unpacking a megabyte for each request would use memory that no limit accounts for.
 func compressedPage(contentType string, compressed []byte) http.HandlerFunc {
 	unpacked := sync.OnceValue(func() []byte {
 		var text bytes.Buffer

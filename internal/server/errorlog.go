@@ -19,9 +19,9 @@ type httpErrors struct {
 	handshakes *handshakeLog
 }
 
-// Write logs a line from net/http. Failed TLS handshakes go to the handshakeLog, and other problems of a single client
-// are logged at debug level. A failure to accept connections is a warning, because file descriptors have probably run
-// out. That can't flood the log, because net/http pauses for up to a second between attempts.
+// Write logs a line from net/http. Failed TLS handshakes go to the handshakeLog, and other problems of a single client are
+// logged at debug level. A failure to accept connections is a warning, because file descriptors have probably run out.
+// These warnings can't flood the log, because net/http pauses for up to a second after each such failure.
 func (e httpErrors) Write(line []byte) (int, error) {
 	text := string(bytes.TrimSpace(line))
 	if failure, ok := strings.CutPrefix(text, "http: TLS handshake error from "); ok && e.handshakes != nil {

@@ -38,15 +38,15 @@ func refuse(code codes.Code, reason, format string, args ...any) error {
 	return newStatus(code, reason, fmt.Sprintf(format, args...)).Err()
 }
 
-// refuseField returns INVALID_ARGUMENT with a violation that names the field.
+// refuseField returns an INVALID_ARGUMENT error with a BadRequest detail that names the invalid field.
 func refuseField(reason, field, format string, args ...any) error {
 	message := fmt.Sprintf(format, args...)
 	return newStatus(codes.InvalidArgument, reason, message,
 		&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: field, Description: message}}}).Err()
 }
 
-// internalError returns an INTERNAL status that reveals only the request id, with which the cause can be found in the
-// log.
+// internalError returns an INTERNAL status that hides the cause from the caller. It contains only the request id, which an
+// operator can search for in the log.
 func internalError(requestID string) *status.Status {
 	return newStatus(codes.Internal, "INTERNAL", "internal error; search the coordsvc log for request id "+requestID,
 		&errdetails.RequestInfo{RequestId: requestID})
@@ -111,7 +111,7 @@ func codeName(c codes.Code) string {
 	return "CODE_" + strconv.FormatUint(uint64(c), 10)
 }
 
-// httpStatusOfReason lists the reasons whose HTTP status does not follow from the gRPC code.
+// httpStatusOfReason maps an ErrorInfo reason to its HTTP status, where the usual mapping from the gRPC code doesn't fit.
 var httpStatusOfReason = map[string]int{
 	"METHOD_NOT_ALLOWED":     http.StatusMethodNotAllowed,
 	"REQUEST_TOO_SLOW":       http.StatusRequestTimeout,

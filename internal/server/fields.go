@@ -30,8 +30,9 @@ func newRequestFields(request proto.Message, path map[string]string) *requestFie
 	return &requestFields{request: request, path: path, values: url.Values{}}
 }
 
-// find returns the field with this name, in either spelling: keyType or key_type. The argument where tells the error
-// message where the name appeared, such as "query parameter".
+// find returns the field with this name, in either spelling: keyType or key_type. A field that the URL's path has set
+// counts as unknown. The parameter "where" is for the error message, and says where the name appeared, such as "query
+// parameter".
 func (f *requestFields) find(where, name string) (protoreflect.FieldDescriptor, error) {
 	fields := f.request.ProtoReflect().Descriptor().Fields()
 	var names []string
@@ -54,8 +55,8 @@ func (f *requestFields) find(where, name string) (protoreflect.FieldDescriptor, 
 	return nil, refuseField("UNKNOWN_FIELD", clip(name), "unknown %s %q: %s", where, clip(name), hint)
 }
 
-// add records one value of field, in the text form that a query uses. Like coordsvc's settings, it accepts any
-// unambiguous spelling, such as 500ms for a duration and yes for a boolean.
+// add records one value of field, given as text as in a URL query. It accepts the same spellings as coordsvc's settings
+// do, such as 500ms for a duration and yes for a boolean.
 func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) error {
 	name := string(field.Name())
 	if !field.IsList() && f.values.Has(name) {
@@ -94,11 +95,12 @@ func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) er
 	return nil
 }
 
-// longestSeconds caps a duration in a request, because the gateway can't parse more than 292 years.
+// longestSeconds caps a duration that a request gives in seconds. It is about 32 years, so the result fits into a
+// time.Duration, which overflows at 292 years.
 const longestSeconds = 1_000_000_000
 
-// requireKey refuses a request for a single key if the parameter key is missing. The empty string is a legal key, so a
-// forgotten parameter must not be mistaken for it.
+// requireKey returns an error if the request type has a field named key, but neither the path nor the query sets it. The
+// empty string is a legal key, so a forgotten parameter would otherwise look up that key.
 func (f *requestFields) requireKey() error {
 	const name = "key"
 	_, inPath := f.path[name]
@@ -129,8 +131,8 @@ func (f *requestFields) fill() error {
 	return nil
 }
 
-// dropLeadingZeros rewrites each number without leading zeros, such as 02 as 2, so that the gateway accepts it. Scripts
-// send such numbers when they take a broker id from a host name.
+// dropLeadingZeros removes the leading zeros from each number, so that 02 becomes 2, because the gateway rejects them.
+// Scripts send such numbers when they take a broker id from a host name.
 func dropLeadingZeros(numbers []string) {
 	for i, text := range numbers {
 		if n, err := strconv.Atoi(text); err == nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// This file refuses a GET that has fields in its body which are not in its URL. Ansible and PowerShell send a GET by
-// default, even if they are given a body. If coordsvc ignored that body, it would answer a different question than the
-// caller asked, perhaps about another cluster.
+// This file refuses a GET whose body contains fields that its URL doesn't. Ansible and PowerShell send a GET by default,
+// even if they are given a body. If coordsvc ignored that body, it would answer a different question than the caller
+// asked, perhaps about another cluster.
 
 // emptyBodies are the bodies that clients send when they have no fields to send.
 var emptyBodies = []string{"", "null", "[]", `""`}
@@ -28,7 +28,7 @@ func (c *restCall) checkGETBody(l *limiter, memory *reservation) error {
 	}
 
 	body = bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\ufeff")))
-	const slack, growth = 1024, 8 // a longer body can't be a copy of the URL, and would take much memory to decode
+	const slack, growth = 1024, 8 // a body that only repeats the URL is short; decoding a long one would take much memory
 	isShort := len(body) <= slack+growth*len(c.r.RequestURI)
 	if isShort && (slices.Contains(emptyBodies, string(body)) || c.repeatsURL(body)) {
 		return nil
@@ -74,8 +74,8 @@ func valueOrDefault(m protoreflect.Message, field protoreflect.FieldDescriptor) 
 	return m.Get(field)
 }
 
-// readLooseJSON reads a JSON object into fields, and converts each value to text as if it came from a query. So it is
-// more lenient than readJSON: for a list of numbers, it accepts 2 and "2" as well as [2].
+// readLooseJSON reads a JSON object into fields, and converts each value to text as if it came from a URL query. That
+// makes it more lenient than readJSON. For example, if a field is a list of numbers, it accepts 2 and "2" as well as [2].
 func readLooseJSON(text string, fields *requestFields) error {
 	var object map[string]any
 	if err := json.Unmarshal([]byte(text), &object); err != nil {

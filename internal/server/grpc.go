@@ -42,7 +42,7 @@ func newHealth() *health.Server {
 	return h
 }
 
-// readinessInterval is how long gRPC health may lag behind /readyz.
+// readinessInterval is how often gRPC health polls for readiness, so it may lag this far behind /readyz.
 const readinessInterval = 100 * time.Millisecond
 
 // followReadiness polls ready and keeps the status of gRPC health in line with it, until ctx is done.

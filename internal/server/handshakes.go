@@ -24,7 +24,8 @@ type handshakeLog struct {
 
 const handshakeLogPause = time.Minute
 
-// handshakeCauses explains the errors of crypto/tls. It matches their text, because most of them have no error type.
+// handshakeCauses maps the errors of crypto/tls to explanations for the operator. An error is recognized by a part of its
+// message, because most of these errors have no type of their own.
 var handshakeCauses = []struct{ text, cause string }{
 	{"client didn't provide a certificate", "the client sent no certificate; it has none, or none from a CA in tls.client-ca-file"},
 	{"signed by unknown authority", "the client's certificate is not from a CA in tls.client-ca-file, or the client does not send the intermediate CA certificates"},
@@ -34,8 +35,8 @@ var handshakeCauses = []struct{ text, cause string }{
 	{"remote error: tls: expired certificate", "the client says that the certificate in tls.cert-file has expired"},
 	{"remote error: tls: bad certificate", "the client refused the certificate in tls.cert-file; it needs a CA that the client trusts, and the host name as SAN"},
 	{"remote error: tls: unknown certificate", "the client refused the certificate in tls.cert-file; it needs a CA that the client trusts, and the host name as SAN"},
-	// When an OpenSSL client rejects our certificate in TLS 1.3, crypto/tls can't decrypt its alert, and reports this
-	// error.
+	// When an OpenSSL client rejects our certificate in TLS 1.3, crypto/tls can't decrypt the client's alert, and reports
+	// "bad record MAC" instead.
 	{"local error: tls: bad record MAC", "the client probably refused the certificate in tls.cert-file; it needs a CA that the client trusts, and the host name as SAN"},
 	{"no cipher suite supported by both", "the client supports no cipher that coordsvc accepts"},
 	{"client offered only unsupported versions", "the client supports only TLS versions older than 1.2"},

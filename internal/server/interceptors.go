@@ -28,7 +28,7 @@ type callRecord struct {
 	caller    *auth.Caller  // nil before the authenticate step, and for methods that need no authentication
 	unread    unreadRequest // the rest of the request, which the admission step reads
 	waits     *waits.Record // what the call has waited for; nil unless it is a list, check or explanation
-	permit    *permit       // nil before the admission step, and for gRPC health
+	permit    *permit       // nil before the admission step, and for gRPC health and reflection
 }
 
 type callRecordKey struct{}
@@ -60,7 +60,8 @@ func callerOf(ctx context.Context) string {
 	return ""
 }
 
-// recovery turns a panic into INTERNAL with the request id, and logs the stack.
+// recovery returns the interceptor that logs a panic with its stack, and turns it into an INTERNAL error that contains the
+// request id.
 func recovery(logger *slog.Logger) step {
 	recovered := func(ctx context.Context, method string, err *error) {
 		if p := recover(); p != nil {
@@ -94,7 +95,7 @@ func (s streamWithContext) Context() context.Context { return s.ctx }
 // and in HTTP headers.
 const requestIDHeader = "x-request-id"
 
-// requestID returns the step that takes the caller's request id, or creates one, and sends it back in the response.
+// requestID returns the interceptor that takes the caller's request id, or creates one, and sends it back in the response.
 //
 // A gRPC response always has the id in its trailers, but has it in the headers only if the call succeeds. That is because
 // gRPC clients retry a failed call only if the response consists of nothing but trailers (gRFC A6).
@@ -159,8 +160,8 @@ func requestIDFrom(offered string) string {
 	return offered
 }
 
-// logging writes one line per call. Keys often contain customer names, so they are logged only at debug level. The same
-// goes for error messages, which may quote keys.
+// logging returns the interceptor that logs each call. Keys often contain customer names, so they are logged only at debug
+// level. The same goes for error messages, which may quote keys.
 func logging(logger *slog.Logger) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
@@ -221,7 +222,7 @@ func logCall(ctx context.Context, logger *slog.Logger, method string, req, resp 
 		}
 	}
 
-	// Call the handler directly, because LogAttrs would look up the source line for every call.
+	// Call the slog handler directly, because logger.LogAttrs would spend time on finding the caller's source line.
 	line := slog.NewRecord(time.Now(), level, "call", 0)
 	line.AddAttrs(attrs...)
 	_ = logger.Handler().Handle(ctx, line)
@@ -272,9 +273,9 @@ func keyTypeName(t coordsvcv1.KeyType) string {
 	return t.String()
 }
 
-// statuses turns every error into a gRPC status that has an ErrorInfo and is short enough for gRPC trailers. An error
-// that is neither a status nor a context's error is coordsvc's fault, so it is logged, and the caller gets INTERNAL with
-// the request id.
+// statuses returns the interceptor that turns every error into a gRPC status that has an ErrorInfo and fits into gRPC
+// trailers. An error that is neither a status nor a context error is coordsvc's fault. Such an error is logged, and the
+// caller gets INTERNAL with the request id.
 func statuses(logger *slog.Logger) step {
 	finish := func(ctx context.Context, method string, err error, setTrailer func(metadata.MD)) error {
 		if err == nil {
@@ -306,8 +307,8 @@ func statuses(logger *slog.Logger) step {
 	}
 }
 
-// deadline limits the caller's deadline to maxTimeout from now. It leaves a call without a deadline alone, because the
-// service applies its default timeout to that call.
+// deadline returns the interceptor that shortens a call's deadline to at most maxTimeout from now. A call without a
+// deadline is left unchanged, because the service gives it the default timeout.
 func deadline(maxTimeout time.Duration) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -321,8 +322,8 @@ func deadline(maxTimeout time.Duration) step {
 	}
 }
 
-// endOnDrain ends streams when the server stops. Otherwise a client that watches health
-// would delay the stop until DrainTimeout.
+// endOnDrain returns the interceptor that ends all streams when the server shuts down. Otherwise a client with an open
+// health Watch stream would delay the shutdown until DrainTimeout.
 func endOnDrain(draining context.Context) step {
 	return step{
 		streamStep: func(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
@@ -337,8 +338,8 @@ func endOnDrain(draining context.Context) step {
 // endingStream is a server stream whose RecvMsg stops waiting for the client's next message when the context ends.
 type endingStream struct{ streamWithContext }
 
-// RecvMsg returns early if the context ends. Its goroutine then stays blocked, but only until the handler returns,
-// because that closes the stream.
+// RecvMsg waits for the client's next message, or fails when the context ends. In that case, the goroutine that it has
+// started stays blocked in the underlying RecvMsg. That is no leak, because the stream is closed when the handler returns.
 func (s endingStream) RecvMsg(m any) error {
 	received := make(chan error, 1)
 	go func() { received <- s.ServerStream.RecvMsg(m) }()

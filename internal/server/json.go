@@ -20,8 +20,8 @@ func marshalLine(m proto.Message) ([]byte, error) {
 	return append(line, '\n'), nil
 }
 
-// responseJSON makes the gateway write responses with apicodec.MarshalJSON. The gateway uses the embedded marshaler to
-// read request bodies, but those are always empty, because hideQueryAndBody has removed them.
+// responseJSON makes the gateway write responses with apicodec.MarshalJSON. The embedded JSONPb only supplies the other
+// methods that the gateway requires. It never decodes any data, because hideQueryAndBody removes request bodies.
 type responseJSON struct{ runtime.JSONPb }
 
 func (*responseJSON) ContentType(any) string { return jsonContentType }

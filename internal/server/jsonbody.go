@@ -31,7 +31,7 @@ type jsonBody struct {
 	limits  *limiter
 }
 
-// readJSON reads text into fields.
+// readJSON parses text, which must be exactly one JSON object, and adds its values to fields.
 func readJSON(text []byte, fields *requestFields, limits *limiter) error {
 	text = bytes.TrimPrefix(text, []byte("\ufeff")) // a byte order mark
 	b := &jsonBody{text: text, decoder: json.NewDecoder(bytes.NewReader(text)), fields: fields, limits: limits}
@@ -158,7 +158,7 @@ func (b *jsonBody) value(field protoreflect.FieldDescriptor, inList bool) error 
 	return b.invalidValue(field, at, name+" must be "+describeValue(field))
 }
 
-// position returns where the next token begins.
+// position returns the offset in b.text at which the next JSON token begins.
 func (b *jsonBody) position() int64 {
 	at := b.decoder.InputOffset()
 	return at + int64(len(b.text[at:])-len(bytes.TrimLeft(b.text[at:], " \t\r\n,:")))

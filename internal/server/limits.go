@@ -59,7 +59,8 @@ const (
 	readBodyTimeout   = 20 * time.Second
 	busyBodyTimeout   = 2 * time.Second
 
-	// writeSlack is the time allowed for writing the largest response after a call has finished.
+	// writeSlack is the extra time that an HTTP request gets for writing its response. It must be enough for the largest
+	// one.
 	writeSlack = 20 * time.Second
 
 	adminIdleTimeout = 2 * time.Minute
@@ -68,13 +69,12 @@ const (
 	// pings more often (too_many_pings). With grpc-go's default of five minutes, that would happen to ordinary clients.
 	minKeepaliveInterval = 10 * time.Second
 
-	// We ping a gRPC client that was silent for pingAfter, and close the connection if it does
-	// not respond within pingTimeout. grpc-go also closes it if the client reads nothing for pingTimeout.
+	// The server pings a gRPC client that has been silent for pingAfter, and closes the connection if no response comes
+	// within pingTimeout. grpc-go also closes the connection if the client reads nothing for pingTimeout.
 	pingAfter   = time.Minute
 	pingTimeout = 20 * time.Second
 
-	// ageGraceSlack is how much longer than MaxTimeout the calls on a gRPC connection get to finish, once that
-	// connection has reached its maximum age.
+	// When a gRPC connection reaches its maximum age, its calls get MaxTimeout plus ageGraceSlack to finish.
 	ageGraceSlack = 5 * time.Second
 )
 
@@ -112,7 +112,7 @@ type limiter struct {
 	inFlight        *inFlight
 	memory          *memory
 	streams         *openStreams
-	health          *limiter // limits the unauthenticated health checks; nil in that limiter itself
+	health          *limiter // a separate limiter for gRPC health checks; its own health field is nil
 	onLimit         func(setting string)
 	maxMessageBytes int
 	maxKeys         int
@@ -136,13 +136,13 @@ func newLimiter(cfg Config) *limiter {
 	return l
 }
 
-// A permit counts one call as in flight, and holds its memory. It must be released when the call no longer needs the
-// memory.
+// A permit is what an admitted call holds: one place under the limit on calls in flight, and the memory reserved for the
+// call. It must be released when the call no longer needs that memory.
 type permit struct {
 	limits *limiter
 	memory reservation
-	// leaveShare releases what the call has taken from the limits per cluster and per kind of call (shares.go). It is nil
-	// if the call has taken nothing from them.
+	// leaveShare gives back what the call has taken from the separate limits for its cluster and its kind of call
+	// (shares.go). It is nil if the call has taken nothing from those limits.
 	leaveShare func()
 }
 
@@ -168,13 +168,13 @@ func (p *permit) endShare() {
 
 // unreadRequest is a request of which only the headers have been read.
 type unreadRequest interface {
-	// read reads and decodes the rest of the request. It reserves the memory that it needs first.
+	// read reads and decodes the rest of the request. It reserves the necessary memory before it reads.
 	read(ctx context.Context, l *limiter, memory *reservation) error
 }
 
-// admission returns the step that enforces the limit on calls in flight. It takes a permit for the call, and only then
-// reads the request, so that a refused call costs no more than its headers. Health checks and streams need no permit, and
-// are limited per connection instead.
+// admission returns the interceptor that enforces the limit on calls in flight. It first takes a permit, which counts the
+// call against that limit, and only then reads the request. So a refused call costs no more than its headers. Health
+// checks and streams need no permit, and are limited per connection instead.
 func admission(l *limiter) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -222,8 +222,8 @@ func admission(l *limiter) step {
 	}
 }
 
-// readCheck reads the request of a gRPC health check. Health checks need no credentials, so it limits how many are being
-// read on one connection.
+// readCheck reads the request of a gRPC health check. Anybody can send health checks without credentials, so readCheck
+// limits how many of them one connection may be sending at the same time.
 func (l *limiter) readCheck(ctx context.Context) error {
 	leave, err := l.streams.enter(ctx)
 	if err != nil {
@@ -262,7 +262,8 @@ func (l *limiter) tooLarge(size int64) error {
 		"the request%s exceeds the limit of %d bytes (setting %s); send fewer keys per call", given, l.maxMessageBytes, LimitMessageBytes))
 }
 
-// bodyTimeout returns how long a request may take to arrive.
+// bodyTimeout returns how long a client may take to send a request's body or gRPC message. The time is shorter while more
+// than half of the allowed calls are in flight, so that slow senders make room for others.
 func (l *limiter) bodyTimeout() time.Duration {
 	if 2*l.inFlight.count() > l.inFlight.max {
 		return min(busyBodyTimeout, l.maxBodyTimeout)
@@ -282,8 +283,8 @@ func (l *limiter) reserveKeys(n int, memory *reservation) error {
 	return memory.take(memoryPerKey * int64(n))
 }
 
-// tooManyKeys returns the error for a call with more than maxKeys keys. The service checks the same limit, and returns
-// the same error. The argument given is the number of keys as text, such as "more than 10000".
+// tooManyKeys returns the error for a call with more than maxKeys keys. The service checks the same limit, and returns the
+// same error. The parameter "given" is the number of keys as text, such as "12000" or "more than 10000".
 func (l *limiter) tooManyKeys(given string) error {
 	description := fmt.Sprintf("%s keys exceed the limit of %d per call (%s); split the call", given, l.maxKeys, LimitKeys)
 	return limitError(codes.InvalidArgument, "INVALID_ARGUMENT", LimitKeys, int64(l.maxKeys), "keys: "+description,
@@ -298,7 +299,8 @@ func overloaded(cause, setting string, limit int64, message string) error {
 	return detailedError(codes.ResourceExhausted, message, info, &errdetails.RetryInfo{RetryDelay: durationpb.New(time.Second)})
 }
 
-// limitError returns the error for a request that exceeds a limit on its own, so that a retry cannot help.
+// limitError returns the error for a request that is too big for a limit even on an idle server. Unlike OVERLOADED, the
+// error is marked as not retriable.
 func limitError(code codes.Code, reason, setting string, limit int64, message string, details ...protoadapt.MessageV1) error {
 	return detailedError(code, message, append([]protoadapt.MessageV1{limitInfo(reason, false, setting, limit)}, details...)...)
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// checkList refuses a repeated field with too many entries. The service has the same limits, but the
-// server checks them before it decodes the entries.
+// checkList refuses a repeated field with too many entries. The service checks the same limits later, but checking here
+// avoids decoding all the entries first.
 func checkList(field protoreflect.FieldDescriptor, entries int) error {
 	name := string(field.Name())
 	if limit, fixed := service.MaxEntries(name); fixed && entries > limit {
@@ -17,7 +17,7 @@ func checkList(field protoreflect.FieldDescriptor, entries int) error {
 	return nil
 }
 
-// checkEncodedLists calls checkList for the fields of an encoded message.
+// checkEncodedLists refuses a protobuf message in which a repeated field has too many entries, without decoding it.
 func checkEncodedLists(message []byte, of protoreflect.MessageDescriptor) error {
 	fields := of.Fields()
 	for i := range fields.Len() {

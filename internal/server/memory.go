@@ -19,10 +19,10 @@ const (
 	memoryPerKey  = 512
 )
 
-// These constants estimate the additional memory, in bytes, of an inspection, which is a call that lists, checks or
-// explains something. For each key to explain, it holds the explanation and its JSON. The explanation quotes the key, so
-// each byte of the key counts several times. For each key in a page of ListKeys, it holds a row and its JSON.
-// TestCostOfListsAndExplanations checks the estimate.
+// These constants estimate the additional memory, in bytes, of an inspection: a list, a check such as OkToStop, or a
+// lookup with explanations. An explained key needs memory for its explanation and that explanation's JSON. The explanation
+// quotes the key, so each byte of the key counts several times. A key in a page of ListKeys needs memory for its row and
+// that row's JSON. TestCostOfListsAndExplanations checks the estimate.
 const (
 	memoryPerInspection    = 2 << 20
 	memoryPerExplainedKey  = 2560
@@ -31,7 +31,7 @@ const (
 	memoryPerPage          = 1 << 20 // for the names in a page of ListKeys; replaces memoryPerInspection
 )
 
-// memoryOf estimates the memory that a list, check or explanation needs while it runs, not counting the request itself.
+// memoryOf estimates how many bytes an inspection needs while it runs, in addition to the memory for its request.
 func memoryOf(req any) int64 {
 	if list, ok := req.(*coordsvcv1.ListKeysRequest); ok {
 		return memoryPerPage + memoryPerListedKey*int64(service.PageSize(list))
@@ -44,8 +44,8 @@ func memoryOf(req any) int64 {
 	return need
 }
 
-// smallCall is the memory, in bytes, up to which a call counts as small. A quarter of the memory is reserved for small
-// calls, so that a few huge calls can't block callers with a single key.
+// smallCall is the most memory, in bytes, that a call may need and still count as small. Only small calls may use the last
+// quarter of the memory limit, so that a few huge calls can't block lookups of a single key.
 const smallCall = 256 << 10
 
 // defaultMemory limits the memory of all calls if the process has no memory limit. It is enough for more than a hundred
@@ -61,9 +61,10 @@ func (c Config) Memory() int64 {
 	return chooseMemory(debug.SetMemoryLimit(-1), c.largestCall())
 }
 
-// chooseMemory returns the memory limit for all calls together. That is half of processLimit, or defaultMemory if the
-// process has no limit, but at least enough for the largest call. The other half is for Kafka's responses
-// (service.LimitResponses). The garbage collector needs no extra room, because the estimates for calls include garbage.
+// chooseMemory returns the memory limit for all calls together. It takes half of processLimit, and leaves the other half
+// for Kafka's responses (service.LimitResponses). If the process has no limit, it takes defaultMemory. Either way, the
+// result is at least enough for the largest call. The garbage collector needs no extra room, because the estimates for
+// calls include garbage.
 func chooseMemory(processLimit, largestCall int64) int64 {
 	if processLimit == math.MaxInt64 {
 		return max(defaultMemory, minMemory(largestCall))
@@ -71,8 +72,8 @@ func chooseMemory(processLimit, largestCall int64) int64 {
 	return max(processLimit/2, minMemory(largestCall))
 }
 
-// minMemory returns the lowest memory limit that admits the largest call, given that a large call may use only three
-// quarters of the limit.
+// minMemory returns the lowest memory limit under which a call of largestCall bytes can run. It adds a third, because a
+// large call may use only three quarters of the limit (see smallCall).
 func minMemory(largestCall int64) int64 { return largestCall + largestCall/3 + 1 }
 
 // largestCall estimates the memory of the largest allowed call, which has MaxMessageBytes bytes and MaxKeys keys.
@@ -83,8 +84,8 @@ func (c Config) largestCall() int64 {
 // memory tracks and limits the total memory of all gRPC and REST calls, in bytes.
 type memory struct{ quota }
 
-// limitFor returns how much memory all calls together may use if a call of the given size, in bytes, is to be admitted.
-// For a call larger than smallCall, that is only three quarters of the limit.
+// limitFor returns the limit on total memory that applies to a call of the given size, in bytes. A small call may fill the
+// memory completely. A call larger than smallCall is refused if it would fill the memory beyond three quarters.
 func (m *memory) limitFor(call int64) int64 {
 	if call > smallCall {
 		return m.max - m.max/4
@@ -92,7 +93,7 @@ func (m *memory) limitFor(call int64) int64 {
 	return m.max
 }
 
-// reservation is the part of the memory that one call holds. It must be released.
+// A reservation is the number of bytes that one call has taken from the memory limit for all calls. It must be released.
 type reservation struct {
 	of       *memory
 	taken    int64
@@ -108,8 +109,8 @@ func (r *reservation) take(n int64) error {
 	return nil
 }
 
-// full returns the OVERLOADED error for a memory limit. The argument what is the start of the message, and says which
-// memory is used up.
+// full returns the OVERLOADED error for a call that doesn't fit into the memory limit, or into a part of that limit. The
+// error message starts with the argument what, which says which memory is used up.
 func (r *reservation) full(cause, what string) error {
 	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
 		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", what, r.of.max, LimitMemory, r.orFewerKeys()))

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-// metrics counts every call, even if a later step refuses it. It counts a stream when the stream ends, and doesn't
-// record its duration.
+// metrics returns the interceptor that counts every call, even if a later interceptor refuses it. A stream is counted when
+// it ends, and its duration is not recorded.
 func metrics(m *telemetry.Metrics) step {
 	var s step
 	if m == nil {
@@ -41,7 +41,7 @@ func metrics(m *telemetry.Metrics) step {
 	return s
 }
 
-// tracing makes a span for every call of the API, but not for health checks.
+// tracing returns the interceptor that starts a span for each call of the API. Health checks get no span.
 func tracing(t *telemetry.Tracing) step {
 	var s step
 	if t == nil {

@@ -29,10 +29,10 @@ import (
 // whole message before authentication, and its error for a message that is too large has no details
 // (docs/adr/0006-reading-grpc-requests.md).
 
-// messageStream lists the methods of grpc-go's transport stream that we need. grpc-go does not document them, so
-// TestReceive fails if a new version lacks any of them.
+// messageStream lists the methods of grpc-go's transport stream that we need. grpc-go does not document them, so a new
+// version may drop them. TestReceive would then fail.
 type messageStream interface {
-	// ReadMessageHeader fills header with the next bytes. It returns io.EOF at the end of the stream.
+	// ReadMessageHeader reads the next len(header) bytes into header. It returns io.EOF at the end of the stream.
 	ReadMessageHeader(header []byte) error
 	// Read returns the next n bytes.
 	Read(n int) (mem.BufferSlice, error)
@@ -45,7 +45,7 @@ type messageStream interface {
 // grpcRequest implements unreadRequest for gRPC.
 type grpcRequest struct {
 	message any
-	decode  func(message any) error // grpc-go's own way to read the message; used if the stream is no messageStream
+	decode  func(message any) error // grpc-go's own reader; used if the stream doesn't implement messageStream
 	warn    func()                  // logs a warning when read falls back to decode
 }
 
@@ -64,9 +64,9 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 	return err
 }
 
-// readAfterAuth returns a copy of service whose handlers don't read the request before they run the interceptors. The
-// admission interceptor reads it later, after authentication. Otherwise unauthenticated clients could make us decode
-// millions of empty keys, each of which takes 2 bytes in the message but 16 in memory.
+// readAfterAuth returns a copy of service whose handlers run the interceptors without first reading the request. The
+// admission interceptor reads the request later, after authentication. Otherwise unauthenticated clients could make us
+// decode millions of empty keys, each of which takes 2 bytes in the message but 16 in memory.
 func readAfterAuth(service *grpc.ServiceDesc, logger *slog.Logger) *grpc.ServiceDesc {
 	warn := sync.OnceFunc(func() {
 		logger.Warn("this version of grpc-go does not let coordsvc read requests itself; requests over the limit are refused",
@@ -165,8 +165,9 @@ func (l *limiter) decompress(name string, data mem.BufferSlice, memory *reservat
 
 var keysField = (*coordsvcv1.FindCoordinatorsRequest)(nil).ProtoReflect().Descriptor().Fields().ByName("keys").Number()
 
-// unmarshal decodes a request, but first counts its keys and checks them against the limits, because an empty key takes
-// only 2 bytes in the message but 16 in memory.
+// unmarshal decodes a request. It first counts the keys in the encoded message, and checks their number against the
+// limits. Limiting the message size is not enough, because an empty key takes only 2 bytes in the message but 16 in
+// memory.
 func (l *limiter) unmarshal(data mem.BufferSlice, into proto.Message, memory *reservation) error {
 	whole := data.MaterializeToBuffer(&apicodec.Buffers)
 	defer whole.Free()

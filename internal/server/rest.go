@@ -115,8 +115,8 @@ func (h *restHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.route(&responseWriter{w, h.logger, call.requestID}, r)
 }
 
-// route handles the requests that the gateway can't, such as OPTIONS and console pages, and passes all others to the
-// gateway.
+// route passes a request to grpc-gateway, unless it is one that the gateway can't handle, such as OPTIONS or a console
+// page. route answers those itself.
 func (h *restHandler) route(w http.ResponseWriter, r *http.Request) {
 	ctx := r.Context()
 	if isGRPC(restCallOf(ctx).r) {
@@ -161,8 +161,8 @@ func (h *restHandler) route(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// isGRPC reports whether a gRPC client sent r. Without TLS, the handler never sees that client's request. It sees only
-// the HTTP/2 connection preface, which net/http parses as a request with the method PRI.
+// isGRPC reports whether a gRPC client sent r. With TLS, the Content-Type shows that. Without TLS, this port doesn't speak
+// HTTP/2, and net/http parses the client's HTTP/2 connection preface as a request with the method PRI.
 func isGRPC(r *http.Request) bool {
 	return r.Method == "PRI" || strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc")
 }
@@ -232,8 +232,8 @@ func (h *restHandler) hideQueryAndBody(next runtime.HandlerFunc) runtime.Handler
 type routeProbeKey struct{}
 
 // allowedMethods returns the HTTP methods that a path supports, or nil if there is no such path. The gateway can't list
-// them, so allowedMethods sends it a probe request with each method. hideQueryAndBody stops a probe before it reaches
-// the service.
+// its routes, so allowedMethods sends it a dummy GET and a dummy POST. If one matches a route, hideQueryAndBody records
+// that, and doesn't call the service.
 func (h *restHandler) allowedMethods(u *url.URL) []string {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodPost} {
@@ -303,8 +303,8 @@ func requestIDMetadata(ctx context.Context, _ *http.Request) metadata.MD {
 	return metadata.Pairs(requestIDHeader, restCallOf(ctx).requestID)
 }
 
-// outgoingHeader returns the HTTP header for a key of the response metadata. It skips the request id, which ServeHTTP
-// has already set.
+// outgoingHeader maps a key of the gRPC response metadata to the name of an HTTP header. It skips the request id, which
+// ServeHTTP has already set.
 func outgoingHeader(name string) (string, bool) {
 	if name == requestIDHeader {
 		return "", false
@@ -372,11 +372,13 @@ func (h *restHandler) writeError(ctx context.Context, _ *runtime.ServeMux, _ run
 	h.discardBody(call)
 }
 
-// netHTTPDiscardBytes is how much of an unread body net/http reads and discards before it responds.
+// netHTTPDiscardBytes is the most that net/http reads and discards of a body that the handler has left unread. If the body
+// is longer, net/http closes the connection.
 const netHTTPDiscardBytes = 256 << 10
 
-// hasLongBody reports whether the client may be sending a body that is too long for net/http to discard on its own. This
-// concerns only HTTP/1, because HTTP/2 can end such a request without closing the connection.
+// hasLongBody reports whether the client may be sending a body that is longer than net/http would discard by itself. It is
+// false for HTTP/2, which can end such a request without closing the connection. It is also false if the request has an
+// Expect header, because that client waits for permission before it sends the body.
 func hasLongBody(r *http.Request) bool {
 	waits := r.Header.Get("Expect") != ""
 	return r.ProtoMajor < 2 && !waits && (r.ContentLength < 0 || r.ContentLength > netHTTPDiscardBytes)
@@ -385,8 +387,8 @@ func hasLongBody(r *http.Request) bool {
 // discardTimeout is how long a client may continue to send a body after our response.
 const discardTimeout = time.Second
 
-// discardBody reads the rest of a refused body. If we closed the connection while the
-// client still sends, its kernel would drop our response.
+// discardBody reads and discards the rest of a refused request's body, up to a limit on time and size. If we closed the
+// connection while the client is still sending, the client's kernel would drop our response.
 func (h *restHandler) discardBody(call *restCall) {
 	connection := http.NewResponseController(call.w)
 	_ = connection.Flush()
@@ -394,8 +396,8 @@ func (h *restHandler) discardBody(call *restCall) {
 	_, _ = io.CopyN(io.Discard, call.r.Body, 2*h.maxBody)
 }
 
-// recoverPanic turns a panic in this handler or in the gateway into an INTERNAL error. Panics in the service are handled
-// by the recovery step.
+// recoverPanic turns a panic in restHandler or in the gateway into an INTERNAL error. Panics in the service are handled by
+// the recovery interceptor.
 func (h *restHandler) recoverPanic(w http.ResponseWriter, call *restCall) {
 	p := recover()
 	if p == nil {

@@ -32,7 +32,7 @@ type restCall struct {
 	record        *callRecord // the record of the latest API call; nil until the interceptors run
 	unreadable    bool        // the query or the body was refused
 	bodyRead      bool        // the body has been read to its end
-	permit        *permit     // nil if the call was not admitted
+	permit        *permit     // nil before the call is admitted, and after releasePermitEarly
 }
 
 type restCallKey struct{}
@@ -43,9 +43,9 @@ func restCallOf(ctx context.Context) *restCall {
 	return c
 }
 
-// admit returns the permit of this HTTP request, and takes one if it has none yet. A console page makes several API
-// calls, which all use this one permit. ServeHTTP releases the permit only after writing the response, because the
-// response still occupies memory until then.
+// admit counts this HTTP request against the limit on calls in flight, and returns its permit. A console page makes
+// several API calls, which all get the same permit. ServeHTTP releases the permit only after writing the response, because
+// the response still occupies memory until then.
 func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	if c.permit == nil {
 		c.permit, err = l.admit()
@@ -53,9 +53,9 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	return c.permit, err
 }
 
-// releasePermitEarly releases the permit of a call that a limit has refused, without waiting until the call is logged and
-// its response is written. Otherwise clients that keep repeating a refused call would hold permits that other calls need.
-// It does nothing for a console page, whose later API calls use the same permit.
+// releasePermitEarly stops counting a refused call as in flight, and frees its memory. Normally that happens only after
+// the call is logged and its response is written. But clients that keep repeating a refused call would then crowd out
+// other calls. It does nothing for a console page, whose later API calls need the same permit.
 func (c *restCall) releasePermitEarly() {
 	if !c.isConsolePage {
 		c.permit.release()
@@ -63,7 +63,8 @@ func (c *restCall) releasePermitEarly() {
 	}
 }
 
-// read implements unreadRequest. It reads the query of a GET and the body of a POST.
+// read implements unreadRequest. It fills c.request from the query of a GET, or from the body of a POST. For a console
+// page, which builds its own API requests, it only checks limits and reserves memory.
 func (c *restCall) read(_ context.Context, l *limiter, memory *reservation) error {
 	if c.isConsolePage {
 		return c.reservePage(l, memory)
@@ -110,7 +111,7 @@ func (c *restCall) readFields(l *limiter, memory *reservation) error {
 	return nil
 }
 
-// readQuery reads a query into fields, and checks that a request for a single key names that key.
+// readQuery parses a URL query into fields. If the request type has a field named key, that field is required.
 func readQuery(query string, fields *requestFields) error {
 	if err := readPairs(query, fields); err != nil {
 		return err
@@ -119,7 +120,8 @@ func readQuery(query string, fields *requestFields) error {
 	return fields.requireKey()
 }
 
-// readPairs reads a query or a form into fields. Unlike net/url, it takes a semicolon as part of a value.
+// readPairs parses the name=value pairs of a URL query or a form into fields. Unlike net/url, it treats a semicolon as
+// part of a value.
 func readPairs(query string, fields *requestFields) error {
 	for pair := range strings.SplitSeq(query, "&") {
 		if pair == "" {
@@ -195,7 +197,7 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 		case err == nil:
 		case errors.Is(err, io.EOF):
 			c.bodyRead = true
-			// Extend the read deadline, or net/http would cancel the running call when that deadline passes.
+			// net/http cancels the call when the read deadline passes, so move the deadline past the end of the call.
 			_ = connection.SetReadDeadline(time.Now().Add(l.maxTimeout + writeSlack))
 			return text, nil
 		case errors.As(err, &overLimit):
@@ -208,14 +210,14 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	}
 }
 
-// firstRead is the largest initial size of the buffer for a body, and the minimum by which that buffer grows, in bytes.
+// A body's buffer starts with at most firstRead bytes, and grows by at least that much each time it fills.
 const firstRead = 16 << 10
 
 // charsets are the accepted values of a body's charset: none, UTF-8, or its subset ASCII.
 var charsets = []string{"", "utf-8", "utf8", "us-ascii"}
 
-// checkContentType refuses a body that is not uncompressed JSON in UTF-8. This also blocks HTML forms on other sites,
-// because a form can't send the content type application/json.
+// checkContentType requires headers that declare the body as uncompressed JSON in UTF-8. This also keeps HTML forms on
+// other sites from calling the API, because a form can't send the content type application/json.
 func checkContentType(h http.Header) error {
 	// If a header occurs twice, join its values, which makes the check fail. Picking one value would be unsafe, because
 	// programs disagree on which one counts.

@@ -27,7 +27,7 @@ type Config struct {
 	// Server.GRPCAddr, HTTPAddr and AdminAddr return the actual addresses.
 	GRPCAddress, HTTPAddress, AdminAddress string
 
-	// Listen opens each of these ports. Nil means net.Listen.
+	// Listen is the function that opens the gRPC, REST and admin ports. Nil means net.Listen.
 	Listen func(network, address string) (net.Listener, error)
 
 	// MaxTimeout limits the deadline of every call. A call without a deadline gets the service's default timeout.
@@ -37,12 +37,13 @@ type Config struct {
 	// default of 8 MiB is enough for 10,000 keys of 800 bytes.
 	MaxMessageBytes int
 
-	// MaxKeys limits the keys of a call. The service has the same limit, but the server
-	// checks it before it decodes the keys.
+	// MaxKeys limits the number of keys in a call. The service checks the same limit later, but checking in the server
+	// avoids decoding all the keys first.
 	MaxKeys int
 
-	// MaxMemory limits the memory of all calls in flight, in bytes. memory.go estimates each call's memory. 0 means half
-	// of the Go runtime's memory limit, or 1 GiB if it has none, but at least enough for the largest call.
+	// MaxMemory limits the estimated memory of all calls in flight, in bytes (see memory.go). 0 means half of the Go
+	// runtime's memory limit, or 1 GiB if the runtime has no limit. That default is raised if the largest allowed call
+	// needs more.
 	MaxMemory int64
 
 	// MaxCallsInFlight limits the concurrent calls of both protocols together. Further
@@ -57,8 +58,9 @@ type Config struct {
 	// LimitMemory. It may be nil.
 	OnLimit func(setting string)
 
-	// HTTPIdleTimeout is how long an idle REST connection stays open. It should be longer
-	// than the timeout of a load balancer in front, which otherwise returns 502.
+	// HTTPIdleTimeout is how long an idle REST connection stays open. It should be longer than the idle timeout of any
+	// load balancer in front of coordsvc. Otherwise the load balancer may reuse a connection that is being closed, and
+	// return 502.
 	HTTPIdleTimeout time.Duration
 
 	// TLS and Auth apply to gRPC and REST.
@@ -68,27 +70,27 @@ type Config struct {
 	// Clusters gives access to the Kafka clusters by name. Nil means that there is only one cluster, which has no name.
 	Clusters Clusters
 
-	// ReloadInterval is how often we check the files of TLS and Auth for changes.
+	// ReloadInterval is how often the files named in TLS and Auth are checked for changes.
 	ReloadInterval time.Duration
 
 	// Reflection serves gRPC reflection to authenticated callers. Docs serves the
 	// documentation of the API on the REST port without authentication.
 	Reflection, Docs bool
 
-	// Console serves the pages for operators on the REST port. DefaultTimeout is the timeout of a call that sets none,
-	// which is also how long those pages wait for Kafka.
+	// Console turns on the web pages for operators on the REST port. DefaultTimeout applies to calls that set no timeout,
+	// including the calls that those pages make.
 	Console        bool
 	DefaultTimeout time.Duration
 
-	// Metrics, Tracing and Settings may be nil. /configz shows Settings, so it must not
+	// Metrics, Tracing and Settings may be nil. Settings is the JSON that the admin port shows at /configz, so it must not
 	// contain secrets. Pprof serves Go's profiles on the admin port.
 	Metrics  *telemetry.Metrics
 	Tracing  *telemetry.Tracing
 	Settings json.RawMessage
 	Pprof    bool
 
-	// DrainDelay is how long the server accepts calls after it reports that it is not
-	// ready, so that load balancers can react.
+	// DrainDelay is how long a stopping server keeps accepting calls after it starts to report "not ready". That gives
+	// load balancers time to send calls elsewhere.
 	DrainDelay time.Duration
 
 	// DrainTimeout is how long the calls in flight may take to finish after DrainDelay, before they are canceled.
@@ -180,17 +182,17 @@ type Server struct {
 	grpcListener, restListener, adminListener net.Listener
 }
 
-// drain tells the parts of a server that it is stopping, in two stages. First the stopping flag is set, and the server
-// reports that it is not ready, but still serves. Later endStreams cancels the context in the streams field, which ends
-// the health and reflection streams.
+// drain signals the two stages of a shutdown. First, stopping is set: the server reports that it is not ready, but still
+// serves. After DrainDelay, endStreams cancels the context in the streams field, which ends the health and reflection
+// streams.
 type drain struct {
 	stopping   atomic.Bool
 	streams    context.Context
 	endStreams context.CancelFunc
 }
 
-// New returns a server for svc. It does not listen yet. ready reports whether the service
-// can answer calls. It is called often and must not block.
+// New returns a server for svc, which does not listen yet. The function ready reports whether svc can answer calls. The
+// server calls ready often, so it must not block.
 func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool, logger *slog.Logger) (*Server, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
@@ -219,8 +221,8 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		logging(logger),
 		statuses(logger),                // inside logging, so that the log has the same status as the response
 		deadline(cfg.MaxTimeout),        // before the first step that may wait
-		authenticate(access),            // before admission, so that unauthenticated clients take no permits
-		admission(limits),               // takes a permit, and reads the request
+		authenticate(access),            // before admission, so that unauthenticated calls don't count as in flight
+		admission(limits),               // counts the call as in flight, and reads the request
 		policy(access, cfg.Clusters),    // needs the request
 		sharing(newShares(cfg, limits)), // needs the cluster, and may wait
 		endOnDrain(s.drain.streams),     // for streams only
@@ -234,8 +236,8 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		Handler:           rest,
 		ConnContext:       recordConnectTime,
 		ReadHeaderTimeout: cfg.headerTimeout,
-		// Both timeouts start when the request arrives, so they must include the time for the call itself. net/http
-		// cancels the call when ReadTimeout expires.
+		// ReadTimeout and WriteTimeout start when the request arrives, so they must include the time for the call itself.
+		// That is true even of ReadTimeout, because net/http cancels the call when it expires.
 		ReadTimeout:                  readBodyTimeout + cfg.MaxTimeout,
 		WriteTimeout:                 readBodyTimeout + cfg.MaxTimeout + writeSlack,
 		IdleTimeout:                  cfg.HTTPIdleTimeout,

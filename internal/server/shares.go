@@ -14,12 +14,12 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// shares divides the limits on calls in flight and on memory, so that other calls can't starve plain lookups, and one
-// cluster can't starve the others. An inspection is any call other than a plain lookup, ListBrokers or ListClusters.
-// Inspections may have to wait in a queue (turns.go). A list is a ListKeys or ListPartitions call.
+// shares divides the limits on calls in flight and on memory, so that expensive calls can't starve plain lookups, and one
+// cluster can't starve the others. The expensive calls are called inspections: lists (ListKeys, ListPartitions), checks
+// (OkToStop, IsWhole), and lookups with explanations. Inspections may have to wait in a queue (turns.go).
 //
 //	what is limited                          in all clusters together       in one cluster
-//	inspections, running or waiting          1/4 of MaxCallsInFlight        the same (*)
+//	inspections, running or waiting          1/4 of MaxCallsInFlight        1/4 of MaxCallsInFlight (*)
 //	lists among those inspections                                           half of the row above
 //	memory of running lists                  1/4 of MaxMemory               1/8 of MaxMemory
 //	memory of other running inspections      1/2 of MaxMemory               1/4 of MaxMemory (*)
@@ -34,16 +34,17 @@ type shares struct {
 	clusters       sync.Map // name to *clusterShare
 
 	slots   quota // the number of inspections in all clusters, running or waiting
-	waiting quota // the memory of the inspections that are waiting for their turn
+	waiting quota // the memory of the inspections that are waiting in a queue
 	kept    quota // the memory of the lists that the service keeps for later pages
 
-	// These quotas limit the memory of the running lists, and of all other running inspections, across all clusters.
+	// runningLists limits the memory of the running lists, and runningOthers that of the other running inspections. Both
+	// count all clusters together.
 	runningLists, runningOthers quota
 }
 
-// A clusterShare tracks how much of the limits the calls to one cluster are using. Lists have their own queue, so that
-// they can't hold up OkToStop, IsWhole and explanations. That matters when a broker hangs, because every list is then
-// slow, and people ask for more lists than usual.
+// A clusterShare tracks how many calls and how much memory one cluster is using. ListKeys and ListPartitions calls have
+// their own queue, so that they can't hold up OkToStop, IsWhole and lookups with explanations. That matters when a broker
+// hangs, because every list is then slow, and people ask for more lists than usual.
 type clusterShare struct {
 	lookups   atomic.Int64 // the memory of the lookups in flight, in bytes
 	slots     quota        // the number of inspections, running or waiting
@@ -83,8 +84,9 @@ func (s *shares) of(cluster string) *clusterShare {
 	return share.(*clusterShare)
 }
 
-// sharing returns the step that applies the limits described at [shares]. It refuses a call that exceeds them, and makes
-// a list, check or explanation wait in its queue. The call counts against these limits until its permit is released.
+// sharing returns the interceptor that keeps one cluster, or one kind of call, from using up the server's limits. It
+// refuses a call that exceeds its part of them (see the table at [shares]). An inspection may also have to wait in a
+// queue, for up to half of its timeout. An admitted call counts against these limits until its permit is released.
 func sharing(s *shares) step {
 	reserve := service.Reserve(s.reserveKeptList)
 	return step{
@@ -120,7 +122,7 @@ func sharing(s *shares) step {
 				return nil, err
 			}
 
-			if call.waited { // the wait for a turn counts against the call's timeout
+			if call.waited { // the time in the queue counts against the call's timeout
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithDeadline(ctx, ends)
 				defer cancel()
@@ -130,9 +132,9 @@ func sharing(s *shares) step {
 	}
 }
 
-// admitLookup keeps one cluster from using up the memory of the others. With several clusters, it refuses a lookup if the
-// other lookups for the same cluster already hold more memory than remains free. service.Clusters applies the same rule
-// to the number of calls in flight.
+// admitLookup keeps the lookups for one cluster from taking the memory that other clusters need. If there are several
+// clusters, it refuses a lookup when earlier lookups for the same cluster hold more memory than is still free.
+// service.Clusters applies the same rule to the number of calls in flight.
 func (s *shares) admitLookup(p *permit, cluster string) error {
 	if !s.several {
 		return nil
@@ -159,8 +161,9 @@ func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
 	return min(timeout, most)
 }
 
-// reserveKeptList implements service.Reserve. It reserves memory for a list that the service caches to serve the list's
-// later pages. It returns a function that frees the memory, or nil if not enough is available.
+// reserveKeptList implements service.Reserve. The service caches the result of ListKeys to serve later pages, and calls
+// this method to reserve memory for that result. It returns a function that frees the memory, or nil if not enough is
+// available.
 func (s *shares) reserveKeptList(bytes int64) (release func()) {
 	if !s.kept.take(bytes) {
 		return nil

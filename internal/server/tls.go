@@ -125,7 +125,7 @@ func (a *access) restTLS() *tls.Config {
 	return a.reloadingTLSConfig(func(m *tlsMaterial) *tls.Config { return m.rest })
 }
 
-// Certificate is the server's certificate.
+// A Certificate says when the server's TLS certificate expires, and when it was loaded.
 type Certificate struct {
 	NotAfter time.Time // when it expires
 	Loaded   time.Time // when the server began to use it
@@ -139,9 +139,9 @@ func (s *Server) Certificate() (c Certificate, ok bool) {
 	return Certificate{NotAfter: s.access.tls.Get().leaf.NotAfter, Loaded: s.access.tls.Status().Loaded}, true
 }
 
-// ReloadErrors returns the result of the latest reload of each file, and of the OIDC issuer's keys. It maps the name of
-// the setting to the error, or to nil if the reload succeeded. After an error, the server keeps using the previous
-// contents.
+// ReloadErrors reports whether the latest reloads of the TLS files, the auth files and the OIDC issuer's keys have
+// succeeded. It maps each setting's name to the error, or to nil for success. After an error, the server keeps using what
+// it had loaded before.
 func (s *Server) ReloadErrors() map[string]error {
 	errs := s.access.auth.Errors()
 	if s.access.tls != nil {

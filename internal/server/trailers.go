@@ -15,8 +15,9 @@ import (
 // by default. If they get more, they report an error of their own instead of our status.
 const maxStatusBytes = 4 << 10
 
-// fitTrailers returns s if it fits into maxStatusBytes, and otherwise a copy with shorter texts and fewer field
-// violations. The message may take up to three quarters of the space.
+// fitTrailers returns s if it fits into maxStatusBytes. Otherwise it returns a copy with shorter texts and fewer field
+// violations. In the copy, the status message takes at most three quarters of maxStatusBytes, which leaves room for the
+// details.
 func fitTrailers(s *status.Status) *status.Status {
 	if sizeInTrailers(s) <= maxStatusBytes {
 		return s
@@ -46,8 +47,8 @@ func sizeInTrailers(s *status.Status) int {
 	return size
 }
 
-// withShorterDetails returns a copy of s with the given message. It cuts each text in the details to maxText bytes, and
-// keeps at most maxText/4 field violations.
+// withShorterDetails returns a copy of s with the given message. It keeps at most maxText/4 field violations, and cuts
+// their texts and the ErrorInfo's metadata values to maxText bytes each.
 func withShorterDetails(s *status.Status, message string, maxText int) *status.Status {
 	var details []protoadapt.MessageV1
 	for _, detail := range s.Details() {

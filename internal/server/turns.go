@@ -15,8 +15,9 @@ import (
 // maxRunning is the maximum number of calls from one queue that run at the same time.
 const maxRunning = 16
 
-// A queue makes inspections (lists, checks and explanations) wait until they fit into a memory limit, together with those
-// that are already running. Each cluster has one queue for lists, and one for the other inspections.
+// A queue limits the total memory of running inspections, which are lists, checks such as OkToStop, and lookups with
+// explanations. An inspection that doesn't fit waits until others have finished. Each cluster has one queue for lists, and
+// one for the other inspections.
 type queue struct {
 	turns   *semaphore.Weighted // each running call holds a weight that is based on its memory
 	size    int64               // the capacity of turns, in bytes
@@ -27,21 +28,23 @@ func newQueue(size int64, running *quota) *queue {
 	return &queue{turns: semaphore.NewWeighted(size), size: size, running: running}
 }
 
-// An inspection records what one list, check or explanation holds: its slots in the limits on the number of calls, its
-// turn to run, and its memory. It must be released, even if admit fails.
+// An inspection is a list, a check such as OkToStop, or a lookup with explanations. The struct records what such a call
+// has taken from the limits on concurrent calls and on memory, so that release can give it back. Call release even if
+// admit fails.
 type inspection struct {
 	shares *shares
-	memory *reservation // the reservation in the call's permit
+	memory *reservation // the memory reserved for the call, which belongs to its permit
 	waited bool
 
 	slots   []*quota
 	queue   *queue
 	weight  int64 // how much of the semaphore queue.turns the call holds; 0 until it may run
-	request int64 // the memory for the request itself, which stays reserved after the turn
+	request int64 // the memory for the request itself, which stays reserved after release
 	running int64 // how much of queue.running the call holds
 }
 
-// admit waits until the call may run, but no longer than timeout, and then reserves the call's memory.
+// admit waits up to timeout until the call's queue has room for it, and then reserves the memory that the call needs to
+// run. It fails immediately if too many inspections are already running or waiting.
 func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeout time.Duration) error {
 	i.queue = c.others
 	slots := []*quota{&c.slots, &i.shares.slots}
@@ -53,8 +56,8 @@ func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeou
 		return err
 	}
 
-	// Free the memory that was reserved for each key's result, because a waiting call has no results yet. memoryOf
-	// includes that memory, so it is reserved again when the call runs.
+	// Reading the request has reserved memory for each key's result. Free that memory, because a waiting call has no
+	// results yet. It is reserved again, as part of memoryOf, when the call runs.
 	if find, ok := req.(*coordsvcv1.FindCoordinatorsRequest); ok {
 		i.memory.shrink(max(0, i.memory.taken-memoryPerKey*int64(len(find.GetKeys()))))
 	}
@@ -124,8 +127,8 @@ func (i *inspection) takeMemory(need int64) error {
 	return i.memory.take(need - i.request)
 }
 
-// release gives back everything that the call holds. It frees the memory before it releases the queue's semaphore.
-// Otherwise the next call could start while this call's memory is still reserved, and be refused.
+// release gives back what admit has taken. It frees the memory before it releases the queue's semaphore. Otherwise the
+// next call could start while this call's memory is still reserved, and be refused.
 func (i *inspection) release() {
 	if i.weight > 0 {
 		i.memory.shrink(i.request)
