@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// jsonOut includes fields with zero values, so that a caller sees "failed": 0. It omits unset messages instead of
-// writing null.
+// jsonOut makes protojson write fields that have zero values, so that a caller sees "failed": 0. An unset message field is
+// still omitted, and not written as null.
 var jsonOut = protojson.MarshalOptions{EmitDefaultValues: true}
 
 // MarshalJSON encodes m as JSON in the format of REST responses, without a trailing newline. The same message always
@@ -38,10 +38,10 @@ func marshalAny(m proto.Message) ([]byte, error) {
 	return tight.Bytes(), nil
 }
 
-// protojson takes about 75 ms and 160,000 allocations for a response with 10,000 results, twenty times as much as
-// protobuf. So the code below encodes the responses to lookups by hand, and produces the same bytes as marshalAny. A
-// fuzz test compares the two, and another test fails if a field is missing here. All other messages, and responses that
-// contain invalid UTF-8, are left to marshalAny.
+// The code below encodes the responses to lookups by hand, because protojson is slow. For a response with 10,000 results,
+// protojson takes about 75 ms and 160,000 allocations, twenty times the cost of encoding it as protobuf. The code produces
+// the same bytes as marshalAny: a fuzz test compares the two, and another test fails if a field is missing here. All other
+// messages, and responses that contain invalid UTF-8, are left to marshalAny.
 
 // appendLookupJSON appends a lookup's response, or a single result, as JSON. It returns dst and false if m has another
 // type, or contains invalid UTF-8.
@@ -79,7 +79,7 @@ func estimateJSONSize(m proto.Message) int {
 	return size
 }
 
-// jsonWriter appends JSON to buf. Its methods write their name argument verbatim, so the name must include the
+// jsonWriter appends JSON to buf. The methods text and number write their name argument verbatim, so it must include the
 // punctuation, as in `,"host":`.
 type jsonWriter struct {
 	buf     []byte
@@ -180,7 +180,7 @@ func (w *jsonWriter) number(name string, n int32) {
 	w.buf = strconv.AppendInt(w.buf, int64(n), 10)
 }
 
-// text writes a string with the same escapes as protojson: only those that JSON requires.
+// text writes name, and then s as a JSON string. Like protojson, it escapes only the characters that JSON requires.
 func (w *jsonWriter) text(name, s string) {
 	w.raw(name)
 	w.buf = append(w.buf, '"')

@@ -13,9 +13,10 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// Protobuf is a gRPC codec that differs from the default codec in two ways: it writes long responses without reflection,
-// and it does not clear buffers before use. With protobuf-go's encoder, a call with 10,000 keys takes about a quarter
-// more CPU time (docs/adr/0008-long-answers-by-hand.md).
+// Protobuf is a gRPC codec that is faster than the default codec for large lookups. It encodes FindCoordinatorsResponse by
+// hand, unless the response has an explanation, a warning or a hint. It also reuses buffers without clearing them. With
+// protobuf-go's encoder, a call with 10,000 keys takes about a quarter more CPU time
+// (docs/adr/0008-long-answers-by-hand.md).
 type Protobuf struct{}
 
 // Name implements [encoding.CodecV2].
@@ -78,8 +79,8 @@ func (Protobuf) Unmarshal(data mem.BufferSlice, v any) error {
 // protoResultSize is the approximate size of a result in protobuf, without its key.
 const protoResultSize = 80
 
-// estimateProtoSize estimates the encoded size of a response. If the estimate is too low, the buffer has to grow, and the
-// pool can't reuse it unless its new capacity is a power of two.
+// estimateProtoSize estimates the encoded size of a response, to choose its buffer. A low estimate only costs time: the
+// buffer has to grow, and Buffers can then reuse it only if its new capacity is a power of two.
 func estimateProtoSize(m *coordsvcv1.FindCoordinatorsResponse) int {
 	size := protoResultSize
 	for _, row := range m.GetResults() {
@@ -88,15 +89,15 @@ func estimateProtoSize(m *coordsvcv1.FindCoordinatorsResponse) int {
 	return size
 }
 
-// protoWriter appends protobuf to buf, and produces the same bytes as protobuf-go. A test fails if coordinators.proto
-// gets a field that this encoder doesn't know.
+// protoWriter appends a FindCoordinatorsResponse to buf, and produces the same bytes as protobuf-go. A test fails if that
+// response gets a new field in coordinators.proto that this package doesn't handle.
 type protoWriter struct {
 	buf     []byte
 	notUTF8 bool
 }
 
-// These are protobuf's wire types. A field's tag is its number<<3 | its wire type, which fits into one byte for field
-// numbers up to 15.
+// These are protobuf's wire types. Each encoded field starts with a tag, which is number<<3 | wireType. The tag fits into
+// one byte for field numbers up to 15.
 const (
 	varint = 0
 	sized  = 2 // strings and messages, which start with their length
@@ -140,8 +141,8 @@ func (w *protoWriter) lookupError(e *coordsvcv1.LookupError) {
 	w.end(begin)
 }
 
-// begin starts a nested message, and leaves one byte for its length. Pass the returned offset to w.end, which writes the
-// length, and moves the message if the length needs more bytes.
+// begin starts a nested message, and leaves one byte for its length. After writing the message's fields, pass the returned
+// offset to w.end. That fills in the length, and moves the fields if the length needs more than one byte.
 func (w *protoWriter) begin(tag byte) (begin int) {
 	w.buf = append(w.buf, tag, 0)
 	return len(w.buf)
@@ -160,7 +161,7 @@ func (w *protoWriter) end(begin int) {
 	protowire.AppendVarint(w.buf[:begin-1], uint64(size))
 }
 
-// string writes a string field. It omits an empty string, just as varint omits zero.
+// string writes a string field. Like protobuf-go, it omits the field if s is empty.
 func (w *protoWriter) string(tag byte, s string) {
 	if s == "" {
 		return
