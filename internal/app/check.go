@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// Check returns the error that Open would return for the settings and their files, and the warnings
-// that Open would log about the policy. It opens no port and no connection.
+// Check validates the settings and the files that they name, without opening any port or connection. It returns the error
+// that Open would return for them, and the warnings that Open would log about auth.policy-file.
 func Check(loaded *config.Loaded, build Build) (warnings []string, err error) {
 	built, err := buildService(loaded, build, Network{}, slog.New(policyWarnings{slog.DiscardHandler, &warnings}))
 	if err == nil {

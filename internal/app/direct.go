@@ -8,8 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// Direct answers the RPCs for one Kafka cluster inside a CLI command's process, without ports or access checks. Its pool
-// has only just started, so ListBrokers and ListClusters first wait until the pool has tried to connect to the brokers.
+// Direct answers the RPCs for one Kafka cluster inside a CLI command's process, without ports or access checks. A command
+// calls it right after the connection pool has started, when no broker's state is known yet. So ListBrokers and
+// ListClusters first wait until the pool has tried to connect to the brokers.
 type Direct struct {
 	*service.Clusters // holds one unnamed cluster, so that messages are not prefixed with a cluster name
 
@@ -38,22 +39,22 @@ func Connect(loaded *config.Loaded, build Build, network Network, logger *slog.L
 
 // Close closes all connections.
 func (d *Direct) Close() {
-	const briefly = 100 * time.Millisecond // a hung broker must not delay the exit, or the command's answer gets stale
+	const briefly = 100 * time.Millisecond // don't wait for a hung broker, or the answer would be stale when the command exits
 	d.instance.close(briefly)
 }
 
-// WaitsForZooKeeper reports whether a request of this command is still blocking a broker thread, which stays blocked
-// until ZooKeeper is back.
+// WaitsForZooKeeper reports whether a request of this command is probably still blocking a broker thread, because
+// ZooKeeper is down. Such a thread stays blocked until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
 // dialsWithinTimeout is how many dial timeouts must fit into a command's timeout. Connecting to a Kafka 0.9.0 broker can
-// take three of them, because it answers only the third kind of request that coordsvc tries. The fourth leaves time to
-// report a broker that never answers.
+// take three dial timeouts, because that broker ignores the first two kinds of request that coordsvc tries. The fourth
+// dial timeout leaves time to report a broker that never answers.
 const dialsWithinTimeout = 4
 
-// FitTimeouts adjusts the other timeouts to a CLI command's timeout, which is lookup.default-timeout. Call it before
-// Connect. It raises lookup.max-timeout if necessary, because that limit protects a shared server, and a command has only
-// one user.
+// FitTimeouts makes the other timeouts consistent with a CLI command's timeout, which is lookup.default-timeout. Call it
+// before Connect. It raises lookup.max-timeout and pool.acquire-timeout to at least that value, because a command has no
+// other users to protect. It also shortens kafka.dial-timeout to fit, unless the user has set it.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
 	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)

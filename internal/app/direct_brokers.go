@@ -14,8 +14,8 @@ import (
 
 var onlyConnections = &coordsvcv1.ListBrokersRequest{OmitHealth: true}
 
-// ListClusters waits until the pool has tried to connect to the brokers, or until the timeout, and then returns the
-// cluster.
+// ListClusters returns the command's only cluster. It first waits until the pool has tried to connect to the brokers, or
+// until the command's timeout.
 func (d *Direct) ListClusters(ctx context.Context, req *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
 	if _, err := d.tryBrokers(ctx, onlyConnections, time.Now().Add(d.loaded.Lookup.DefaultTimeout)); err != nil {
 		return nil, err
@@ -34,8 +34,8 @@ func (d *Direct) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersReq
 		return nil, err
 	}
 
-	// The pool stops at the first bootstrap address that returns the cluster's brokers. The remaining addresses may be
-	// wrong, so try them too, with a second pool.
+	// Once one bootstrap address has returned the cluster's brokers, the pool doesn't try the other addresses. The user
+	// should learn if those are wrong, so try them with a second pool.
 	given := *d.loaded
 	given.Kafka.DiscoverBrokers, given.Kafka.Brokers = false, untriedAddresses(list)
 	if len(given.Kafka.Brokers) == 0 || time.Now().After(deadline) {

@@ -10,14 +10,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/server"
 )
 
-// These constants estimate how many bytes a CLI command needs to print a list of keys, because it keeps all pages and
+// These constants estimate how many bytes a CLI command needs to print a list of keys. The command keeps all pages and
 // their formatted text in memory. TestCostOfHalfAMillionGroups measures the real cost.
 const (
 	memoryPerPrintedKey  = 300
 	memoryPerPrintedByte = 3 // per byte of a key's name
 )
 
-// ListKeys implements the ListKeys RPC. It fails if printing the whole list would exceed the command's memory limit.
+// ListKeys implements the ListKeys RPC. From the returned page, it estimates the memory for printing the whole list, and
+// fails if that exceeds limits.max-calls-memory.
 func (d *Direct) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
 	page, err := d.Clusters.ListKeys(ctx, req)
 	var ofPage int64

@@ -3,5 +3,5 @@
 //	serve.go     the serve command: startup, memory tuning and shutdown
 //	service.go   the service with its ports, for all Kafka clusters
 //	direct.go    the same API inside the process, without ports, for CLI commands
-//	instance.go  the pool, the Finder and the RPCs of one Kafka cluster
+//	instance.go  the connection pool, the coordinator lookups and the RPC handlers of one Kafka cluster
 package app

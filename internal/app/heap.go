@@ -9,17 +9,18 @@ import (
 )
 
 const (
-	// heapRoom is how many bytes the program may allocate between two garbage collections, at least. By default, Go
-	// collects when the heap has doubled. The live heap of coordsvc is only a few MiB, so that would mean hundreds of
-	// collections per second under load.
+	// heapRoom is roughly how many bytes the program may allocate between two garbage collections while its heap is small.
+	// By default, Go collects when the heap has doubled. The live heap of coordsvc is only a few MiB, so that would mean
+	// hundreds of collections per second under load.
 	heapRoom = 16 << 20
-	// maxGCPercent caps the GC percentage. Go's minimum heap size is 4 MiB at 100 percent and grows with the percentage,
-	// so at this value it equals heapRoom.
+	// maxGCPercent caps the GC percentage (GOGC). Go doesn't collect before the heap has reached 4 MiB × percentage/100.
+	// At maxGCPercent, that threshold already equals heapRoom, so a higher percentage would only waste memory.
 	maxGCPercent = 100 * heapRoom / (4 << 20)
 )
 
-// keepHeapRoom keeps adjusting the GC percentage so that about heapRoom bytes can be allocated between collections, until
-// the caller calls stop. It does nothing if GOGC is set. Go still collects earlier if GOMEMLIMIT requires it.
+// keepHeapRoom makes garbage collections less frequent while the heap is small. After each collection, it sets the GC
+// percentage so that about heapRoom bytes can be allocated before the next one. It continues until stop is called, and
+// does nothing if GOGC is set. Go still collects earlier if GOMEMLIMIT requires it.
 func keepHeapRoom() (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}
@@ -30,8 +31,8 @@ func keepHeapRoom() (stop func()) {
 	return func() { c.stopped.Store(true) }
 }
 
-// collections adjusts the GC percentage after each garbage collection. It learns of a collection through the finalizer of
-// an unreachable object.
+// collections adjusts the GC percentage after each garbage collection. To notice a collection, it creates an unreachable
+// object with a finalizer, which Go runs after the next collection.
 type collections struct{ stopped atomic.Bool }
 
 func (c *collections) adjustAfterNextGC() {

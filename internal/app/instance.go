@@ -44,8 +44,8 @@ func newInstance(loaded *config.Loaded, build Build, network Network, monitor *m
 		return nil, withOrigin(err, loaded)
 	}
 	if isCommand := monitor == nil; isCommand && settings.Kafka.SASL.Mechanism == pool.MechanismGSSAPI {
-		// A CLI command gets only one attempt, and a Kerberos login takes several requests to the KDC. So the login may
-		// use three quarters of the timeout, which leaves the rest for the command's own requests.
+		// A Kerberos login takes several requests to the KDC, and a CLI command has no time for a second attempt. So the
+		// login may use three quarters of the command's timeout, which leaves the rest for the requests to Kafka.
 		sasl.Timeout = settings.Lookup.DefaultTimeout * 3 / 4
 	}
 	login := newLogin(secure, sasl)
@@ -131,7 +131,7 @@ func brokerAuth(settings *config.Settings, logger *slog.Logger) (func() *tls.Con
 
 func (i *instance) start() { i.cluster.Start() }
 
-// reachPoll is the interval between checks whether Kafka is reachable.
+// reachPoll is how often logWhenReached checks whether a broker has answered.
 const reachPoll = 50 * time.Millisecond
 
 // logWhenReached waits until a broker answers requests for the first time, and logs that. It gives up when ctx ends.
@@ -151,7 +151,7 @@ func (i *instance) logWhenReached(ctx context.Context) {
 // closeTimeout limits the time to close an instance if a call or a broker hangs.
 const closeTimeout = 2 * time.Second
 
-// close closes the Finder, and then the connections to the brokers. The timeout covers both steps.
+// close stops the coordinator lookups, and then closes the connections to the brokers. The timeout covers both steps.
 func (i *instance) close(timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()

@@ -28,15 +28,16 @@ func newLogger(w io.Writer, format string, level slog.Level) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// A ServiceLog is the log of a running service, which has one line per call. It combines lines that follow each other
-// quickly into one write. If nothing is reading the log, it drops lines instead of blocking.
+// A ServiceLog is the log of a running service. The service logs every call, so lines that follow each other quickly are
+// combined into one write. If nothing is reading the output, the log drops lines instead of blocking.
 type ServiceLog struct {
 	*slog.Logger
 
 	out *pacedWriter
 }
 
-// NewServiceLog returns a ServiceLog that writes to w. Once ctx ends, the log writes each line immediately.
+// NewServiceLog returns a ServiceLog that writes to w. When ctx ends, as it does on a shutdown signal, the log stops
+// buffering and writes each line immediately.
 func NewServiceLog(ctx context.Context, w io.Writer, settings config.Log) (*ServiceLog, error) {
 	paced := newPacedWriter(w, settings.Format)
 	logger, err := NewLogger(paced, settings)
@@ -44,7 +45,7 @@ func NewServiceLog(ctx context.Context, w io.Writer, settings config.Log) (*Serv
 		return nil, err
 	}
 
-	context.AfterFunc(ctx, paced.end) // a second signal would exit at once, and lose any buffered lines
+	context.AfterFunc(ctx, paced.end) // a second shutdown signal exits at once, which would lose buffered lines
 	return &ServiceLog{slog.New(flushingHandler{logger.Handler(), paced}), paced}, nil
 }
 

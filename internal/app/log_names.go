@@ -26,7 +26,7 @@ func (h settingNamesHandler) Handle(ctx context.Context, r slog.Record) error {
 
 func (h settingNamesHandler) attr(a slog.Attr) slog.Attr {
 	switch a.Key {
-	case "setting": // programs may filter on this value, so it never becomes the name of a Kafka client property
+	case "setting": // programs may filter on this value, so keep coordsvc's name even if a properties file set it
 		return slog.String(a.Key, h.loaded.OwnNames(a.Value.String()))
 	case "error":
 		return slog.String(a.Key, h.loaded.WrittenNames(a.Value.String()))

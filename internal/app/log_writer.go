@@ -90,7 +90,8 @@ func (p *pacedWriter) write() {
 	}
 }
 
-// resumeAfter waits for the blocked write to return, and logs how many lines were dropped meanwhile.
+// resumeAfter waits until a blocked write returns, which closes written. It then logs how many lines were dropped
+// meanwhile, and accepts lines again.
 func (p *pacedWriter) resumeAfter(written <-chan struct{}) {
 	<-written
 
@@ -106,8 +107,8 @@ func (p *pacedWriter) resumeAfter(written <-chan struct{}) {
 	p.write()
 }
 
-// endPause runs when the pause timer fires. If lines were buffered during the pause, it writes them and starts another
-// pause.
+// endPause runs when a pause ends, which is a period of logPace in which new lines are buffered. If there are buffered
+// lines, it writes them and starts another pause.
 func (p *pacedWriter) endPause() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -128,7 +129,7 @@ func (p *pacedWriter) flush() {
 	p.write()
 }
 
-// end makes the writer write every further line immediately.
+// end writes the buffered lines, and turns buffering off.
 func (p *pacedWriter) end() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

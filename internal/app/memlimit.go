@@ -10,15 +10,16 @@ import (
 	"strings"
 )
 
-// heapShare is the fraction of the container's memory that Go may use. The rest is for memory that Go doesn't count, such
-// as kernel stacks, socket buffers and the program's code.
+// heapShare is the largest fraction of the container's memory that Go may use. The rest is for memory that Go doesn't
+// count, such as kernel stacks, socket buffers and the program's code.
 const heapShare = 0.9
 
-// outsideHeap is how many bytes of a small container's memory to keep out of Go's memory limit. The margin that heapShare
-// leaves would be too little there, because the program's code has a fixed size.
+// outsideHeap is how many bytes heapLimit tries to leave for memory that Go doesn't count. It matters in a small
+// container, where the 10% that heapShare leaves would be too little, because the program's code has a fixed size.
 const outsideHeap = 32 << 20
 
-// heapLimit returns the GOMEMLIMIT for a container with the given memory limit. Both are in bytes.
+// heapLimit returns the GOMEMLIMIT for a container with the given memory limit. Both are in bytes. Go gets at least half
+// of the container's memory, even if that leaves less than outsideHeap.
 func heapLimit(container int64) int64 {
 	return max(container/2, min(int64(float64(container)*heapShare), container-outsideHeap))
 }

@@ -18,8 +18,8 @@ type monitoring struct {
 	tracing *telemetry.Tracing // nil if tracing is off
 }
 
-// newMonitoring creates the metrics and traces. The caller must use the returned logger from then on, because it adds
-// trace ids to log lines. If byCluster is true, the metrics of each Kafka cluster get the label "cluster".
+// newMonitoring sets up metrics and tracing. From then on, the caller must use the returned logger, which adds trace ids
+// to log lines if tracing is on. If byCluster is true, the metrics of each Kafka cluster get the label "cluster".
 func newMonitoring(settings *config.Settings, build Build, byCluster bool, logger *slog.Logger) (*monitoring, *slog.Logger, error) {
 	telemetry.LogIgnoredVariables(logger)
 
@@ -85,7 +85,7 @@ func (o *monitoring) addToServer(cfg *server.Config, loaded *config.Loaded) erro
 	return nil
 }
 
-// flushTimeout limits the time to send the last spans.
+// flushTimeout limits the time to send the remaining trace spans at shutdown.
 const flushTimeout = 3 * time.Second
 
 // close sends the remaining spans. Call it after all calls and lookups have ended.

@@ -17,8 +17,8 @@ import (
 // Build identifies the version of the program, which coordsvc reports to brokers and in metrics and traces.
 type Build = telemetry.Build
 
-// A Network opens connections and ports. The zero value uses real sockets. Tests set the fields to a network in
-// memory, so that they can run in simulated time.
+// A Network opens connections and ports. The zero value uses real sockets. Tests use an in-memory network instead, so that
+// they can run in simulated time.
 type Network struct {
 	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
 	Listen func(network, address string) (net.Listener, error)
@@ -116,7 +116,7 @@ func openOn(loaded *config.Loaded, build Build, network Network, logger *slog.Lo
 	return built, nil
 }
 
-// Close closes the connections to Kafka, and sends the last spans. Call it after Run.
+// Close closes the connections to Kafka, and sends the remaining trace spans. Call it after Run.
 func (s *Service) Close() {
 	if s.stopWatches != nil {
 		s.stopWatches()
