@@ -25,8 +25,8 @@ func commonPrefix(keys []string) string {
 }
 
 // grantFor returns the advice and the kafka-acls.sh commands for keys that Kafka doesn't let coordsvc describe
-// (NOT_ALLOWED). The commands come from the API. If there are more than maxNamedKeys, it returns one command for the
-// keys' common prefix if possible, and otherwise only the first few commands.
+// (NOT_ALLOWED). The API supplies a command for each key. If there are more than maxNamedKeys commands, grantFor replaces
+// them with one command for the keys' common prefix if it can, and otherwise keeps only the first few.
 func (p *page) grantFor(kind *keyKind, results []*result) (advice, command string) {
 	var keys, commands []string
 	for _, r := range results {
@@ -61,11 +61,12 @@ func (p *page) grant(operation string, resources ...string) string {
 	return shell.Line(slices.Concat(p.brokers.GetGrantCommand(), []string{"--operation", operation}, resources)...)
 }
 
-// isGrant reports whether a command grants an ACL to User:coordsvc, which is a placeholder for coordsvc's real
-// principal.
+// isGrant reports whether a shell command grants an ACL to User:coordsvc. Suggested commands use that name as a
+// placeholder for coordsvc's real principal.
 func isGrant(command string) bool {
 	return strings.Contains(command, " --allow-principal User:coordsvc ")
 }
 
-// brokersManageACLs reports whether kafka-acls.sh can grant coordsvc a permission.
+// brokersManageACLs reports whether this cluster's permissions are managed with kafka-acls.sh. ListBrokers returns the
+// start of such a command only if they are.
 func (p *page) brokersManageACLs() bool { return len(p.brokers.GetGrantCommand()) > 0 }

@@ -25,7 +25,7 @@ const (
 // An answer is the part of a page that shows the result. It has a headline, then advice, and then the details.
 type answer struct {
 	Tone     tone
-	Verdict  string // the colored words before the headline
+	Verdict  string // colored words before the headline, such as "NOT SAFE"
 	Headline headline
 	Cause    string
 	Effects  []string  // one line each, below the cause
@@ -83,7 +83,7 @@ func (a *answer) Title() string {
 // A fix is a box that says what to do.
 type fix struct {
 	Title, Text, Command string
-	AboutCommand         string // introduces a command that the console has added to the API's advice
+	AboutCommand         string // a sentence above Command; set if the console, not the API, suggests that command
 	LastResort           *fix
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// brokersScreen shows the state and the load of each broker, and whether it may stop.
+// brokersScreen shows each broker's state, how many keys it coordinates, and whether it is safe to stop.
 type brokersScreen struct {
 	req  coordsvcv1.ListPartitionsRequest
 	sort string
@@ -34,13 +34,13 @@ type brokerRow struct {
 	VerdictURL             string
 	Loads                  [2]load // in the order of listedKinds
 
-	known   *coordsvcv1.Broker        // nil if coordsvc doesn't know the broker's address
-	health  *coordsvcv1.BrokerHealth  // nil if the broker is up, or has no replicas
+	known   *coordsvcv1.Broker        // from ListBrokers; nil if that response doesn't include the broker
+	health  *coordsvcv1.BrokerHealth  // from ListPartitions; nil if the broker is up, or has no replicas
 	running *coordsvcv1.RunningBroker // nil if Kafka does not list the broker
 }
 
-// A load is the number of keys of one kind that a broker coordinates. It is drawn as a bar with one piece per partition.
-// The positions and widths of the pieces are percentages of the column's width.
+// A load is the number of groups, or of transactional ids, that a broker coordinates. The table draws it as a bar, with
+// one piece for each partition that has keys. The pieces' positions and widths are percentages of the column's width.
 type load struct {
 	Count  link
 	Noun   string
@@ -52,11 +52,11 @@ type load struct {
 
 type piece struct{ X, Width float64 }
 
-// maxFewBrokers is the number of brokers that fit into a browser window together with the problems and the advice.
+// maxFewBrokers is how many brokers a page can list and still fit its problems and advice into the browser window.
 const maxFewBrokers = 12
 
-// Long reports whether the table is so long that the problems below it would be off the screen. The page then shows the
-// problems above the table.
+// Long reports whether the table is so long that a list of problems below it would be off the screen. The page then shows
+// that list above the table.
 func (t *brokerTable) Long() bool { return len(t.Rows) > maxFewBrokers }
 
 // HasBars reports whether any broker has a load bar, in which case the table needs its legend.
@@ -64,8 +64,8 @@ func (t *brokerTable) HasBars() bool {
 	return slices.ContainsFunc(t.Rows, func(row *brokerRow) bool { return row.Loads[0].keys+row.Loads[1].keys > 0 })
 }
 
-// EvenShares returns the legend's text for how many keys each broker would have if they were spread evenly, such as "795
-// groups and 180 transactional ids". It returns "" if the bars don't mark that number.
+// EvenShares returns a text for the table's legend, such as "795 groups and 180 transactional ids". It says how many keys
+// each broker would have if the keys were spread evenly. The result is "" if the bars show no marker for that number.
 func (t *brokerTable) EvenShares() string {
 	var counts []string
 	for column, kind := range listedKinds {
@@ -76,9 +76,9 @@ func (t *brokerTable) EvenShares() string {
 	return english.And(counts)
 }
 
-// An evenShare is the number of keys that each running broker would coordinate if the keys were spread evenly. X is the
-// position of its marker on the load bars, in percent. Keys is 0 if the number is unknown or below minEvenShare, or if
-// the cluster is unhealthy.
+// An evenShare is a marker on the bars that show how many keys each broker coordinates. Keys is the average per running
+// broker, and X is the marker's position in percent. Keys is 0, which means no marker, if the average is unknown or below
+// minEvenShare, or if the cluster is unhealthy.
 type evenShare struct {
 	Keys int
 	X    float64
@@ -87,9 +87,9 @@ type evenShare struct {
 // Kafka assigns keys to partitions by hash, so small differences between brokers are just chance. These thresholds keep
 // the page from reporting them as an imbalance.
 const (
-	// minEvenShare is the lowest average number of keys per broker that the load bars mark.
+	// minEvenShare is the smallest average number of keys per broker for which the table's bars show an average marker.
 	minEvenShare = 10
-	// minExcess is how many groups more than the average a broker must have before the page calls it out.
+	// minExcess is how many groups above the average a broker must have before the page may call its load uneven.
 	minExcess = 20
 )
 
@@ -105,14 +105,14 @@ var (
 	stateDown         = mark{bad, "Down"}
 	stateStarting     = mark{warn, "Starting or stopping"}
 
-	// brokerStates maps each value of BrokerHealth.state to its mark.
+	// brokerStates maps each value of the API's BrokerHealth.state to the icon and text that show it.
 	brokerStates = map[string]mark{"": stateUp, "CUT_OFF": stateCutOff, "DOWN": stateDown, "SILENT": stateUnresponsive, notChecked: stateNotChecked}
 
 	severity = map[tone]int{unknown: 1, warn: 2, bad: 3}
 )
 
-// stateOf returns the mark for the state of a broker, so that all pages use the same words. health is nil if the broker
-// is up.
+// stateOf returns the icon and text for a broker's state, so that all pages use the same words. health is nil if the
+// broker is up.
 func stateOf(health *coordsvcv1.BrokerHealth) mark {
 	if health.GetStarting() {
 		return stateStarting
@@ -326,8 +326,8 @@ func (t *brokerTable) inState(state mark) (nodes []int32) {
 	return nodes
 }
 
-// headline says how many brokers are up. It also names the state of every other broker, because "2 of 3 brokers are up"
-// alone would suggest that the third is down.
+// headline says how many brokers are up. It also gives the state of each broker that is not up, because "2 of 3 brokers
+// are up" alone would suggest that the third is down.
 func (t *brokerTable) headline() string {
 	n := len(t.inState(stateUp))
 	switch {

@@ -18,8 +18,8 @@ func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {
 	return notices
 }
 
-// healthNotices holds the text and the icon of the notice for each unhealthy value of KeyPartition.health. It omits
-// partitions without a leader and those where commits fail, which brokerTable.problems handles separately.
+// healthNotices holds the text and the icon with which the page reports partitions whose KeyPartition.health is one of
+// these values. Partitions without a leader, and those where commits fail, have their own code in brokerTable.problems.
 var healthNotices = []struct {
 	health, predicate string
 	tone              tone
@@ -85,14 +85,15 @@ func partitionWarnings(all partitions) (list []notice) {
 	return list
 }
 
-// brokerProblems returns the notices about brokers that are not up. The brokers that Kafka no longer lists share one
-// notice, because a whole rack can fail at once. Each of the others gets its own.
+// brokerProblems returns the notices about brokers that are not up. Most get a notice of their own. Brokers that are down
+// and that Kafka no longer lists share one, because a whole rack can fail at once.
 func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	var dropped []*brokerRow
 	for _, row := range t.Rows {
 		cause := sentence(row.health.GetCause())
 		switch {
-		// A broker that is up needs no notice, and addressProblems already reports the brokers in cutOffBrokers.
+		// Skip a broker that is up. Also skip a cut-off broker that ListBrokers reports as a problem, because
+		// addressProblems already makes a notice for it.
 		case row.State == stateUp, row.State == stateCutOff && slices.Contains(cutOffBrokers(known), row.Node):
 		case row.State == stateNotChecked:
 			list = append(list, notice{Tone: warn, Lead: fmt.Sprintf("coordsvc could not check broker %d.", row.Node), Text: cause, More: row.health.GetAdvice()})
@@ -113,7 +114,8 @@ func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBroke
 	return list
 }
 
-// cutOffBrokers returns the brokers that are running, although the other brokers no longer list them.
+// cutOffBrokers returns the brokers that ListBrokers reports as cut off: they are running, but the other brokers no longer
+// list them in Metadata.
 func cutOffBrokers(known *coordsvcv1.ListBrokersResponse) (nodes []int32) {
 	for _, problem := range known.GetProblems() {
 		if problem.GetKind() == "BROKER_CUT_OFF" {
@@ -151,7 +153,7 @@ func (t *brokerTable) droppedBrokers(rows []*brokerRow, all partitions) notice {
 }
 
 // retired returns a notice about the brokers that have left the cluster in the last 24 hours and have no replicas. The
-// notice is neutral, because Kafka doesn't report whether they were removed on purpose.
+// notice is not a warning, because the brokers may have been removed on purpose, which Kafka doesn't report.
 func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 	var nodes []int32
 	for _, b := range known.GetDeparted() {
@@ -171,8 +173,8 @@ func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
 
-// mustStayUp returns the brokers that must keep running until the brokers in down are back. Such a broker is not safe to
-// stop, and is in the ISR of a partition that has a replica on a broker in down.
+// mustStayUp returns the brokers that must keep running until the failed brokers (the argument down) are back. A broker is
+// included if it is not safe to stop, and is in the ISR of a partition that has a replica on a failed broker.
 func (t *brokerTable) mustStayUp(down []int32, all partitions) (nodes []int32) {
 	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {

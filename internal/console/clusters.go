@@ -15,9 +15,9 @@ import (
 
 var errChooseCluster = status.Error(codes.InvalidArgument, "choose a cluster")
 
-// chooseCluster sets p.Cluster from the URL parameter "cluster". The parameter is optional if there is only one cluster,
-// or if the URL has no parameters at all, which selects the first cluster. Otherwise it is required, so that a link that
-// names only broker 2 can't show broker 2 of the wrong cluster.
+// chooseCluster sets p.Cluster from the URL parameter "cluster". A URL without any parameters selects the first cluster.
+// Any other URL must name its cluster if there are several, so that a link to broker 2 can't show broker 2 of the wrong
+// cluster.
 func (p *page) chooseCluster() error {
 	wanted := p.params.Get("cluster")
 	i := slices.IndexFunc(p.clusters, func(c *coordsvcv1.Cluster) bool { return strings.EqualFold(c.GetName(), wanted) })
@@ -48,7 +48,7 @@ func (p *page) whichCluster() *answer {
 	return a
 }
 
-// A clusterLink is an entry of the cluster menu. It links to the current page for that cluster.
+// A clusterLink is an entry of the menu for switching clusters. It opens the current page with another cluster selected.
 type clusterLink struct {
 	link
 	Current, Reachable bool
@@ -73,8 +73,8 @@ func (p *page) Clusters() []clusterLink {
 	return links
 }
 
-// otherClusters returns a link to the current page for each other reachable cluster. Each link's text is the argument
-// before, followed by the cluster's name.
+// otherClusters returns links that open the current page for each of the other reachable clusters. A link's text is the
+// cluster's name with the given prefix, as in "try prod-eu".
 func (p *page) otherClusters(before string) (links []link) {
 	for _, c := range p.Clusters() {
 		if !c.Current && c.Reachable {

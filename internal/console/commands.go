@@ -14,7 +14,7 @@ import (
 )
 
 // copies holds what the "Copy as" buttons offer: a coordsvc command, a curl command, and the response as JSON. The page
-// omits the button for an empty text.
+// omits a button that has nothing to copy.
 type copies struct {
 	name, command, curl string
 	resp                proto.Message
@@ -25,14 +25,14 @@ type copyEntry struct {
 	Text  any // a string, or template.HTML
 }
 
-// Entries returns the "Copy as" buttons. The response is encoded only here, when the template needs it, so that encoding
-// doesn't delay the top of the page.
+// Entries returns the "Copy as" buttons. It encodes the response as JSON only now, when the template reaches the buttons,
+// so that the encoding doesn't delay the HTML above them.
 func (c *copies) Entries() []copyEntry {
 	return []copyEntry{{"coordsvc " + c.name, c.command}, {"curl", c.curl}, {"JSON", c.json()}}
 }
 
-// elementText escapes text between tags. html/template would also escape each quotation mark, which
-// nearly doubles the size of JSON and slows the browser.
+// elementText escapes text for use between HTML tags. The JSON uses it instead of html/template's escaping, which also
+// escapes each quotation mark. That would nearly double the JSON's size, and slow the browser.
 var elementText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 func (c *copies) json() template.HTML {
@@ -45,7 +45,7 @@ func (c *copies) json() template.HTML {
 }
 
 // command returns a coordsvc command line that asks this server about this page's cluster. The line contains no token,
-// because the command reads it from COORDSVC_TOKEN. The result is "" if an argument can't be passed on a command line,
+// because the CLI reads the token from COORDSVC_TOKEN. The result is "" if an argument can't be passed on a command line,
 // such as the key "-", which would mean standard input.
 func (p *page) command(name string, args []string, flags ...string) string {
 	if cluster := p.Cluster.GetName(); cluster != "" {
@@ -76,8 +76,8 @@ func (p *page) serviceURL() string {
 	return scheme + p.r.Host + forwardedPrefix(p.r)
 }
 
-// flags returns the command-line flags that select this key type, followed by more. Groups are the default and need no
-// flag.
+// flags returns the CLI flag that selects this key type, followed by the flags in more. Groups are the default type, and
+// need no flag.
 func (k *keyKind) flags(more ...string) []string {
 	if k == groups {
 		return more
@@ -107,8 +107,8 @@ type commandWord struct {
 	Whole bool
 }
 
-// commandWords splits a command into pieces for the template. A word with a dash is marked Whole, so that the browser
-// doesn't break the line at the dash, unless the word is too long for a phone's screen.
+// commandWords splits a shell command into pieces for the template. It sets Whole on each word with a dash, so that the
+// browser doesn't break the line at that dash. A word that is too long for a phone's screen may still be broken.
 func commandWords(command string) (words []commandWord) {
 	const longestWord, maxWords = 30, 100
 	for _, text := range strings.SplitAfterN(command, " ", maxWords) {

@@ -57,10 +57,11 @@ type API interface {
 
 	// WithAuthorization returns a context whose API calls use the given values as their Authorization header.
 	WithAuthorization(ctx context.Context, authorization []string) context.Context
-	// Caller returns the name of the caller that this HTTP request's latest API call authenticated, or "".
+	// Caller returns the name of the authenticated caller, or "". The name comes from the latest API call for this HTTP
+	// request.
 	Caller(ctx context.Context) string
-	// ReadBody reads the body of the HTTP request, within the server's limits on size and memory. An RPC for this
-	// request must have succeeded first.
+	// ReadBody reads the body of the HTTP request, within the server's limits on size and memory. Call it only after an
+	// API call has succeeded for the same HTTP request.
 	ReadBody(ctx context.Context) ([]byte, error)
 	// ReadQuery parses a query as the REST API does. WriteErrorHeader writes the HTTP status and the headers that the
 	// REST API would send for an error.
@@ -70,7 +71,8 @@ type API interface {
 
 // Config holds the settings of the service that the pages depend on.
 type Config struct {
-	// Tokens and Certificates report which credentials callers need, and Docs whether /docs exists.
+	// Tokens and Certificates are set if callers need bearer tokens or client certificates, respectively.
+	// Docs is set if the server has the page /docs.
 	Tokens, Certificates, Docs bool
 	MaxKeys                    int
 	DefaultTimeout, MaxTimeout time.Duration
@@ -82,13 +84,13 @@ type screen interface {
 	// read parses the user's input from the URL or the form, and sets p.Form if the screen has a form. It does not wait
 	// for Kafka.
 	read(p *page) error
-	// answer makes the API calls that wait for Kafka, and returns the result to show. It must not change p or the form,
-	// because another goroutine may be rendering them.
+	// answer makes the API calls that wait for Kafka, and returns the result to show. It must not change p or p.Form,
+	// because another goroutine may be rendering the top of the page from them.
 	answer(ctx context.Context, p *page) (*answer, error)
 }
 
-// screens maps the last segment of a URL path to its screen. The field tab names the link in the top bar that is
-// highlighted for the screen.
+// screens maps the URL path after /console/ to its screen. The field tab says which link in the top bar is highlighted
+// while that screen is shown.
 var screens = map[string]struct {
 	tab string
 	new func() screen
@@ -119,12 +121,13 @@ func isGetOrHead(r *http.Request) bool {
 	return r.Method == http.MethodGet || r.Method == http.MethodHead
 }
 
-// plainPath matches only paths that a browser can't mistake for a link to another host, as it would with //host.
+// plainPath matches a simple absolute path, such as /tools/kafka. It rejects text such as //host, which a browser would
+// treat as a link to another host.
 var plainPath = regexp.MustCompile(`^(/[\w.~%:@+=-]+)+$`)
 
 // forwardedPrefix returns the path prefix that proxies have stripped from the URL, according to X-Forwarded-Prefix. Each
-// proxy adds its part, either in another header or after a comma. Some proxies repeat the previous part, so a part is
-// skipped if the prefix already ends with it.
+// proxy adds the part that it stripped, either in another header or after a comma. Some proxies repeat the previous part,
+// so forwardedPrefix skips a part that the prefix already ends with.
 func forwardedPrefix(r *http.Request) string {
 	var prefix strings.Builder
 	for part := range strings.SplitSeq(strings.Join(r.Header.Values("X-Forwarded-Prefix"), ","), ",") {
@@ -137,8 +140,8 @@ func forwardedPrefix(r *http.Request) string {
 	return prefix.String()
 }
 
-// startLink returns the link from / to the console. The link is absolute if a proxy has reported its path prefix,
-// because a relative link would lose that prefix if the browser's URL has no trailing slash.
+// startLink returns the URL that / redirects to, which is the console's start page. The URL is an absolute path if a proxy
+// has reported its path prefix. A relative one would lose that prefix if the browser's URL has no trailing slash.
 func startLink(r *http.Request) string {
 	if prefix := forwardedPrefix(r); plainPath.MatchString(prefix) {
 		return prefix + root

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// explainScreen shows whether the coordinator of one key serves it, and if not, why.
+// explainScreen shows whether one key has a working coordinator, and if not, why.
 type explainScreen struct{ keyForm }
 
 type explainedKey struct {
@@ -147,7 +147,7 @@ func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
 		r.Sync = mark{info, "Was in sync before it failed"}
 	case inSync:
 		r.Sync = mark{info, "Still listed in the ISR"}
-	case offline: // from Kafka 4.1 on, this replica may still have all records, so don't say that it can't lead
+	case offline: // don't add "can't lead": from Kafka 4.1 on, a replica outside the ISR may still have all records
 		r.Sync = mark{warn, "Out of sync"}
 	default:
 		r.Sync = mark{warn, "Out of sync, so it can't lead"}
@@ -217,8 +217,8 @@ func (s *explainScreen) describe(p *page, a *answer, d *coordsvcv1.KeyDescriptio
 	a.Explained.MoreMembers = max(0, int(d.GetMemberCount())-len(d.GetMembers()))
 }
 
-// groupFacts returns the rows that show a group's assignor and topics. Kafka's clients choose these names, so they are
-// untrusted, and go through shortName.
+// groupFacts returns the rows that show a group's assignor and topics. Kafka clients choose those names, so they are
+// untrusted. shortName limits their length, and labels their invisible characters.
 func groupFacts(d *coordsvcv1.KeyDescription) (facts []fact) {
 	if d.GetAssignor() != "" {
 		facts = append(facts, fact{"Assignor", link{Text: shortName(d.GetAssignor()).String()}})

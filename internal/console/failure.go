@@ -17,8 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// failureHeadlines holds the headlines for errors. An error is looked up first by the "cause" in its ErrorInfo, then by
-// its reason, and then by its gRPC code.
+// failureHeadlines holds the headlines of error pages. page.failure tries three keys for an error, in this order: the
+// "cause" in the metadata of its ErrorInfo, the reason in its ErrorInfo, and its gRPC code.
 var failureHeadlines = map[string]string{
 	auth.CauseNoCredentials:      "Sign in",
 	auth.CauseExpiredToken:       "Your token has expired",
@@ -111,7 +111,7 @@ func withHeadline(err error, headline string) error {
 	return err
 }
 
-// A refusedKey is a key for which coordsvc refused a lookup.
+// A refusedKey is a key that made a lookup fail, because the key is invalid or the policy denies access to it.
 type refusedKey struct {
 	Name *name
 	Why  string
@@ -146,8 +146,9 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess fills in a for a lookup in which the policy denied n of the keys, and suggests a policy rule that would
-// allow them. The argument named holds the denied keys that the error lists, which may be only the first few.
+// requestAccess fills in the answer a for a lookup that the access policy denied, and suggests a policy rule that would
+// allow the lookup. keys holds all requested keys, and n is how many were denied. named holds the denied keys that the
+// error lists, which may be only the first few.
 func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n int) {
 	what := fmt.Sprintf("%d of %s", n, kind.count(len(keys)))
 	if n == len(keys) {
@@ -174,8 +175,8 @@ func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n i
 	a.Links = append([]link{{"see the brokers" + p.In(), p.Link("brokers")}}, p.otherClusters("try ")...)
 }
 
-// policyRule returns the text of a policy file that lets the caller look up every key that starts with one of keys. It
-// quotes strings as Go does, which works because YAML understands all of Go's escapes.
+// policyRule returns a YAML policy with one rule, which lets the caller look up any key that has one of the given keys as
+// a prefix. It quotes strings as Go does, which works because YAML understands all of Go's escapes.
 func (p *page) policyRule(kind *keyKind, keys []string) string {
 	var prefixes []string
 	for _, key := range keys {

@@ -98,13 +98,14 @@ func (s *findScreen) headline(results []*result) headline {
 	}
 }
 
-// byCause divides the results into sections with the same status (see findingOf), cause and advice, failures first.
-// Within a section, the results are sorted by broker, and otherwise keep their order.
+// byCause divides the results into sections whose keys have the same status (see findingOf), cause and advice. Sections
+// with failures come first. Within a section, the results are sorted by broker, and otherwise keep their order.
 func byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
 		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
-		// In these two cases the advice names the key, so comparing it would put each key into its own section.
+		// If a key is not allowed or doesn't exist, its advice contains the key's name. Don't compare such advice, because
+		// each key would then get its own section.
 		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist {
 			return order
 		}

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// A chart shows the number of keys per broker. It is one horizontal bar with a piece for each broker or, if there are
-// more than maxPieces brokers, a column for each.
+// A chart shows how many of the looked-up keys each broker coordinates. Normally it is one horizontal bar with a piece for
+// each broker. With more than maxPieces brokers, it has a column for each broker instead.
 type chart struct {
 	Columns bool
 	Bars    []chartBar
@@ -17,8 +17,8 @@ type chartBar struct {
 	Node   string // empty for the failed keys
 	Anchor string
 	Keys   int
-	// Width is used in the horizontal layout, where the stylesheet scales all widths down in proportion. Height is used
-	// in the layout with columns.
+	// Width is the size of this piece of the horizontal bar. It is only relative, because the stylesheet shrinks all
+	// pieces to fit. Height is used instead if the chart has columns.
 	Width, Height int
 }
 

@@ -10,8 +10,8 @@ import (
 type finding struct {
 	name  string
 	state mark
-	// These are the parts of the sentence about keys with this finding. It starts with the text in the field before, and
-	// continues with the key or the number of keys. It ends with the field one for a single key, or many for several.
+	// These are the parts of a sentence about keys with this status. For a single key, the sentence is before + key + one,
+	// as in "orders is not served". For several, it is before + count + many, as in "3 groups are not served".
 	before, one, many string
 }
 
@@ -23,15 +23,15 @@ const (
 	notChecked  = "NOT_CHECKED"
 	serving     = "SERVING"
 
-	// These findings exist only in the console. The API reports SERVING for all three, and findingOf tells them apart by
-	// what the explanation says about the key and its partition.
+	// These three statuses exist only in the console. The API reports SERVING in each case, and findingOf derives the more
+	// specific status from the details of the key and its partition.
 	doesNotExist = "does not exist"
 	hasProblem   = "has a problem"
 	hasWarning   = "has a warning"
 )
 
-// findings lists the findings in the order in which the lookup screen shows them. The first entry is the fallback for
-// any finding that is not listed.
+// findings holds the wording for each status of a key, in the order in which the lookup page shows them. The first entry
+// is the fallback for any status that is not listed.
 var findings = []finding{
 	{"", mark{bad, "Not served"}, "", " is not served", " are not served"},
 	{noLeader, mark{bad, "No coordinator"}, "", " has no coordinator", " have no coordinator"},
@@ -59,7 +59,8 @@ func findingIndex(name string) int {
 	return max(0, slices.IndexFunc(findings, func(f finding) bool { return f.name == name }))
 }
 
-// findingOf returns the entry of findings that applies to a result.
+// findingOf returns the wording for the status of a result's key. If the API reports SERVING, findingOf also checks
+// whether the key doesn't exist, has a problem or has a warning, and returns that status instead.
 func findingOf(r *result) finding {
 	name, d := r.GetExplanation().GetFinding(), r.GetExplanation().GetDescription()
 	switch {

@@ -29,8 +29,8 @@ type keyForm struct {
 }
 
 // readKeys reads up to limit distinct keys from the parameters "keys" and "key". It then stores them in p.params[field],
-// so that links to this page include them. A form sends one key per line. A URL has one key per parameter, so it can also
-// name a key that contains a line break.
+// so that links to this page include them. In a POST, each line is a key. In a GET, each parameter value is a key, and may
+// contain line breaks.
 func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	given := slices.Concat(p.params["keys"], p.params["key"])
 	f.Text, f.Limit, f.Kinds = strings.Join(given, "\n"), limit, allKinds
@@ -89,12 +89,12 @@ func (f *keyForm) summary() string {
 	return f.Kind.count(len(f.Keys)) + ": " + strings.Join(names, ", ")
 }
 
-// maxCommandBytes is the longest list of keys for which the page offers commands to copy. It is a little less than Linux
-// accepts in one command-line argument.
+// maxCommandBytes limits the total size of the keys for which the page offers commands to copy. The curl command has all
+// keys in one argument, and Linux accepts at most 128 KiB per argument.
 const maxCommandBytes = 100 << 10
 
-// lookUp looks up the form's keys with explanations, and passes the results to show, which builds the answer. The
-// argument flags holds extra flags for the coordsvc command that the page offers for copying.
+// lookUp calls FindCoordinators for the form's keys, with Explain set, and passes the results to show, which builds the
+// answer. flags holds extra flags for the coordsvc command that the page offers for copying.
 func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.CoordinatorResult) *answer, flags ...string) *answer {
 	resp, err := p.api.FindCoordinators(ctx, &f.req)
 	if err != nil {

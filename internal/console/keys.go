@@ -29,8 +29,8 @@ type keysScreen struct {
 	States     string
 
 	req  coordsvcv1.ListKeysRequest
-	part int32 // how many keys one API page token covers; the console splits them into pages of maxRows
-	page int   // which of those pages to show, starting at 1
+	part int32 // the number of keys in one page of the API; the console splits that into its own pages of maxRows
+	page int   // which of the console's pages to show within that API page, starting at 1
 }
 
 type keyList struct {
@@ -131,8 +131,8 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	return a, nil
 }
 
-// paginate returns the keys of the wanted page, or of the last page if the list has become shorter. It also adds the
-// page number and the links to other pages to the answer.
+// paginate returns the keys of the requested page, or of the last page if the list has fewer pages. It also adds the page
+// number and the links to other pages to the answer.
 func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysResponse) []*coordsvcv1.CoordinatedKey {
 	keys, token, next := resp.GetKeys(), s.req.GetPageToken(), resp.GetNextPageToken()
 	current := min(s.page, pagesFor(len(keys)))
@@ -157,8 +157,8 @@ func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysRespo
 	}
 
 	switch {
-	// Show no "Page x of y" if either number is uncertain. After a page token, x is unknown. If some keys could not be
-	// listed, the total may include keys that the policy hides, so y may be too high.
+	// Don't show "Page x of y" if either number is uncertain. x is unknown if the request has a page token. y may be too
+	// high if some keys could not be listed, because the total may then include keys that the access policy hides.
 	case token != "", next != "" && len(resp.GetGaps()) > 0:
 		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":

@@ -15,7 +15,8 @@ type name struct {
 	Bytes int // the original length in bytes if the name was shortened, else 0
 }
 
-// A namePart is either plain text or, if Boxed is set, the label of a character that would be invisible.
+// A namePart is a piece of a name. If Boxed is set, Text is a label such as U+202E, which stands for an invisible
+// character. Otherwise it is plain text.
 type namePart struct {
 	Text  string
 	Boxed bool
@@ -36,8 +37,8 @@ func shortName(text string) *name {
 
 func wholeName(text string) *name { return &name{text: strings.ToValidUTF8(text, "\ufffd")} }
 
-// Plain returns the name if none of its characters needs a label, and otherwise "". Templates try it first, because it
-// is much faster than ranging over Parts.
+// Plain returns the name as it is, or "" if it has invisible characters, which must be shown as labels (see Parts).
+// Templates try Plain first, because it is much faster than ranging over Parts.
 func (n *name) Plain() string {
 	if keytext.HasInvisible(n.text) {
 		return ""
@@ -87,8 +88,8 @@ func (n *name) String() string {
 	return text.String()
 }
 
-// A keyLink links a key to its explain screen. It builds the URL only when the template asks for it, because keys can be
-// long.
+// A keyLink is a link to the explain page of a key. It builds the URL only when the template asks for it, because keys can
+// be long.
 type keyLink struct {
 	page *page
 	kind *keyKind

@@ -25,8 +25,8 @@ type page struct {
 	Base    string
 	Caller  string
 	Cluster *coordsvcv1.Cluster // nil if the caller or the cluster is not known
-	// Form is the data of the screen's form, or nil. Summary describes the user's input in one line, which phones show
-	// instead of the form. Summary is empty if there is no input yet.
+	// Form holds the values that the form's template shows, or nil if there is no form. Summary describes the user's input
+	// in one line, which phones show instead of the form. Summary is empty if there is no input yet.
 	Form    any
 	Summary string
 	// Long is set if the user has submitted a form whose contents are too long to fit into a URL.
@@ -109,19 +109,21 @@ func (p *page) open() (screen, error) {
 	return s, s.read(p)
 }
 
-// listBrokers lists the cluster's brokers. It doesn't ask for their health, because a screen that shows it gets it from
-// another call.
+// listBrokers lists the cluster's brokers. It doesn't ask for their health, because the screens that show health make
+// their own call for it.
 func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
 	return p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName(), OmitHealth: true})
 }
 
-// slowAfter is how long a page waits for its result before it sends the top bar and the form ahead of that result.
+// slowAfter is how long a page waits for its result before it sends the top bar and the form on their own. It is also the
+// timeout of calls that must not hold up the page.
 const slowAfter = 300 * time.Millisecond
 
-// askOrSendTop runs the screen's API calls, and returns the result. If that takes longer than slowAfter, it sends the top
-// bar and the form in the meantime, and sets topSent. The HTTP status is then 200, even if the calls fail.
+// askOrSendTop runs the screen's API calls, and returns the result. If the calls take longer than slowAfter, it sends the
+// page's top bar and form in the meantime, and sets topSent. The HTTP status is then 200, even if the calls fail.
 func (p *page) askOrSendTop(s screen) (a *answer, topSent bool) {
-	// Try an unreachable cluster only briefly. It may be back, but if not, the operator should hear that quickly.
+	// If the cluster was unreachable, use a short timeout. The cluster may be back, but if not, the user should learn that
+	// quickly.
 	if p.isUnreachable() && !p.params.Has("timeout") {
 		return p.ask(s, slowAfter), false
 	}

@@ -55,8 +55,8 @@ type request interface {
 	GetTimeout() *durationpb.Duration
 }
 
-// fill sets the fields of req from the page's parameters, as the REST API would, and takes the page's timeout from req.
-// It skips the parameters in except, which the screen reads itself.
+// fill sets the fields of req from the page's parameters, as the REST API would. It skips the parameters in except, which
+// the screen reads itself. If req then has a timeout, that becomes the page's timeout, up to p.MaxTimeout.
 func (p *page) fill(req request, except ...string) error {
 	params := maps.Clone(p.params)
 	for _, name := range except {
@@ -71,16 +71,17 @@ func (p *page) fill(req request, except ...string) error {
 	return nil
 }
 
-// withExtraSecond returns a context that ends one second after ctx. The service checks the cluster again to confirm a
-// safe or healthy result, and the extra second leaves time for that even if the first check has used up the timeout. Set
-// the request's timeout field with verdictTimeout, so that the first check doesn't use the extra second too.
+// withExtraSecond returns a context that ends one second after ctx. Before the service reports "safe to stop" or
+// "healthy", it checks the cluster a second time. The extra second leaves time for that, even if the first check took the
+// whole timeout. The caller must set the request's timeout to verdictTimeout, or the first check could use up the extra
+// second too.
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))
 }
 
-// verdictTimeout returns the timeout that the URL has set in req, or else the time that is left until the deadline of
-// ctx.
+// verdictTimeout returns the timeout for a request that is sent with withExtraSecond. That is the timeout from the URL if
+// req has one, and otherwise the time until ctx's deadline.
 func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
 	if given := req.GetTimeout(); given != nil {
 		return given

@@ -95,8 +95,8 @@ func (list partitions) names() string {
 	return strings.Join(names, ", ")
 }
 
-// causes returns a text that states the first partition's problem and names the partitions that share it. If other
-// partitions have a different problem, the text only says how many.
+// causes returns a text that states the first partition's problem, and names the partitions that share it. Partitions with
+// a different problem are only counted.
 func (list partitions) causes() string {
 	alike := list.where(func(p *partition) bool { return p.GetProblem() == list[0].GetProblem() })
 	text := alike.names() + ": " + list[0].GetProblem()

@@ -37,8 +37,8 @@ func sessionToken(r *http.Request) string {
 	return token
 }
 
-// authorization returns the credentials of a request, as values of an Authorization header. It prefers the session's
-// token to the real header, which a proxy may set for its own purposes.
+// authorization returns the credentials of a request, as values of an Authorization header. The token in the session
+// cookies wins over the request's own Authorization header, which a proxy may set for its own purposes.
 func authorization(r *http.Request) []string {
 	if token := sessionToken(r); token != "" {
 		return []string{"Bearer " + token}
@@ -46,8 +46,9 @@ func authorization(r *http.Request) []string {
 	return r.Header.Values("Authorization")
 }
 
-// authenticate checks the credentials by calling ListClusters, and returns the response. If the call fails with the
-// session's token, it tries the Authorization header. If that works, the page uses the header for its other calls too.
+// authenticate checks the credentials by calling ListClusters, and returns the response. If the call fails with the token
+// from the session cookies, authenticate retries with the request's Authorization header. If the retry succeeds, the page
+// uses that header for its other calls too.
 func (p *page) authenticate() (*coordsvcv1.ListClustersResponse, error) {
 	all, err := p.api.ListClusters(p.r.Context(), &coordsvcv1.ListClustersRequest{})
 	header := p.r.Header.Values("Authorization")
@@ -72,7 +73,8 @@ func (p *page) setSession(token string) {
 	for part := range maxCookies {
 		cookie := &http.Cookie{
 			Name: cookieName(part), Value: token[:min(len(token), cookieBytes)],
-			// With SameSite=Strict, a user who follows a link from a runbook would arrive signed out.
+			// Use Lax, because with Strict a user who follows a link from another site, such as a runbook, would arrive
+			// signed out.
 			HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: p.encrypted(),
 		}
 		token = token[len(cookie.Value):]

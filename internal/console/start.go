@@ -38,7 +38,7 @@ func (s *startScreen) answer(ctx context.Context, original *page) (*answer, erro
 	case codes.OK:
 	case codes.ResourceExhausted, codes.PermissionDenied:
 		a := p.failure(err)
-		// Send the HTTP status 200, because lookups through the form may still work.
+		// Clear a.status, so that the HTTP status is 200. Only the health check was refused, and lookups may still work.
 		a.Tone, a.Headline, a.status = warn, plainHeadline("coordsvc could not check the cluster"), nil
 		return a, nil
 	default:
@@ -60,9 +60,9 @@ func (s *startScreen) answer(ctx context.Context, original *page) (*answer, erro
 	return a, nil
 }
 
-// withBrokers returns a copy of the page with the current list of brokers, or without it if ListBrokers fails or takes
-// longer than slowAfter. Other pages call ListBrokers before they send any HTML. The start page calls it later, because
-// it can be slow when Kafka is unhealthy, and must not delay the form.
+// withBrokers returns a copy of the page with the current brokers. If ListBrokers fails or takes longer than slowAfter,
+// the copy is unchanged. Other pages list the brokers before they send any HTML. The start page does so only here, because
+// ListBrokers can be slow when Kafka is unhealthy, and would delay the form.
 func (p *page) withBrokers() *page {
 	ctx, cancel := context.WithTimeout(p.r.Context(), slowAfter)
 	defer cancel()

@@ -17,8 +17,8 @@ type overview struct {
 	// instead, which the page shows as a collapsed list.
 	Brokers, Others []brokerTile
 	Partitions      *partitionChart
-	// Rebalancing is a sentence that says how many groups are rebalancing, and Groups lists the first few of them. If
-	// IsSample is set, no group is rebalancing, and Groups holds a few of the cluster's groups as examples.
+	// Rebalancing is a sentence that says how many groups are rebalancing, and Groups lists the first few of them. If none
+	// is rebalancing, Groups may hold a few other groups as examples, and IsSample is then set.
 	Rebalancing string
 	Groups      []keyRow
 	IsSample    bool
@@ -35,23 +35,23 @@ type brokerTile struct {
 	StopURL       string
 }
 
-// These limits keep the overview cheap, because the start page loads it without being asked.
+// These limits keep the overview cheap for Kafka, because every visit to the start page builds it.
 const (
 	overviewTimeout = 2 * time.Second
-	// maxListedTwice is the number of groups above which the overview doesn't look for rebalancing groups. Counting
-	// the groups already lists them all, and looking for those would list them a second time.
+	// The overview doesn't look for rebalancing groups in a cluster with more than maxListedTwice groups. The brokers have
+	// already listed all groups for the counts, and would have to list them a second time.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
-	// maxSampled is the number of groups above which the overview shows no example groups, because that would list
-	// them all a third time.
+	// The overview shows no example groups in a cluster with more than maxSampled groups, because the brokers would have
+	// to list all groups a third time.
 	maxSampled  = 5_000
 	shownSample = 5
 )
 
 var rebalancingStates = []string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}
 
-// overview builds the overview for the start page. It sends nothing to Kafka if IsWhole has already used up the page's
-// timeout.
+// overview builds the part of the start page that shows brokers, partitions and groups. It sends nothing to Kafka if the
+// earlier IsWhole call, whose response is whole, has already used up the page's timeout.
 func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) *overview {
 	ctx, cancel := context.WithTimeout(ctx, overviewTimeout)
 	defer cancel()
@@ -94,7 +94,7 @@ func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) 
 }
 
 // countGroups lists the partitions of __consumer_offsets with their group counts. If that fails, it returns nil and a Gap
-// that says why the counts are missing. The request names a key type, because the service then skips checking whether
+// that says why the counts are missing. The request sets KeyType, because without it the service would also check whether
 // each broker is safe to stop.
 func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsResponse, []*coordsvcv1.Gap) {
 	const fact = "how many groups each broker coordinates"
@@ -117,7 +117,7 @@ func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coo
 		missing = append(missing, b.GetNodeId())
 	}
 	for _, reason := range whole.GetReasons() {
-		if reasonStates[reason.GetName()] == stateDown { // the URL may name a broker without replicas
+		if reasonStates[reason.GetName()] == stateDown { // BrokerHealth omits a broker without replicas, but the URL may ask about one
 			missing = append(missing, reason.GetBrokers()...)
 		}
 	}
@@ -138,7 +138,8 @@ func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coo
 	return tiles
 }
 
-// reasonStates maps the name of a reason in an IsWhole response to the state to show for the brokers that it names.
+// reasonStates maps problems that IsWhole reports (StopReason.name) to the state that the page shows for the affected
+// brokers.
 var reasonStates = map[string]mark{
 	"BROKER_DOWN": stateDown,
 	"DISK_FAILED": {bad, "Disk failed"},

@@ -84,7 +84,7 @@ func newPartitionColumn(p *partition, highest int) partitionColumn {
 		Tone: columnKind(p).Tone, Height: max(minColumnHeight, 100*int(p.GetKeys())/highest),
 		Title: fmt.Sprintf("Partition %d: %s on broker %d", p.GetPartition(), groups.count(int(p.GetKeys())), p.GetLeader()),
 	}
-	if groupsUnknown(p) { // a short column would hide the partitions that matter most
+	if groupsUnknown(p) { // use the full height, because such a partition is probably failing, and must stand out
 		column.Height = 100
 		column.Title = fmt.Sprintf("Partition %d: coordsvc could not count its groups", p.GetPartition())
 	}

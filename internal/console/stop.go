@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// stopScreen shows whether brokers may stop, and what happens to their keys.
+// stopScreen shows whether it is safe to stop the chosen brokers, and what would happen to the keys that they coordinate.
 type stopScreen struct {
 	Boxes []checkbox
 	Racks []link
@@ -53,7 +53,7 @@ type stopEffects struct {
 	Flow    *flow
 	AtRisk  []keyAtRisk
 	AllKeys []link
-	// Covered is a sentence that says which partitions, topics and controllers the verdict has checked.
+	// Covered is a sentence that says which partitions, topics and controllers OkToStop has checked.
 	Covered string
 }
 
@@ -66,8 +66,8 @@ type keyAtRisk struct {
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
-		// The form disables the checkbox of a broker that has left the cluster. If coordsvc can't reach any broker, it
-		// can't tell whether that is still so, and the checkbox stays enabled.
+		// The form disables the checkbox of a broker that has left the cluster. But if coordsvc can't reach any broker,
+		// that broker may have returned unnoticed, so its checkbox stays enabled.
 		hasLeft := withNode(p.brokers.GetDeparted(), node) != nil && !p.isUnreachable()
 		neverSeen := b != nil && b.GetHost() == ""
 		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || hasLeft})
@@ -202,9 +202,9 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	}
 }
 
-// showUnknown fills in the answer for the verdict UNKNOWN. If one of the reasons is a known fault, such as a lost
-// controller quorum, the word UNKNOWN would understate it. The page then shows the summary's headline instead, on a
-// colored background.
+// showUnknown fills in the answer for the verdict UNKNOWN. The response may still report a definite fault, such as a lost
+// controller quorum, which the word UNKNOWN would understate. The page then shows the response's own headline instead of
+// that word, on a colored background.
 func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 	a.Tone = warn
 
@@ -212,7 +212,7 @@ func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 	if worst < 0 {
 		a.Verdict = "UNKNOWN"
 		a.Headline = plainHeadline(" whether " + nameNodes(resp) + " may stop")
-		if cause := resp.GetSummary().GetCause(); cause != "" { // the cause may refer to coordsvc as "it", so name coordsvc first
+		if cause := resp.GetSummary().GetCause(); cause != "" { // begin with "coordsvc", because the cause may say just "it"
 			a.Cause = "coordsvc cannot tell, because " + cause + "."
 		}
 		return

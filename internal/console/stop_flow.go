@@ -35,7 +35,8 @@ const (
 	minThickness, maxThickness = 3, 40
 )
 
-// newFlow returns a diagram with one row for each outcome of the stop, or nil if there is no outcome to show.
+// newFlow returns the diagram of what would happen if the requested brokers stopped, with one row for each outcome. It
+// returns nil if there is no outcome to show.
 func newFlow(p *page, resp *coordsvcv1.OkToStopResponse) *flow {
 	shown := outcomes.Shown(resp)
 	if len(shown) == 0 {

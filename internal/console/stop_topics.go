@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// affectedTopics is the table of the topics that a stop would harm, or that are already in trouble.
+// affectedTopics is the table of the topics that stopping the brokers would harm, or that already have a problem.
 type affectedTopics struct {
 	Rows []affectedTopic
 	More int
@@ -41,8 +41,9 @@ func newAffectedTopics(topics *coordsvcv1.UserTopics, stopping []int32) *affecte
 	return table
 }
 
-// exampleOf returns a sentence such as "Partition 3 would have 1 of 3 replicas in sync", about the partition that the API
-// gives as an example. It counts the replicas after the stop, or the current ones if the topic already has the problem.
+// exampleOf describes the topic's example partition from the API, as in "Partition 3 would have 1 of 3 replicas in sync".
+// The in-sync count excludes the stopping brokers. If the topic already has the problem, the sentence gives the current
+// count instead.
 func exampleOf(t *coordsvcv1.AffectedTopic, stopping []int32) string {
 	verb := "has"
 	inSync := t.GetInSync()
@@ -61,8 +62,8 @@ func exampleOf(t *coordsvcv1.AffectedTopic, stopping []int32) string {
 	return example
 }
 
-// describeCoverage returns a sentence that says which partitions, topics and controllers a verdict has checked, or "" if
-// it has checked none.
+// describeCoverage returns a sentence that says which partitions, topics and controllers OkToStop has checked, or "" if it
+// has checked none.
 func describeCoverage(resp *coordsvcv1.OkToStopResponse) string {
 	var parts []string
 	if n := len(resp.GetPartitions()); n > 0 {

@@ -8,26 +8,27 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// unchecked is the line that says what coordsvc could not check. The user can expand it to see the reasons.
+// unchecked is the "Could not check" line of a page, which names the facts that coordsvc could not check. The user can
+// expand the line to see the reasons.
 type unchecked struct {
 	Tone    tone
 	Facts   string
 	Reasons []notice
 }
 
-// maxNamedFacts is the maximum number of unchecked facts that the line names before it is expanded.
+// maxNamedFacts is how many facts the "Could not check" line names while it is collapsed.
 const maxNamedFacts = 2
 
 // NeedsGrant reports whether any of u.Reasons has a command that grants a missing permission.
 func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 
-// unchecked builds the "Could not check" line from gaps, which are the facts that coordsvc could not check. It returns
-// nil if there is nothing to show. Gaps are listed together if they have the same cause, or if one command grants their
-// missing topic ACLs.
+// unchecked builds the "Could not check" line from gaps, which are the facts that coordsvc could not check. It returns nil
+// if there is nothing to show. Gaps with the same cause share one entry. So do all gaps with a missing topic ACL, if
+// kafka-acls.sh can grant those ACLs.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap *coordsvcv1.Gap) bool {
-		// Don't repeat what the page's summary already reports. Keep a gap with a missing ACL, though, because the
-		// summary lacks the command that grants it.
+		// Drop a gap that the response's summary already mentions, because the page shows that summary. Keep the gap if an
+		// ACL is missing, though, because only the gap has the command that grants the ACL.
 		return gap.GetInSummary() && gap.GetMissingAcl() == nil
 	})
 	if len(gaps) == 0 {
@@ -73,9 +74,9 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	return u
 }
 
-// needsAttention reports whether a fact that coordsvc could not check deserves a warning icon. The kinds SERVING and
-// PARTITION_COUNT don't, unless an ACL is missing, because these checks are impossible on many healthy clusters. If a
-// real problem prevents them, the page reports that problem separately.
+// needsAttention reports whether a check that coordsvc could not make deserves a warning icon. Checks of the kinds SERVING
+// and PARTITION_COUNT get one only if an ACL is missing, because they are impossible on many healthy clusters. If a real
+// problem prevents those checks, the page reports that problem separately.
 func needsAttention(gap *coordsvcv1.Gap) bool {
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil
@@ -83,8 +84,8 @@ func needsAttention(gap *coordsvcv1.Gap) bool {
 
 func needsWildcard(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl().GetResourceName() == "*" }
 
-// commandsOf returns the distinct commands, one per line, that the service suggests so that it can make the missing
-// checks.
+// commandsOf returns the commands that grant the ACLs that the gaps report as missing, one per line and without
+// duplicates.
 func commandsOf(gaps []*coordsvcv1.Gap) string {
 	var commands []string
 	for _, gap := range gaps {
@@ -101,7 +102,7 @@ const grantTopics = "grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on each topic,
 func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
 	for _, gap := range gaps {
 		fact := gap.GetFact()
-		if acl := gap.GetMissingAcl(); acl != nil && gap.GetKind() == "PARTITIONS" { // shorter, for a list of topics
+		if acl := gap.GetMissingAcl(); acl != nil && gap.GetKind() == "PARTITIONS" { // shorter than the API's text
 			fact = "the partitions of " + acl.GetResourceName()
 		}
 		facts = appendNew(facts, fact)
@@ -109,8 +110,8 @@ func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
 	return facts
 }
 
-// grantOnTopics returns one kafka-acls.sh command that grants DESCRIBE and DESCRIBE_CONFIGS on all topics that the gaps
-// report a missing ACL for.
+// grantOnTopics returns one kafka-acls.sh command that grants DESCRIBE and DESCRIBE_CONFIGS on the topics in the gaps'
+// MissingAcl fields.
 func (p *page) grantOnTopics(gaps []*coordsvcv1.Gap) string {
 	args := []string{"--operation", "DescribeConfigs"}
 	if n := slices.IndexFunc(gaps, needsWildcard); n >= 0 { // a wildcard ACL covers all other topics too

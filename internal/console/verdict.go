@@ -53,7 +53,7 @@ func verdictFlags(req verdictRequest) []string {
 	return exceptionFlags(req)
 }
 
-// verdictQuery returns a request as query parameters for the REST API.
+// verdictQuery returns an OkToStop or IsWhole request as query parameters for the REST API.
 func (p *page) verdictQuery(req verdictRequest) url.Values {
 	params := p.query("nodeIds", req.GetNodeIds(), "ignoreBrokers", req.GetIgnoreBrokers())
 	params["hosts"] = req.GetHosts()
@@ -80,8 +80,8 @@ func (a *answer) addSummary(resp verdictResponse) {
 		if last := summary.GetLastResort(); last != nil {
 			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 		}
-		// Add this notice only if the response lists problems (reasons). Without any, the summary already says what was
-		// ignored.
+		// Say what the "ignore" options excluded. This is needed only if the response lists problems, because otherwise
+		// its summary already says so.
 		if ignored := resp.GetIgnored().GetSummary(); ignored != "" {
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
 		}
@@ -110,7 +110,8 @@ func (a *answer) moveActionUp(action string) {
 	}
 }
 
-// offerToWait adds a waiting command to the box. The argument condition says in words what the command waits for.
+// offerToWait adds a command with --wait to the advice box, with a sentence that explains the command. condition is the
+// part of that sentence that says what to wait for, such as "the cluster has been healthy".
 func (f *fix) offerToWait(command, condition string) {
 	f.AboutCommand = "This command waits up to 10 minutes, and exits with 0 once " + condition + " for 30 seconds:"
 	f.Command = command

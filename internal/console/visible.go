@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// exactText marks the value of a form field, so that [visible] leaves it unchanged. The value must keep its invisible
-// characters, because the browser sends it back.
+// exactText is a string that [visible] leaves unchanged. Form fields use it, because the browser sends their values back,
+// so they must keep their invisible characters.
 type exactText string
 
 func exact(text string) exactText { return exactText(text) }

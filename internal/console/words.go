@@ -48,7 +48,8 @@ func sentence(message string) string {
 	return message + "."
 }
 
-// adviceBox returns a box with the first sentence of the advice as its title.
+// adviceBox returns a "what to do" box for the advice. The advice's first sentence becomes the title, and the rest is the
+// text.
 func adviceBox(advice string) *fix {
 	title, text, more := strings.Cut(advice, ". ")
 	if more {
@@ -72,7 +73,7 @@ func linkManual(message string) (parts []link) {
 	return append(parts, link{Text: message[end:]})
 }
 
-// maxNamedBrokers is the maximum number of brokers that a sentence names. If there are more, it gives only their number.
+// maxNamedBrokers limits how many brokers nameBrokers lists by id. For more brokers, it gives only their count.
 const maxNamedBrokers = 4
 
 func nameBrokers(nodes []int32) string {
@@ -109,7 +110,7 @@ func formatTime(t time.Time) string {
 	return t.UTC().Format("15:04:05 UTC")
 }
 
-// address returns the host:port of a broker or coordinator, or "" for nil.
+// address returns the host:port of a broker or coordinator, or "" if b is nil or has no host.
 func address(b interface {
 	GetHost() string
 	GetPort() int32
