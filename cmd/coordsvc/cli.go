@@ -27,7 +27,8 @@ type streams struct {
 	out, err io.Writer
 }
 
-// An invocation holds everything that a command gets from its process, so that tests can supply their own.
+// An invocation holds what a command gets from its process, such as the standard streams and the environment. Tests supply
+// their own values.
 type invocation struct {
 	streams
 	ctx     context.Context // is canceled by Ctrl-C or another signal to stop
@@ -141,9 +142,9 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 	return exitOK
 }
 
-// newCLI returns the command definitions for kong. To start quickly, it defines the flags for settings, such as
-// --kafka-brokers, only for the command that the first word names, because kong is slow to process that many flags. If
-// the first word is not a command that reads settings, newCLI defines those flags for all commands.
+// newCLI returns the command definitions for kong. Each setting has a flag, such as --kafka-brokers, and kong is slow to
+// process that many flags. So if the first word names a command that reads settings, only that command gets those flags.
+// Otherwise, all commands that read settings get them.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){
@@ -199,7 +200,7 @@ func usageError(err error, words []string) error {
 	}
 	if m := noValue.FindStringSubmatch(message); m != nil {
 		message = m[1] + " needs a value"
-		if next := m[2]; next != "EOL" && next != "--" { // the user typed neither: kong adds EOL, and argumentsLast adds "--"
+		if next := m[2]; next != "EOL" && next != "--" { // don't show these: kong adds EOL, and argumentsLast adds "--"
 			message += ", and " + next + " comes next"
 		}
 	}
@@ -231,7 +232,8 @@ var noValue = regexp.MustCompile(`^(--\S+): expected \S+ value but got "([^"]*)"
 
 var emptyFlag = regexp.MustCompile(`^--[a-z-]+=$`)
 
-// kafkaToolHints maps flags that Kafka's own tools have, but coordsvc doesn't, to a hint about what to type instead.
+// kafkaToolHints holds hints for users who type a flag of Kafka's own tools that coordsvc doesn't have. Each hint says
+// what to type instead.
 var kafkaToolHints = map[string]string{
 	"--group":            "the keys are arguments, as in lookup orders",
 	"--transactional-id": "the keys are arguments, as in lookup --type transaction ledger-1",
@@ -281,7 +283,7 @@ func decodeDuration(ctx *kong.DecodeContext, target reflect.Value) error {
 type settingsFlags struct {
 	File settingsFile `name:"config" shared:"" placeholder:"FILE" help:"YAML file with settings. You can also set each one in the environment: --log-level is COORDSVC_LOG_LEVEL."`
 
-	Flags any `embed:""` // a struct with one field per setting, which kong fills; it belongs to flags below
+	Flags any `embed:""` // the result of flags.Fields: a struct with one field per setting, which kong fills
 
 	flags    *config.Flags
 	listens  bool     // true if the command's settings include the service's listen addresses
@@ -331,7 +333,7 @@ func wrongSettings(err error) error {
 	return failf(exitUsage, "%d settings are wrong:\n  %s", len(mistakes), strings.Join(mistakes, "\n  "))
 }
 
-// printWarnings prints the warnings about the settings to standard error. It is for commands that have no log.
+// printWarnings prints the warnings about the settings to standard error.
 func printWarnings(inv *invocation, loaded *config.Loaded) {
 	for _, warning := range loaded.Warnings {
 		printWarning(inv.err, warning)

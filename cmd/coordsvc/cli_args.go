@@ -67,8 +67,8 @@ func argumentsLast(app *kong.Application, words []string) []string {
 	return slices.Concat(words[:at+1], flags, []string{"--"}, arguments)
 }
 
-// commandOf returns the command that the first non-flag word names, and the index of that word. The command is nil if it
-// doesn't exist, and the index is -1 if all words are flags.
+// commandOf returns the command that the first non-flag word names, and the index of that word. The command is nil if the
+// word names none. The index is -1 if all words are flags.
 func commandOf(app *kong.Application, words []string) (command *kong.Node, at int) {
 	at = slices.IndexFunc(words, func(word string) bool { return !strings.HasPrefix(word, "-") })
 	if at < 0 {

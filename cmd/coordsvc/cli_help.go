@@ -10,8 +10,8 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// The flags that all client commands share are on a separate page, "coordsvc help settings", so that each command's own
-// help fits on one screen.
+// Commands that query Kafka or a service, such as lookup, share many flags. Those are listed on a separate page, "coordsvc
+// help settings", so that each command's own help fits on one screen.
 
 const helpWidth = 80
 
@@ -30,7 +30,7 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	command := ctx.Selected()
 	if command != nil && command.Name == "demo" {
 		for _, flag := range command.Flags {
-			flag.Hidden = flag.Hidden || isShared(flag) // the demo's help text mentions the few hidden flags that matter
+			flag.Hidden = flag.Hidden || isShared(flag) // hide the settings; demoCmd.Help names the few that matter
 		}
 	}
 	if command == nil || !isClientCommand(command) {
@@ -73,7 +73,8 @@ func isClientCommand(command *kong.Node) bool {
 
 func isShared(flag *kong.Flag) bool { return flag.Group != nil || flag.Tag.Has("shared") }
 
-// printSettingsHelp prints the page "coordsvc help settings", which lists the flags that all client commands share.
+// printSettingsHelp prints the page "coordsvc help settings". It lists the flags that are shared by all commands that
+// query Kafka or a service.
 func printSettingsHelp(w io.Writer, app *kong.Application) {
 	fmt.Fprintln(w, wrap(settingsHelp, helpWidth))
 

@@ -26,8 +26,8 @@ type finder interface {
 	FindCoordinators(context.Context, *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error)
 }
 
-// ask reads the settings, connects to Kafka or to the service, and then runs the function call, passing it the client
-// and the timeout for API calls.
+// ask reads the settings, and then does the same as target.ask: it connects to Kafka or to the service, and runs the
+// callback.
 func (c *clientFlags) ask(inv *invocation, call func(context.Context, client, *durationpb.Duration) error) error {
 	t, err := c.loadCurrentTarget(inv)
 	if err != nil {
@@ -36,8 +36,8 @@ func (c *clientFlags) ask(inv *invocation, call func(context.Context, client, *d
 	return t.ask(inv, call)
 }
 
-// ask connects to Kafka or to the service, and then runs the function call, passing it the client and the timeout for
-// API calls. If the function returns a gRPC status, ask turns it into an error with an exit code.
+// ask connects to Kafka or to the service, and runs the callback with the client and the timeout for API calls. If the
+// callback returns a gRPC status, ask turns that status into an error with an exit code.
 func (t target) ask(inv *invocation, call func(context.Context, client, *durationpb.Duration) error) error {
 	api, err := t.connect(inv)
 	if err != nil {

@@ -92,7 +92,7 @@ func (t target) requireServiceOrBrokers() error {
 }
 
 // chooseCluster returns a target with only the settings of the selected cluster (see --cluster). If t is a coordsvc
-// service, it is returned unchanged, because the service looks up the cluster in its own settings.
+// service, chooseCluster returns t unchanged, because the service has the clusters' settings itself.
 func (t target) chooseCluster() (target, error) {
 	if err := t.requireServiceOrBrokers(); err != nil || t.isService() {
 		return t, err
@@ -166,15 +166,16 @@ func (t target) warnIfExposed(inv *invocation, url string) {
 	}
 }
 
-// A directClient answers calls in this process by connecting to Kafka itself, without a running service.
+// A directClient is the client that commands use without --server. It answers API calls in this process, and connects to
+// Kafka itself.
 type directClient struct {
 	*app.Direct
 
 	warnings io.Writer
 }
 
-// Close closes the connections. If ZooKeeper is down, one of our requests may still be blocking a broker thread. Close
-// then warns the user not to repeat the command, because each run would block one more thread.
+// Close closes the connections. If ZooKeeper is down, a request from this command may still be blocking a broker thread.
+// Close then warns the user not to repeat the command, because each run would block one more thread.
 func (c directClient) Close() {
 	if c.WaitsForZooKeeper() {
 		printWarning(c.warnings, "don't repeat this command while ZooKeeper is down, because each run blocks one of a broker's few request threads until ZooKeeper is back; "+
@@ -183,8 +184,8 @@ func (c directClient) Close() {
 	c.Direct.Close()
 }
 
-// logger returns a logger that is silent unless the flag --log-level is given. The command's output already shows every
-// error, and a log level in the settings file is meant for the service.
+// logger returns a logger that is silent unless the flag --log-level is given. The command's output already shows the
+// errors, and a log level in the settings file is meant for "coordsvc serve".
 func (t target) logger(inv *invocation) (*slog.Logger, error) {
 	if t.Origin("log.level").Source != config.SourceFlag {
 		return slog.New(slog.DiscardHandler), nil

@@ -67,9 +67,10 @@ func (c *configCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// showTerminal implements --terminal, which shows the settings of commands such as lookup instead of those of serve. It
-// first prints the settings that only those commands have, such as the service URL. Then it prints the lookup settings
-// that the user has set and, unless the commands use a service, the user's settings for the selected Kafka cluster.
+// showTerminal implements --terminal, which shows the settings that commands such as lookup use, instead of those of
+// serve. It prints three groups: the settings that serve doesn't have, such as the service URL; the "lookup" settings; and
+// the "kafka" settings of the selected cluster. The last two groups omit default values, and the last is omitted if the
+// commands use a service.
 func (c *configCmd) showTerminal(inv *invocation) error {
 	c.terminal, c.listens = true, false
 	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)
@@ -103,9 +104,9 @@ func (c *configCmd) showTerminal(inv *invocation) error {
 	return nil
 }
 
-// warnListen warns about each configured listen address that this machine can't bind. It only warns, because people also
-// check settings that are meant for other machines. It tries the configured host with a free port, because a running
-// service may be using the configured port.
+// warnListen warns about each configured listen address that this machine can't bind. That is not an error, because people
+// also check settings that are meant for other machines. The test binds the configured host with a free port, because a
+// running service may be using the configured port.
 func warnListen(inv *invocation, loaded *config.Loaded) {
 	for _, listener := range []struct{ path, address string }{
 		{"grpc.address", loaded.GRPC.Address}, {"http.address", loaded.HTTP.Address}, {"admin.address", loaded.Admin.Address},

@@ -87,10 +87,10 @@ func (c *demoCmd) Run(inv *invocation) error {
 	return errors.Join(err, <-stopped)
 }
 
-// demoSettings changes some defaults for the demo, but keeps any value that the user has set. The service listens only
-// on 127.0.0.1, and on a free port if the default port is in use. It logs only warnings and errors, so that the example
-// commands stay visible, and it stops without a delay after Ctrl-C. demoSettings returns a message for each port that it
-// had to change.
+// demoSettings changes some defaults for the demo, but keeps any value that the user has set. The service listens only on
+// 127.0.0.1, and on a free port if the default port is in use. It logs only warnings and errors, so that the example
+// commands stay visible, and it stops without a delay after Ctrl-C. The result has a message for each default port that
+// was in use.
 func demoSettings(loaded *config.Loaded) []string {
 	var moved []string
 	given := func(path string) bool { return loaded.Origin(path).Source != config.SourceDefault }

@@ -16,8 +16,8 @@ type outageStep struct {
 	state democluster.State
 }
 
-// lastInSync maps a partition of __consumer_offsets to the brokers whose replicas lag. Partition 43 stores the group
-// billing-daily. With brokers 1 and 3 lagging, broker 2 is its only in-sync replica.
+// lastInSync makes broker 2 the only in-sync replica of __consumer_offsets-43, by letting brokers 1 and 3 lag. That
+// partition stores the group billing-daily, which therefore has no coordinator while broker 2 is down.
 var lastInSync = map[int32][]int32{43: {1, 3}}
 
 // outageSteps is the cycle that --outages repeats. The last step, in which the cluster is healthy, is longer than the

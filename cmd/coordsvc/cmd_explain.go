@@ -80,8 +80,9 @@ func lacksDetails(result *coordsvcv1.CoordinatorResult) bool {
 	return d.GetMemberCount() > 0 && len(d.GetMembers()) == 0
 }
 
-// passes reports whether a key's explanation allows exit code 0. A coordinator must be serving the key. With --strict,
-// the key must also exist, and neither the key nor its partition may have a problem. Warnings are ignored in both cases.
+// passes reports whether a key is healthy enough for the command to exit with 0. A coordinator must be serving the key.
+// With --strict, the key must also exist, and neither the key nor its partition may have a problem. Warnings never make a
+// key fail.
 func (c *explainCmd) passes(e *coordsvcv1.Explanation) bool {
 	served := e.GetFinding() == "SERVING"
 	if !served || !c.Strict {
@@ -189,8 +190,8 @@ func topicsText(d *coordsvcv1.KeyDescription) string {
 	return strings.Join(names, ", ")
 }
 
-// workText returns the table cell with a member's number of partitions, or of tasks in a streams group. If the member
-// has a state, it follows in parentheses.
+// workText returns the table cell that says how many partitions are assigned to a group member, or how many tasks in a
+// streams group. The member's state, if any, follows in parentheses.
 func workText(m *coordsvcv1.Member) string {
 	if m.Partitions == nil {
 		return none

@@ -49,8 +49,8 @@ func (c *keysCmd) Run(inv *invocation) error {
 		all, err = allKeys(ctx, api.ListKeys, &coordsvcv1.ListKeysRequest{
 			KeyType: c.Type.api, NodeIds: c.Broker, Partitions: c.Partition, Contains: c.Contains, States: c.State, Timeout: timeout, PageSize: keysPerPage,
 		})
-		// Add the flag's name to the message. lookupFailure can't, because in other commands the field node_ids comes
-		// from positional arguments and not from --broker.
+		// Name the flag --broker in the error message. lookupFailure doesn't, because other commands fill the request
+		// field node_ids from positional arguments.
 		if wrongField(err) == "node_ids" {
 			return failf(exitUsage, "--broker: %s", lookupFailure(err))
 		}
@@ -96,8 +96,8 @@ func (c *keysCmd) sought() string {
 	return what
 }
 
-// keyNames returns the keys for -o name, which prints one per line. It leaves out any key that would not survive being
-// piped into another command, such as a key with a line break.
+// keyNames returns the keys for -o name, which prints one per line. It leaves out any key that another coordsvc command
+// could not read back from such a line, such as a key with a line break.
 func keyNames(keys []*coordsvcv1.CoordinatedKey) (names []string) {
 	for _, key := range keys {
 		if name := key.GetKey(); name != "" && !strings.Contains(name, "\n") && !strings.HasSuffix(name, "\r") && !strings.HasPrefix(name, "\ufeff") {

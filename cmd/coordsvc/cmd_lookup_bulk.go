@@ -20,8 +20,8 @@ type bulkLookup struct {
 	readOnly bool
 	keyType  coordsvcv1.KeyType
 	timeout  time.Duration
-	// strictTimeout is true if the user gave --timeout. If it is false, the keys of a large call are retried beyond the
-	// timeout, as long as each retry resolves some of them (see ask).
+	// strictTimeout is true if the user gave --timeout. Otherwise a large batch may take longer than the timeout, because
+	// ask retries its failed keys for as long as that makes progress.
 	strictTimeout bool
 	maxKeys       int
 	printer       printer
@@ -37,9 +37,9 @@ type bulkLookup struct {
 // keys as failed without sending them. Without this limit, a lookup of a million keys could spend an hour on timeouts.
 const maxFailedCalls = 3
 
-// do looks up the keys in batches, with one call per batch, and returns how many keys failed. If the first call fails as
-// a whole, do returns that error, and prints results only if b.printEveryKey is set. If a later call fails, do reports
-// that batch's keys as failed and continues, up to maxFailedCalls.
+// do looks up the keys in batches, prints the results, and returns how many keys failed. If the call for the first batch
+// fails, do returns that error, and prints results only if b.printEveryKey is set. If a later call fails, do reports that
+// batch's keys as failed, and continues. It makes no more calls after maxFailedCalls failures in a row.
 func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 	failed, failedCalls := 0, 0
 	var response *coordsvcv1.FindCoordinatorsResponse
@@ -91,12 +91,12 @@ func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 	return failed, nil
 }
 
-// notAsked is the error for keys that were never sent, because the first call showed that the server doesn't support
+// notAsked is the error for keys that were never sent, because the first call showed that the Kafka node doesn't support
 // FindCoordinator.
 var notAsked = &coordsvcv1.LookupError{Reason: kafkawire.ErrUnsupportedVersion.Name(), Message: "coordsvc did not look up this key, because all keys before it failed"}
 
-// failFirstCall ends a lookup whose first call failed as a whole. It prints the results if b.printEveryKey is set, and
-// returns the argument failure as its error.
+// failFirstCall ends a lookup whose first call failed for all keys. It prints the results if b.printEveryKey is set, and
+// returns the given failure.
 func (b *bulkLookup) failFirstCall(results []*coordsvcv1.CoordinatorResult, failure error) (int, error) {
 	if b.printEveryKey {
 		b.printer.results(results)
@@ -116,9 +116,8 @@ func failedCallText(done, part, keys, failedCalls int, err error) string {
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is the number of keys from which a call counts as large, so that ask retries its keys beyond the timeout. A
-// large call can need more time, because brokers older than Kafka 3.0 take one key per request, and a new cluster must
-// first create its internal topic.
+// manyKeys is the smallest batch whose failed keys ask retries, even after the timeout. A large batch can need more time,
+// because brokers older than Kafka 3.0 take one key per request, and a new cluster must first create its internal topic.
 const manyKeys = 100
 
 // ask looks up one batch of keys. If the batch has at least manyKeys keys and b.strictTimeout is not set, ask also
@@ -169,8 +168,9 @@ func retriableIndexes(results []*coordsvcv1.CoordinatorResult) []int {
 	return open
 }
 
-// offersNoLookup reports whether the server doesn't support FindCoordinator, as is the case for a KRaft controller.
-// Every key then fails with UNSUPPORTED_VERSION and no Kafka error code, so checking the first result is enough.
+// offersNoLookup reports whether coordsvc is connected to a Kafka node that doesn't support FindCoordinator, such as a
+// KRaft controller. Every key then fails with UNSUPPORTED_VERSION and no Kafka error code, so checking the first result is
+// enough.
 func offersNoLookup(response *coordsvcv1.FindCoordinatorsResponse) bool {
 	e := response.GetResults()[0].GetError()
 	return e.GetReason() == kafkawire.ErrUnsupportedVersion.Name() && e.GetKafkaCode() == 0

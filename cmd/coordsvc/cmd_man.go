@@ -84,7 +84,7 @@ type man struct{ strings.Builder }
 
 func (m *man) line(line string) { m.WriteString(line + "\n") }
 
-// macro writes a macro with its arguments.
+// macro writes a line that calls a man(7) macro, such as .SH, with quoted arguments.
 func (m *man) macro(name string, args ...string) {
 	m.WriteString("." + name)
 	for _, arg := range args {

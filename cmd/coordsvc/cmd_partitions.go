@@ -71,8 +71,8 @@ func isUnserved(p *coordsvcv1.KeyPartition) bool {
 	return p.Leader == nil || p.GetHealth() == "NOT_SERVED"
 }
 
-// checkBrokers returns an error if --broker names a broker that is not in the cluster. Otherwise a typo would produce an
-// empty list, which looks healthy.
+// checkBrokers returns an error if --broker names a broker that is not in the cluster. Without this check, a typo would
+// produce an empty list, which the user could take for good news.
 func (c *partitionsCmd) checkBrokers(ctx context.Context, api client, all []*coordsvcv1.KeyPartition) error {
 	for _, node := range c.Broker {
 		if slices.ContainsFunc(all, func(p *coordsvcv1.KeyPartition) bool { return slices.Contains(p.GetReplicas(), node) }) {

@@ -107,9 +107,9 @@ type watched struct {
 // watchEvery is the time between two lookups.
 const watchEvery = time.Second
 
-// run looks up the keys repeatedly, and prints their changes. It returns nil once all keys have kept their coordinators
-// for as long as the argument stable says, or never if stable is 0. It returns an error if ctx ends, or if a call fails
-// with an error that is not retriable.
+// run looks up the keys repeatedly, and prints their changes. If stable is not 0, run returns nil once all keys have kept
+// their coordinators for that long. It returns an error if ctx ends, or if a call fails with an error that is not
+// retriable.
 func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 	var since time.Time // when a coordinator last changed, or a key last had no coordinator
 	out := bufio.NewWriter(w.out)
@@ -169,10 +169,9 @@ func (w *watcher) outOfTime(stable time.Duration) error {
 	}
 }
 
-// show prints a key's result if the key's coordinator or error has changed, and reports whether it has changed. Two
-// other cases are printed too, but don't count as changes: a warning appeared or disappeared, or a call has failed since
-// the key was last printed. If coordsvc timed out or could not check the key, show prints that only as the key's first
-// result.
+// show prints a key's result if its coordinator or error has changed, and then returns true. It also prints, but returns
+// false, if a warning has appeared or disappeared, or if a call has failed since the key was last printed. A result that
+// only says that coordsvc timed out or could not check the key is skipped, unless it is the key's first result.
 func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]
@@ -194,8 +193,9 @@ func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.Coordina
 	return before.outcome != current.outcome
 }
 
-// showFailure prints the error of a failed call, unless the previous call failed with the same error. It also marks all
-// keys so that their next results are printed even if unchanged, which shows the user that the outage has ended.
+// showFailure prints the error of a call, unless err is nil or the previous call failed with the same error. After a
+// failure, it also marks all keys so that their next results are printed even if unchanged. That shows the user when the
+// outage has ended.
 func (w *watcher) showFailure(out io.Writer, now time.Time, err error) {
 	text := ""
 	if err != nil {

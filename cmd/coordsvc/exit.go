@@ -88,8 +88,8 @@ func (inv *invocation) callFailure(err error) error {
 	}
 }
 
-// lookupFailure converts the gRPC status of any failed API call into an error with a message for the user and an exit
-// code.
+// lookupFailure converts the gRPC status of a failed call into an error that has an exit code and a message for the user.
+// Despite its name, it serves all API calls.
 func lookupFailure(err error) error {
 	message := displayText(status.Convert(err).Message())
 	switch reason := errorInfo(err).GetReason(); service.Reason(reason) { //nolint:exhaustive // the status code decides for the others

@@ -28,14 +28,15 @@ type gateFlags struct {
 }
 
 const (
-	// defaultStableFor gives leaders and replicas time to settle after a restart.
+	// defaultStableFor is the default of --stable-for, which is how long a check must keep passing. It gives leaders and
+	// replicas time to settle after a restart.
 	defaultStableFor = 30 * time.Second
 	// With --wait, the pause between two calls is slowFactor times the duration of the last call, but at least minPause
 	// and at most maxPause.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
-	// confirmFor delays giving up on a problem that may be a false alarm (see mayBeMomentary). --wait ends early for
-	// such a problem only after the responses have said for this long that waiting won't help.
+	// Normally --wait ends as soon as a response says that waiting won't help. If the problem may be a false alarm (see
+	// mayBeMomentary), the responses must keep saying so for the duration confirmFor.
 	confirmFor = 10 * time.Second
 )
 
@@ -83,9 +84,9 @@ func isGood(a gateAnswer) bool {
 	return a.(*coordsvcv1.IsWholeResponse).GetWhole()
 }
 
-// A gate runs the check of ok-to-stop or is-whole. The field limit is the value of --wait. If it is 0, the gate checks
-// once. Otherwise the gate repeats the check until it has kept passing for stableFor, until limit has elapsed, or until
-// the response says that waiting won't help.
+// A gate runs the check of ok-to-stop or is-whole. limit and stableFor are the values of --wait and --stable-for. If limit
+// is 0, the gate checks once. Otherwise it repeats the check until the check has kept passing for stableFor, limit has
+// elapsed, or the response says that waiting won't help.
 type gate struct {
 	limit, stableFor time.Duration
 	progress         io.Writer
@@ -188,8 +189,8 @@ func mayBeMomentary(a gateAnswer) bool {
 	})
 }
 
-// finishGate prints the answer of ok-to-stop or is-whole, and returns an error with the exit code unless the check
-// passed. The optional function tables prints more details below the summary.
+// finishGate prints the result of ok-to-stop or is-whole. If the check failed, it returns an error that sets the exit
+// code. The callback tables, which may be nil, prints more details below the summary.
 func finishGate(inv *invocation, format string, answer gateAnswer, tables func(io.Writer) error) error {
 	var err error
 	if format == "json" {

@@ -13,16 +13,16 @@ import (
 )
 
 // rejectForgottenDemo returns an error if the answer comes from the simulated cluster of "coordsvc demo", although the
-// settings also name another cluster. The demo tells users to export COORDSVC_SERVER. If they forget to unset it, a
-// script could restart real brokers because the simulated ones are healthy.
+// settings also name another cluster. The demo tells users to export COORDSVC_SERVER. If they forget to unset that
+// variable, a script could check the simulated brokers, find them healthy, and then restart real ones.
 func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gateAnswer) error {
 	if answer.GetClusterId() != democluster.ClusterID || !t.mayBeLeftOver() {
 		return nil
 	}
 
 	overridden := t.OverriddenTargets(t.terminal)
-	// With the flag --server, the user probably means the demo. So report a conflict only if an environment variable
-	// names other brokers.
+	// If the user named the demo with the flag --server, that is probably deliberate. Then report a conflict only if an
+	// environment variable names other brokers.
 	if t.terminal.Server.Origin.Source == config.SourceFlag {
 		overridden = slices.DeleteFunc(overridden, func(other config.Target) bool { return !isBrokersVariable(other) })
 	}
@@ -51,9 +51,9 @@ func isBrokersVariable(other config.Target) bool {
 	return other.Origin.Source == config.SourceEnv && len(other.Brokers) > 0
 }
 
-// mayBeLeftOver reports whether the command could be talking to the demo by accident, because the user forgot to remove
-// a setting after trying "coordsvc demo". That is possible if it uses a service, or brokers from an environment
-// variable. A named cluster counts as a deliberate choice, and so do brokers from a flag or from the settings file.
+// mayBeLeftOver reports whether the target could come from a setting that the user forgot to remove after trying "coordsvc
+// demo". That is possible if the target is a service, or brokers from an environment variable. A named cluster counts as a
+// deliberate choice, and so do brokers from a flag or from the settings file.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
 		return true

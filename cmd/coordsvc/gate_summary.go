@@ -14,7 +14,8 @@ func summaryOf(a gateAnswer) *coordsvcv1.Summary {
 	}
 	s := &coordsvcv1.Summary{Headline: a.GetMessage(), Action: a.GetAdvice()}
 	for _, reason := range a.GetReasons() {
-		// The headline covers the first reason and all others with the same verdict, so list only the rest.
+		// The response's message already describes the reasons that have the same verdict as the first one. List only the
+		// others.
 		if reason.GetVerdict() != a.GetReasons()[0].GetVerdict() {
 			s.Effects = append(s.Effects, "Also: "+reason.GetMessage()+".")
 		}
@@ -22,8 +23,8 @@ func summaryOf(a gateAnswer) *coordsvcv1.Summary {
 	return s
 }
 
-// summaryText formats the result of ok-to-stop or is-whole for the terminal. It has a headline, a list of effects and
-// the action to take. Notes that don't affect the result, such as warnings, come last.
+// summaryText formats the result of ok-to-stop or is-whole for the terminal. The text has a headline, a list of effects,
+// and the action to take. Notes that don't affect the result, such as warnings, come last.
 func summaryText(a gateAnswer) string {
 	var text strings.Builder
 	s := summaryOf(a)

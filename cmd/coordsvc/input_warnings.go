@@ -43,8 +43,8 @@ func keyHints(keys []askedKey) []string {
 	return hints
 }
 
-// coordinatorIDs returns the keys that look like a coordinator's node id copied from a Kafka client's log, without
-// duplicates. Clients log a coordinator as 2147483647 minus the broker's id.
+// coordinatorIDs returns the distinct keys that look like a node id copied by mistake from a Kafka client's log. Clients
+// log a coordinator as 2147483647 minus the broker's id.
 func coordinatorIDs(keys []askedKey) []int {
 	var ids []int
 	for _, k := range keys {

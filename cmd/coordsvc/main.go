@@ -24,8 +24,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/app"
 )
 
-// repeatedSignalWindow is the time after the first signal during which more signals are ignored. A second signal
-// normally ends the process at once, but timeout(1) and a closing terminal send two signals for one event.
+// repeatedSignalWindow is how long main ignores further signals after the first one. A second signal normally kills the
+// process at once. But timeout(1) and a closing terminal each send two signals in a row, which must count as one.
 const repeatedSignalWindow = 500 * time.Millisecond
 
 func main() {

@@ -104,7 +104,7 @@ func (printed once) first(text string) string {
 	return text
 }
 
-// printParagraph prints an empty line and the lines, or nothing if there are none.
+// printParagraph prints a blank line, followed by the given lines. It prints nothing if lines is nil.
 func printParagraph(w io.Writer, lines []string) {
 	if lines != nil {
 		fmt.Fprintln(w)
@@ -147,8 +147,8 @@ func (inv *invocation) printBuffered(write func(io.Writer) error) error {
 	return nil
 }
 
-// printList prints a response in the format that -o selects. The function names supplies the lines for "-o name", and
-// the function table prints the output for "-o table".
+// printList prints a response in the format that -o selects. The callback names supplies the lines for "-o name", and the
+// callback table prints the output for "-o table".
 func (inv *invocation) printList(format string, resp proto.Message, names func() []string, table func(io.Writer) error) error {
 	return inv.printBuffered(func(w io.Writer) error {
 		switch format {

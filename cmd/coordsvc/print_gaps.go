@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// printNotSeen prints the things that coordsvc could not check, which the API calls gaps. Older versions of the service
-// send no gaps, but describe the same things as text in notSeen, so that text is printed if gaps is empty.
+// printNotSeen prints the things that coordsvc could not check, which the API calls gaps. If gaps is empty, it prints
+// notSeen instead, because older versions of the service send only those plain texts.
 func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
 	if len(gaps) > 0 {
 		printGaps(w, gaps)
@@ -74,8 +74,8 @@ func printGrants(w io.Writer, gaps []*coordsvcv1.Gap, printed once) {
 	}
 }
 
-// printGapsBesidesSummary prints what ok-to-stop or is-whole could not check, except for what the summary has already
-// said. It also prints the commands that grant the missing ACLs.
+// printGapsBesidesSummary prints what ok-to-stop or is-whole could not check, but skips what the summary at the top of the
+// output has already said. It also prints the commands that grant the missing ACLs.
 func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	if len(a.GetGaps()) == 0 {
 		printNotSeen(w, a.GetNotSeen(), nil)
@@ -113,9 +113,9 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	printByCause(w, rest)
 }
 
-// mayLockOut reports whether the command that the gap suggests would grant an ACL on the resource "*". Such an ACL can
-// lock out other clients. The gap's Cause warns about that, but the summary doesn't, so a caller that skips the Cause
-// must print its own warning.
+// mayLockOut reports whether the gap's Command would grant an ACL on the resource "*". With
+// allow.everyone.if.no.acl.found=true, such an ACL locks out other clients. The gap's Cause warns about that, so a caller
+// that prints the Command without the Cause must print its own warning.
 func mayLockOut(gap *coordsvcv1.Gap) bool {
 	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
 }
