@@ -28,7 +28,7 @@ func (c clock) timeOf(at int64) time.Time {
 type activity struct {
 	clock             clock
 	inFlight          atomic.Int32  // exchanges in progress
-	waitingSince      atomic.Int64  // when inFlight last rose from 0, or the last response came if that is later
+	waitingSince      atomic.Int64  // the later of two times: when inFlight rose from 0, and the last response
 	respondedAt       atomic.Int64  // when the last response came
 	servedAt          atomic.Int64  // when the last response came on a ready connection
 	dialedAt          atomic.Int64  // when the first dial after respondedAt began
@@ -99,8 +99,8 @@ func (a *activity) Sent(key kafkawire.APIKey, v kafkawire.Version, requests int)
 	a.requests.add(key, v, requests)
 }
 
-// beginDial notes the start of a dial. The caller must call undo if the dial's outcome says nothing about the broker.
-// That is the case if the dial was canceled, or failed on our side (see isLocalFailure).
+// beginDial notes the start of a dial. The caller must call the returned function if the dial is canceled or fails on our
+// side (see isLocalFailure), because such a dial says nothing about the broker.
 func (a *activity) beginDial() (undo func()) {
 	now := a.clock.now()
 	if a.unansweredDial() == 0 {

@@ -106,7 +106,7 @@ func (b *broker) isUnchecked() bool { return b.bootstrap && !b.clusterChecked }
 func (c *Cluster) checkCluster(b *broker) {
 	lease, err := c.acquire(c.base, Want{Addr: b.addr}, math.MaxInt)
 	if err != nil {
-		return // the dial has already recorded the error, and the cluster id if it found another cluster
+		return // a failed dial records its own error, and the cluster id if it reached another cluster
 	}
 	defer lease.Release()
 
@@ -124,8 +124,8 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
 // cluster id. [identity.verify] calls it.
 //
-// A response from another cluster is recorded only if it is the first response of a bootstrap address. If an address
-// moves to another cluster later, verify rejects its connections, and visits.go reports the move.
+// A response from another cluster is recorded only if it is the first response of a bootstrap address. If an address moves
+// to another cluster later, [identity.verify] rejects its connections, and visits.go reports the move.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -236,8 +236,8 @@ func (c *Cluster) acquireNode(ctx context.Context, want Want) (*Lease, error) {
 }
 
 // requireNode returns an error if the lease is connected to the wrong broker. The argument node is the id that the
-// caller asked for, and found is the id of the broker that responds. If found is NoNode, the broker could not be
-// identified, and requireNode returns nil.
+// caller asked for, and found is the id of the broker that responds. If that broker could not be identified (NoNode),
+// requireNode returns nil.
 func (c *Cluster) requireNode(l *Lease, node, found int32) error {
 	if found == node || found == kafkawire.NoNode {
 		return nil

@@ -15,9 +15,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file detects bootstrap addresses that lead to different clusters whose cluster ids are equal or missing. The first
-// hint is that two addresses return broker lists with no address in common. Two listeners of one cluster do that too, so
-// the pool then compares broker configs and topics.
+// This file detects that bootstrap addresses lead to different clusters, even if the cluster ids are equal or missing. The
+// first hint is that two addresses return broker lists with no address in common. Two listeners of one cluster do that
+// too, so the pool then compares broker configs and topics.
 //
 // Two cases go undetected: clusters that advertise a common address, and a cloned cluster whose broker configs the pool
 // is not allowed to read.
@@ -270,14 +270,14 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether list has the profile's broker, p.node, at the address of one of that broker's listeners.
+// advertises reports whether the address that the given list has for broker p.node is one of p.listeners.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether the two profiles use the node id p.node for different brokers. They do if other's broker
-// list has this id at an address that is not in p.listeners. If even p's own broker list has such an address, a proxy is
-// probably rewriting addresses, so the result is false.
+// contradicts reports whether the two profiles use the node id p.node for different brokers. They do if the other profile
+// lists this id at an address that is not in p.listeners. If p itself lists the id at such an address, a proxy is probably
+// rewriting addresses, so the result is false.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file decides which addresses lead to the wrong broker, to the wrong cluster or nowhere, from what the pool has
-// already seen. It does no I/O.
+// This file uses what the pool has already seen to decide which addresses lead to the wrong broker, to the wrong cluster
+// or nowhere. It does no I/O.
 
 // An AddressProblemKind names a type of problem. Its values are stable, so programs can compare them.
 type AddressProblemKind string
@@ -104,7 +104,7 @@ func (c *Cluster) noteProblems() {
 	c.problems.Store(&list)
 }
 
-// continues reports whether p is the same problem as old, although its details may have changed.
+// continues reports whether p is the same problem as an earlier one, even if its details have changed.
 func (p *AddressProblem) continues(old AddressProblem) bool {
 	hasOtherCause := p.Kind == MixedClusters && p.Advice != old.Advice
 	return p.Kind == old.Kind && slices.Equal(p.Nodes, old.Nodes) && !hasOtherCause
@@ -295,8 +295,8 @@ func (b *broker) isAlias() bool {
 	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
 }
 
-// aliasOf returns the address among aliases that leads to the broker b, or nil. The aliases are working bootstrap
-// addresses that no broker advertises, such as a port-forward. The caller holds c.mu.
+// aliasOf returns the alias that leads to the broker b, or nil. An alias is a working bootstrap address that no broker
+// advertises, such as a port-forward. The caller holds c.mu.
 func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
 	for _, e := range aliases {
 		if c.discovered == 1 || c.leadsTo(e) == b.node.Load() {
@@ -336,8 +336,8 @@ func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	return advice
 }
 
-// discoveryOffProblem returns a problem that advises turning on broker discovery, if that is why the pool can't reach
-// node. This is the case if discovery is off, Metadata lists node, and the pool is connected through a bootstrap
+// discoveryOffProblem returns a problem that advises turning on broker discovery, if that is why the pool can't reach the
+// given node. This is the case if discovery is off, Metadata lists the node, and the pool is connected through a bootstrap
 // address that no broker advertises. Otherwise it returns nil. The caller holds c.mu.
 func (c *Cluster) discoveryOffProblem(resp *kafkawire.MetadataResponse, node int32) *AddressProblem {
 	m := slices.IndexFunc(resp.Brokers, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node && dialable(&m) })

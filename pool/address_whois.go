@@ -59,8 +59,8 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expected int32) (int32
 	return c.noteID(l, node), nil
 }
 
-// noteID records that the broker with the id node responds on the lease's connection, and returns node. If node is
-// NoNode, it returns the id found on another open connection to the same address, if there is one.
+// noteID records the id of the broker that responds on the lease's connection, and returns that id. Given NoNode, it
+// returns the id found on another open connection to the same address, if there is one.
 func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()
@@ -81,7 +81,7 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	return node
 }
 
-// Identified reports whether the pool has found out which broker actually responds at the address of node. It is also
+// Identified reports whether the pool has found out which broker actually responds at the given node's address. It is also
 // true if the pool knows at most one broker, because brokers cannot be confused then. It sends no request.
 func (c *Cluster) Identified(node int32) bool {
 	c.mu.Lock()
@@ -90,8 +90,8 @@ func (c *Cluster) Identified(node int32) bool {
 	return isKnown || len(c.listedNodes()) < 2
 }
 
-// IDsDenied reports whether Kafka denied the last request for a broker's configs. If so, granting DESCRIBE_CONFIGS on
-// the cluster would let the pool identify every broker.
+// IDsDenied reports whether Kafka denied the pool's last attempt to read a broker's id from its configs. If so, granting
+// DESCRIBE_CONFIGS on the cluster would let the pool identify every broker.
 func (c *Cluster) IDsDenied() bool { return c.idsDenied.Load() }
 
 // IDsPaused reports whether the pool has briefly stopped asking brokers for their ids, because such a request has
@@ -202,7 +202,7 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 
 // acquireIdentified acquires a connection, and also returns the id of the broker at its other end, or NoNode.
 //
-// Some servers close the connection when they are asked for their id, because they don't support the request. So after
+// Some servers don't support the request for their id, and close the connection. So after
 // two such failures, the pool stops asking for a while (see [Cluster.IDsPaused]), and the third attempt skips the
 // question.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {

@@ -73,8 +73,8 @@ type keyEvidence struct {
 	denied  bool  // an ACL denied a probe
 }
 
-// identifyBy finds out a broker's id from the keys that it coordinates. An id other than expected may only mean that a
-// partition has just moved. So identifyBy then checks again after settlePause, and returns such an id only if both checks
+// identifyBy finds out a broker's id from the keys that it coordinates. An unexpected id may just mean that a partition
+// has recently moved. So identifyBy then checks again after settlePause, and returns an unexpected id only if both checks
 // agree.
 func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	first, err := l.probeKeys(ctx, expected, t, keys)

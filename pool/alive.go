@@ -18,8 +18,8 @@ import (
 //  2. If the response is late, the pool sends the same request on a new connection. A slow broker responds on the old
 //     connection first, and a hung broker on neither. In both cases the lease keeps the old connection.
 //  3. If only the new connection gets a response, it replaces the old connection, and the pool closes its other
-//     connections to that broker. The pool also pings the other brokers now, because they are probably behind the same
-//     firewall.
+//     connections to that broker. The pool also pings the other brokers immediately, because they are probably behind the
+//     same firewall.
 
 // oldConnGrace is how much longer the pool waits for a response on a silent connection, once the same request has
 // succeeded on a new connection. A broker that was only paused responds on both at about the same time, and then the old
@@ -29,12 +29,13 @@ const oldConnGrace = 50 * time.Millisecond
 var errReplaced = errors.New("a new connection has replaced this one")
 
 // needsPing reports whether to ping the broker before a request. The ping detects a hung broker, or a connection that a
-// firewall has dropped. Otherwise the request could get stuck, and hold up the requests queued behind it (see [lane]).
+// firewall has dropped. Without the ping, the request could get stuck, and hold up the requests queued behind it (see
+// [lane]).
 //
 // Ordinary lookups need no ping. Nor does a connection that has already responded during this lease, or within the last
-// two round trips (at most a second). That saves much time on a slow link.
+// two round trips (at most a second). Skipping the ping saves much time on a slow link.
 func (l *Lease) needsPing(kind requestKind) bool {
-	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // as sent to check that an internal topic exists
+	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // such a request checks that an internal topic exists
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
 	if isLookup || l.responded || l.conn.Err() != nil {
 		return false
@@ -42,14 +43,14 @@ func (l *Lease) needsPing(kind requestKind) bool {
 	return l.cluster.clock.now()-l.conn.respondedAt >= min(2*l.broker.activity.latency.Load(), int64(time.Second))
 }
 
-// manyBrokers is the number of brokers from which pings use ApiVersions instead of Metadata. At about this size, the
+// manyBrokers is the cluster size at which pings switch from Metadata to ApiVersions. At about this size, the
 // broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
 // ping checks that the broker responds on the connection. It normally sends Metadata, because cutoff.go compares the
 // brokers' lists to find a broker that has lost contact with the controllers. In a large cluster, fetching the list from
-// every broker would cause quadratic traffic. So there ping sends ApiVersions, and cutoff.go relies on the periodic
-// Metadata refresh.
+// every broker would cause quadratic traffic. So in a large cluster, a ping is normally ApiVersions, and cutoff.go relies
+// on the periodic Metadata refresh.
 func (l *Lease) ping(ctx context.Context) error {
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
@@ -181,8 +182,8 @@ func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	return cn, err
 }
 
-// replace swaps the silent socket of cn for the working socket of fresh, so that the lease on cn stays valid. It closes
-// the silent socket, and discards the pool's other connections to b.
+// replace moves the socket of a new, working connection into cn, which has gone silent. The lease on cn stays valid. The
+// method also closes the silent socket, and discards the pool's other connections to b.
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()

@@ -255,9 +255,9 @@ func (c *Cluster) sweepBroker(b *broker) {
 	}
 }
 
-// renewalsDue reports whether a SASL session must be renewed now. If not, next is the time of the next renewal, or 0. If
-// so, renewalsDue clears c.renewalAt, and the caller must run [Cluster.sweep], which starts the renewals and sets
-// c.renewalAt again.
+// renewalsDue reports whether a SASL session must be renewed now. If so, it clears c.renewalAt, and the caller must run
+// [Cluster.sweep], which starts the renewals and sets c.renewalAt again. If not, it also returns the time of the next
+// renewal, or 0.
 func (c *Cluster) renewalsDue(now int64) (due bool, next int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -21,7 +21,7 @@ const warnEvery = 10 * time.Second
 
 // A broker is one address with its connections. [Cluster.mu] guards the fields after "Under mu".
 //
-// The field pool, from the library puddle, stores the connections once they are ready. Connections are added, taken and
+// Ready connections are stored in b.pool, which comes from the puddle library. Connections are added, taken and
 // returned only under the lock, so b.idle and b.inUse match puddle's own counts. We keep these copies because
 // [puddle.Pool.Stat] allocates.
 type broker struct {
@@ -50,8 +50,8 @@ type broker struct {
 	identified       *conn                      // the connection on which we learned which broker responds here
 	clusterID        string                     // the id of the cluster that a bootstrap address leads to
 	listed           brokerList                 // the brokers in this broker's latest Metadata response
-	agreesWith       *sharedList                // b.listed, as a pointer for quick comparison; nil if it lacks b.addr
-	peerList         peerList                   // another broker's list, in which we look for this broker to set cutOff
+	agreesWith       *sharedList                // a pointer to b.listed for quick comparison; nil if that list lacks b.addr
+	peerList         peerList                   // another broker's list; b.cutOff is set if that list omits this broker
 	cutOff           bool                       // another broker no longer lists this broker, see cutoff.go
 	clusterChecked   bool                       // this bootstrap address has told us its cluster id
 	idle             int
@@ -130,7 +130,7 @@ func (c *Cluster) forLog(b *broker, err error) error {
 }
 
 // released is called when cn comes back to the pool. If the broker has accepted our login or a request other than
-// ApiVersions on cn, released records that in the broker's health.
+// ApiVersions on cn, the method records that in the broker's health.
 func (b *broker) released(cn *conn) {
 	if cn.Accepted() {
 		b.health.accept()
@@ -138,7 +138,7 @@ func (b *broker) released(cn *conn) {
 	}
 }
 
-// logConnectFailure logs a failure to connect, normally at debug level. It logs a warning instead if the broker has no
+// logConnectFailure logs a connection failure, normally at debug level. It logs a warning instead if the broker has no
 // working connection and the cause is new, but at most once per warnEvery.
 func (b *broker) logConnectFailure(message string, err error, now int64) {
 	level := slog.LevelDebug

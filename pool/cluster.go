@@ -63,7 +63,7 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 // AcquireFor returns a ready connection to a broker that matches want. It chooses, waits and fails as [Cluster.Acquire]
 // does. The caller must Release the lease.
 //
-// If want names one broker, the caller can distinguish three errors:
+// If the [Want] names one broker, the caller can distinguish three errors:
 //
 //   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker. AcquireFor fetches Metadata before
 //     it reports a node id as unknown, so it finds a broker that has just joined, and works before Start.
@@ -72,7 +72,7 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 //     remembers it.
 //   - errors.As finds a *[AddressProblem]: the broker may be running, but its address does not lead to it.
 //
-// If want has a node id, AcquireFor asks the broker for its id once per connection, and never lends a connection that
+// If the [Want] has a node id, AcquireFor asks the broker for its id once per connection, and never lends a connection that
 // leads to another broker. If the id can't be found out (see [Cluster.Identified]), AcquireFor trusts the address,
 // provided that no other broker advertises it.
 func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err error) {
@@ -94,8 +94,8 @@ func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err 
 }
 
 // Shun makes the pool avoid the brokers at addrs for five seconds. Call it when these brokers failed to find coordinators
-// that another broker then found. A broker that has returned any coordinator within the last second is exempt. That
-// broker works, and the missing coordinators probably just weren't available yet.
+// that another broker then found. A broker that has returned any coordinator within the last second is exempt. Such a
+// broker works, so the coordinators that it missed probably just weren't available yet.
 func (c *Cluster) Shun(addrs []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -21,7 +21,7 @@ type conn struct {
 	session        atomic.Pointer[session] // the SASL session; nil if the connection has not authenticated
 	lent           atomic.Bool             // a caller holds the connection; false while the pool itself uses it
 	authorizer     presence                // whether the broker has an authorizer; only the lease's holder uses this
-	identified     bool                    // leadsTo is set; only the lease's holder writes these two, under Cluster.mu
+	identified     bool                    // leadsTo is valid; only the lease's holder writes either field, under Cluster.mu
 	leadsTo        int32                   // the id of the broker at the other end; NoNode if we couldn't find out
 }
 

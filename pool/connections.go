@@ -18,7 +18,7 @@ import (
 // returned connection goes to a waiting caller, and a waiting caller can start a dial.
 
 // connectSteps limits the total time of a dial to connectSteps * DialTimeout. DialTimeout itself applies to each step,
-// such as the TLS handshake or one SASL request, and a dial has fewer steps than this.
+// such as the TLS handshake or one SASL request. A dial has fewer than connectSteps steps.
 const connectSteps = 20
 
 // hedgeAfter is how long a dial may take before the pool also dials another broker for the waiting callers. Otherwise, a
@@ -140,8 +140,8 @@ func (c *Cluster) put(b *broker, cn *conn) {
 	}
 }
 
-// giveBack returns a connection to the pool, or closes it if it must not be reused. If used is true, the connection has
-// just carried traffic, so its idle time starts again from zero.
+// giveBack returns a connection to the pool, or closes it if it must not be reused. The last argument says whether the
+// connection has just carried traffic, which resets its idle time.
 func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
 	cn := res.Value()
 	now := c.clock.now()
@@ -246,7 +246,7 @@ func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeRe
 }
 
 // destroy closes a connection that was idle when its broker's puddle.Pool was closed. The puddle library calls it in
-// goroutines that don't recover from panics, so destroy recovers by itself.
+// goroutines that don't recover from panics, so this method has its own recover call.
 func (c *Cluster) destroy(cn *conn) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -260,7 +260,7 @@ func (c *Cluster) destroy(cn *conn) {
 	delete(c.open, cn)
 }
 
-// whyRemoved returns the reason to count when all connections to a broker are being closed: either the whole Cluster was
+// whyRemoved says why all connections to a broker are being closed, for the pool's counters: either the whole Cluster was
 // closed, or the broker has left the cluster.
 func (c *Cluster) whyRemoved() closeReason {
 	if c.base.Err() != nil {

@@ -27,7 +27,7 @@ const (
 	maxBrokers = 2000
 )
 
-// discover starts a Metadata refresh if one is due. It returns whether it started one, and when to call discover again.
+// discover starts a Metadata refresh if one is due. It returns whether it started one, and when it should be called again.
 // The caller holds c.mu.
 func (c *Cluster) discover(now int64) (bool, int64) {
 	d := &c.discovery
@@ -90,7 +90,7 @@ func (c *Cluster) refresh() {
 	}
 }
 
-// askForBrokers requests Metadata from a broker that matches want. The result asked is that broker's address, or "" if no
+// askForBrokers requests Metadata from a broker that matches want. It also returns that broker's address, or "" if no
 // connection could be acquired.
 func (c *Cluster) askForBrokers(ctx context.Context, want Want, maxWaiters int) (resp *kafkawire.MetadataResponse, asked string, err error) {
 	lease, err := c.acquire(ctx, want, maxWaiters)
@@ -239,9 +239,8 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, sender string)
 	c.noteProblems()
 }
 
-// keepOmitted adds healthy brokers that are missing from sender's Metadata to the set listed, so that the pool doesn't
-// drop them yet. The sender's metadata may be stale, so a healthy broker is dropped only once a second broker omits it
-// too.
+// keepOmitted keeps the pool from dropping healthy brokers that the sender's Metadata omits, by adding them to the given
+// set. The sender's metadata may be stale, so a healthy broker is dropped only once a second broker omits it too.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted
@@ -279,7 +278,7 @@ func IsHost(s string) bool {
 			return utf8.ValidString(s) && !strings.ContainsFunc(s, unprintable)
 		}
 	}
-	return true // ASCII needs this fast path, because every coordinator in a response has a host to check
+	return true // ASCII has this fast path because the host of every coordinator in a response is checked
 }
 
 // rebootstrap forgets the discovered brokers, so that the pool resolves and asks the bootstrap addresses again. The
@@ -306,8 +305,8 @@ func (c *Cluster) forgetCluster() {
 	c.noProbesUntil.Store(0)
 }
 
-// keepOnly removes the brokers that are not in listed. Bootstrap addresses stay, but no longer count as discovered. The
-// caller holds c.mu.
+// keepOnly removes the brokers that are not in the given set. Bootstrap addresses stay, but no longer count as discovered.
+// The caller holds c.mu.
 func (c *Cluster) keepOnly(listed map[*broker]bool) {
 	c.discovered = len(listed)
 	c.brokers = slices.DeleteFunc(c.brokers, func(b *broker) bool {

@@ -119,8 +119,8 @@ func (h *health) accept() {
 
 func (h *health) recover() { h.connected, h.failedDials, h.noDialUntil = true, 0, 0 }
 
-// dialFailed records a failed dial, and starts the backoff. The argument open says whether the broker still has open
-// connections. If so, the broker still works, and is only refusing additional connections.
+// dialFailed records a failed dial, and starts the backoff. The argument open says whether the pool still has connections
+// to the broker. If so, the broker still works, and is only refusing additional connections.
 func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
 	h.failedDials++
 	pause := dialBackoff
@@ -151,8 +151,8 @@ func (h *health) closedWithoutResponse() bool {
 func (h *health) requestFailed(now int64) { h.failedAt = now }
 
 // lookupFailed records that a caller's exchange failed. The argument began is when the caller started to wait for the
-// response, and closed says whether the broker closed the connection. Exchanges that were in flight at the same time
-// tend to fail together, so they count as one failure.
+// response. The argument closed says whether the broker closed the connection. Exchanges that were in flight at the same
+// time tend to fail together, so they count as one failure.
 func (h *health) lookupFailed(began int64, closed bool, now int64) {
 	if h.lookupFailedAt != 0 && began <= h.lookupFailedAt {
 		return

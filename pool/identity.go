@@ -30,8 +30,8 @@ type identity struct {
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster, so that a retried request could get its
-// response from there. It is true while the pool is starting over from the bootstrap addresses. It is also true once all
-// brokers have been silent for half of the time after which the pool starts over. It takes no lock.
+// response from there. It is true while the pool is starting over from the bootstrap addresses. The pool starts over after
+// 15 seconds without a response from any broker, so the result is also true after half of that time. It takes no lock.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2

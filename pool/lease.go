@@ -87,12 +87,12 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 	return l.conn.authorizer == present, nil
 }
 
-// Exchange sends the requests in version v and decodes the responses into resps, in order. At most window
-// requests are in flight, or fewer if they are large. The responses in resps[:done] are valid, even if there is an
-// error.
+// Exchange sends the requests in version v and decodes the responses into resps, in order. The argument window is the
+// maximum number of requests in flight; fewer are in flight if they are large. The responses in resps[:done] are valid,
+// even if there is an error.
 //
-// Exchange waits for each response until RequestTimeout or the end of ctx. Most errors leave the lease unusable, so
-// that the caller can only release it. An encoding error does not: Exchange reads the responses to the earlier
+// Exchange waits for each response until RequestTimeout or the end of ctx. Most errors leave the lease unusable, and the
+// caller can then only release it. An encoding error leaves it usable: Exchange reads the responses to the earlier
 // requests, and sends neither the bad request nor any later one.
 //
 // Some requests can block a broker's thread while they wait for ZooKeeper, a disk or a lock. The pool sends a broker
@@ -168,7 +168,7 @@ func (l *Lease) Reject(code kafkawire.ErrorCode) {
 	l.cluster.sessionLost(l.broker, l.conn)
 }
 
-// Without returns message with the connection's password or token removed. Use it for text from the broker, which might
+// Without returns the message with the connection's password or token removed. Use it for text from the broker, which might
 // echo that secret.
 func (l *Lease) Without(message string) string { return l.conn.Redact(message) }
 

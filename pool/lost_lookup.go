@@ -2,7 +2,8 @@ package pool
 
 import "github.com/coordsvc/coordsvc/kafkawire"
 
-// A SentLookup describes a FindCoordinator request that may be waiting for ZooKeeper, see [Lease.ExpectZooKeeper].
+// A SentLookup describes a FindCoordinator request that may be blocked while the broker creates an internal topic in
+// ZooKeeper. See [Lease.ExpectZooKeeper].
 type SentLookup struct {
 	// Addr is the address of the broker that received the request.
 	Addr    string
@@ -54,7 +55,7 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 }
 
 // pausesForLookup reports whether the lane may be refusing requests because a FindCoordinator request lost its
-// connection. It is false if connections were lost repeatedly, so that the lane's backoff has grown beyond firstPause.
+// connection. It is false once repeated losses have raised the lane's backoff beyond firstPause.
 // The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause

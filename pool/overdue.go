@@ -26,12 +26,13 @@ const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker.
 	slowAfter = 300 * time.Millisecond
 	// overdueAfter is how long a request may go unanswered before it is overdue, which fails the callers waiting behind
-	// it. A request that doesn't need ZooKeeper may simply be large, so it is overdue only if its own caller has given up
-	// too.
+	// it. A request that doesn't need ZooKeeper may simply be large, so it becomes overdue only once its own caller has
+	// also given up.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
 	// multiplies the pause by pauseFactor, until a request succeeds. The pause grows this fast because each retry can
-	// block another broker thread. Even a day-long outage then blocks fewer than a broker's default of eight threads.
+	// block another broker thread. Even a day-long outage then blocks fewer than the eight threads that a broker has by
+	// default.
 	firstPause  = 30 * time.Second
 	pauseFactor = 4
 )
@@ -83,9 +84,9 @@ func newLane(overdueText string) *lane {
 	return &lane{overdueText: overdueText, slot: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits until the lane is free, and then occupies it with req. If oneHandler is true, enter refuses req for as long
-// as an earlier request that lost its connection may be blocking a thread (see [Config.OneHandler]). If enter returns
-// nil, the caller must call [lane.leave] or [Cluster.awaitResponse].
+// enter waits until the lane is free, and then occupies it with req. If oneHandler is true, it refuses req for as long as
+// an earlier request that lost its connection may be blocking a thread (see [Config.OneHandler]). If it returns nil,
+// the caller must call [lane.leave] or [Cluster.awaitResponse].
 func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneHandler bool) error {
 	if err := l.awaitThrottle(ctx); err != nil { // wait here, or throttling would make the request look overdue
 		return err
@@ -209,7 +210,7 @@ func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave removes the current request from the lane, and lets the next request in. Pass true for recovered if the response
+// leave removes the current request from the lane, and lets the next request in. Pass true if the response
 // has shown that the broker works. The lane then ends any backoff that lost connections have caused.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
@@ -270,7 +271,7 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	return false
 }
 
-// forget is called when b has left the cluster. If an unanswered request to b is blocking the lane, forget lets requests
+// forget is called when b has left the cluster. If an unanswered request to b is blocking the lane, the lane lets requests
 // through again, because b's threads no longer matter. That is safe even for requests that need ZooKeeper, because Kafka
 // can remove a broker from the cluster only while ZooKeeper is up.
 func (ln *lane) forget(b *broker) {

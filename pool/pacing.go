@@ -32,7 +32,7 @@ func (c *Cluster) giveWay(ctx context.Context) {
 	<-c.givingWay
 }
 
-// mayPace reports whether the pool may put off dialing for a caller, for up to lateAfter, in the hope that a busy
+// mayPace reports whether the pool may delay a caller's dial by up to lateAfter, in the hope that a busy
 // connection becomes free. That is allowed only for low-priority callers (see [Yielding]). It is not allowed on a slow
 // link or with a short AcquireTimeout, because too little time would remain for the dial.
 func (c *Cluster) mayPace(want *Want) bool {

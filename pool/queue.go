@@ -29,8 +29,8 @@ type waiter struct {
 	paced   bool // the pool may put off dialing for this caller, see [Cluster.defersDial]; guarded by Cluster.mu
 }
 
-// waitsForOther reports whether the waiter needs one specific broker whose id differs from node. It returns false if node
-// is NoNode.
+// waitsForOther reports whether the waiter needs one specific broker, and not the one with the given id. It returns false
+// if that id is NoNode.
 func (w *waiter) waitsForOther(node int32) bool {
 	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
 }
@@ -43,9 +43,10 @@ type grant struct {
 	err  error
 }
 
-// take returns an idle connection, or else adds the caller to the queue and returns its waiter. Callers that use
-// [Yielding] have low priority, and wait behind all others. isRetry means that the caller's previous connection turned
-// out to be unusable, and puts the caller first among the waiters of the same priority.
+// take returns an idle connection, or else adds the caller to the queue and returns its waiter. It fails if the queue is
+// full or the pool is closed. Callers that use [Yielding] have low priority, and wait behind all others. isRetry means
+// that the caller's previous connection turned out to be unusable, and puts the caller first among the waiters of the same
+// priority.
 func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -216,8 +217,8 @@ func (c *Cluster) exhausted(what error) error {
 	return &Error{Kind: Exhausted, Op: "acquire", Err: err}
 }
 
-// The ranks order the brokers from best to worst. Of the connected brokers that a caller accepts, it gets only those with
-// the best rank, even if it has to wait for them.
+// The ranks order the brokers from best to worst. A caller gets only the best-ranked of the connected brokers that it
+// accepts, even if it has to wait for them.
 const (
 	rankServing      = iota // Metadata lists the broker, or no broker has been discovered
 	rankCallerAvoids        // the caller has asked to avoid the broker, in [Want.Avoid]
@@ -294,9 +295,9 @@ func (c *Cluster) takeAll(b *broker) []*puddle.Resource[*conn] {
 // serve. Call it after each change to brokers or connections. The caller holds c.mu.
 func (c *Cluster) serveQueue() { c.serveQueueAt(kafkawire.NoNode) }
 
-// serveQueueAt is like serveQueue, for a change that concerns only the broker whose id is node. To save time, it skips
+// serveQueueAt is like serveQueue, for a change that concerns only the broker with the given id. To save time, it skips
 // the callers that are waiting for other brokers. In a large cluster, the ok-to-stop command queues thousands of such
-// callers. If node is NoNode, serveQueueAt skips nobody.
+// callers. Given NoNode, serveQueueAt skips nobody.
 func (c *Cluster) serveQueueAt(node int32) {
 	if c.closed || c.waiters.Len() == 0 {
 		return
@@ -500,8 +501,8 @@ func (c *Cluster) notListed(want *Want) error {
 	return &Error{Kind: Unreachable, Op: "acquire", Err: fmt.Errorf("%w: %s: %s", ErrUnknownBroker, want, why)}
 }
 
-// mayDial reports whether a new dial to b may start. While b has no open connection, or a dial to it is slow, the pool
-// normally runs only one dial at a time, because the result of that dial applies to all waiters.
+// mayDial reports whether a new dial to b may start. If a dial is running and b has no open connection, or if a running
+// dial is slow, the pool normally starts no other. The result of the running dial applies to all waiters.
 //
 // There is one exception. If an unconnected address has responded recently and all dials to it are slow, up to three
 // dials may run at once. The address may be a load balancer for several brokers, of which only one hangs. The exception

@@ -24,7 +24,7 @@ func oneRequest(req kafkawire.Request, resp kafkawire.Response, v kafkawire.Vers
 
 func (x exchange) api() kafkawire.APIKey { return x.reqs[0].APIKey() }
 
-// send does the work of [Lease.Exchange]. The pool also uses send to ask a broker for its id, but not for pings or to
+// send does the work of [Lease.Exchange]. The pool also calls it to ask a broker for its id, but not for pings or to
 // fetch the broker list. The steps are:
 //
 //  1. Look up the kind of the request (kinds.go).
@@ -100,7 +100,7 @@ func (l *Lease) noteResult(err error) {
 }
 
 // beginWait notes in ctx that the client's call is waiting for this broker, so that the call's log line and error can
-// say what it waited for. Call end when the wait is over. See [waits.Begin].
+// say what it waited for. Call the returned function when the wait is over. See [waits.Begin].
 func (l *Lease) beginWait(ctx context.Context, cause waits.Cause, api kafkawire.APIKey) (end func()) {
 	record := waits.Of(ctx)
 	if record == nil { // nobody records the waits, so spare lookups the cost of formatting names

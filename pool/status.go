@@ -271,7 +271,8 @@ type Stats struct {
 	// Retired counts connections that were closed, by reason: broken, reset, stale,
 	// idle, lifetime, session, removed, closed.
 	Retired map[string]int64
-	// Renewals counts the connections that re-authenticated, and FailedRenewals those that failed to and were replaced.
+	// Renewals counts the connections that re-authenticated, and FailedRenewals those that were replaced because
+	// re-authentication failed.
 	Renewals, FailedRenewals int64
 	// Requests counts the requests sent, with a row for every API version that kafkawire supports.
 	Requests []RequestCount

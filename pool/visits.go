@@ -20,7 +20,7 @@ import (
 const (
 	// visitEvery is how often the pool checks the bootstrap addresses, before jitter.
 	visitEvery = 20 * time.Second
-	// visitsToConfirm is how many visits (checks) of an address must fail in a row before the pool concludes that the
+	// visitsToConfirm is how many visits to an address must fail in a row before the pool concludes that the
 	// address is down, or leads to another cluster.
 	visitsToConfirm = 2
 )
@@ -62,9 +62,9 @@ func (c *Cluster) visitBootstrap() {
 // A roundState is what one pass over the bootstrap addresses has found so far, see [Cluster.visitRound].
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
-// visitRound makes one pass over the bootstrap addresses in queue. It visits (connects to) each address that has failed
-// or never responded. It visits the other addresses only until one is known to lead to our cluster. The pass stops early
-// if a login is refused or the cluster is not ready.
+// visitRound makes one pass over the bootstrap addresses in queue. It skips connected brokers (see isConnectedMember). Of
+// the rest, it visits each address that has failed or never responded, and the others only until one is known to lead to
+// our cluster. The pass stops early if a login is refused or the cluster is not ready.
 //
 // The result is the queue for the next pass. The visited addresses move to its end, so that every address gets a turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {

@@ -12,9 +12,9 @@ import (
 // keeps visits from repeating a refused login, which could lock the account. It also records the logins of the pool's
 // regular dials, but doesn't restrict those dials, whose backoff is in health.go.
 
-// After an address has refused a login, the pool's periodic checks (visits) pause before they send it the same
-// credentials again. If logins there have worked before, the three pauses apply in turn, because Kafka may just not have
-// the new password yet. Otherwise the longest pause applies at once.
+// After an address has refused a login, the pool pauses before a visit sends it the same credentials again. If
+// logins there have worked before, the three pauses apply in turn, because Kafka may just not have the new password yet.
+// Otherwise, or if the issuer of the credentials has refused, the longest pause applies at once.
 //
 // A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure.
 // With these pauses, even the visits of two coordsvc instances together stay below that limit.
@@ -34,7 +34,7 @@ type logins struct {
 	byIssuer          bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
 }
 
-// beginPause suspends the periodic checks (visits) of the address after a refused login.
+// beginPause suspends visits to the address after a refused login.
 func (l *logins) beginPause(now int64) {
 	switch {
 	case l.byIssuer, !l.haveWorked:
@@ -78,7 +78,7 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 }
 
 // loginSucceeded records a successful login at b. If b had refused a login before, the credentials evidently work now, so
-// the pool resumes its checks (visits) of all addresses. Otherwise it resumes only the checks that were paused because a
+// the pool resumes its visits to all addresses. Otherwise it resumes only the visits that were paused because a
 // token endpoint, a KDC or AWS refused to issue credentials. The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0

@@ -41,7 +41,7 @@ func (w *Want) matchesNodeAndAddr(b *broker) bool {
 	return (w.Node == nil || *w.Node == b.node.Load()) && (w.Addr == "" || strings.EqualFold(w.Addr, b.addr))
 }
 
-// candidates returns the brokers that might match want: those with the wanted node id, or else all brokers. It uses the
+// candidates returns the brokers that might suit the caller: those with the wanted node id, or else all brokers. It uses the
 // index c.byNode because the ok-to-stop command can have callers waiting for every broker of a large cluster. Comparing
 // each of them with each broker would delay lookups. The caller holds c.mu.
 func (c *Cluster) candidates(want *Want) []*broker {
@@ -66,9 +66,9 @@ func (w *Want) accepts(b *broker) bool {
 	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether to choose b over other, when [Cluster.rank] rates both the same. If only one of them is in
-// w.Avoid, that one loses, so that a retry goes to a different broker even if all brokers are unhealthy. Otherwise
-// prefers returns lessBusy, which says whether b is the less busy of the two.
+// prefers reports whether to choose b over the other broker, when [Cluster.rank] rates both the same. If only one of them
+// is in w.Avoid, that one loses, so that a retry goes to a different broker even if all brokers are unhealthy. Otherwise
+// the result is lessBusy, which says whether b is the less busy of the two.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried

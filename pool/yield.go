@@ -16,7 +16,7 @@ import (
 
 // An Admit function decides whether a lease may read a response larger than 64 KiB into resp. Admit may block until ctx
 // ends. If it returns an error, the exchange fails with an error of kind [Exhausted] that wraps that error. Otherwise the
-// lease calls decoded as soon as the response's raw bytes are no longer needed, even if reading them failed.
+// lease calls the returned function as soon as the response's raw bytes are no longer needed, even if reading them failed.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
 // Yielding returns a context for low-priority requests, which must not delay coordinator lookups. The function admit,
@@ -66,8 +66,8 @@ func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether want is from a low-priority caller, and such callers have reached their connection
-// limit at any broker that want accepts. The caller holds c.mu.
+// waitsForShare reports whether the caller has low priority, and such callers have reached their connection limit at one
+// or more of the brokers that it accepts. The caller holds c.mu.
 func (c *Cluster) waitsForShare(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isShareUsedUp(want, b) })
 }
