@@ -58,8 +58,7 @@ func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, as
 }
 
 // askShared is like askNode, but concurrent calls with the same id share one request and its response. The argument began
-// is when this call started, and a request that was sent before then isn't shared with it. Use askShared for large
-// responses.
+// is when this call started. The call doesn't share a request that was sent earlier. Use askShared for large responses.
 func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
 	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
 	return value, cluster.NameQuota(err, pool.Want{Node: &node})
@@ -153,7 +152,7 @@ func askInTurn[T any](ctx context.Context, cluster *pool.Cluster, brokers *attem
 	}
 }
 
-// attempts chooses the broker for each attempt of askAny.
+// An attempts value chooses the broker for each attempt of askInTurn.
 type attempts struct {
 	sources []int32
 

@@ -24,14 +24,15 @@ type Description struct {
 	Topics                []string
 	MoreTopics, OtherType bool
 
-	// Awaited are the members that a rebalance is waiting for. Left are the static members that have disconnected but
-	// still keep their place in the group.
+	// Awaited holds the members that a rebalance is waiting for. The field Left holds the static members that have
+	// disconnected but still keep their place in the group.
 	Awaited, Left SomeMembers
 	// PartitionsDue reports that a member is still waiting for partitions to be assigned to it.
 	PartitionsDue bool
 	// Unassigned reports that the group is stable and has members, but none of them has a partition.
 	Unassigned bool
-	// Missing are the topics that the group needs but that don't exist. Here, Missing.Count counts topics, not partitions.
+	// Missing holds the topics that the group needs but that don't exist. Here, Missing.Count counts topics, not
+	// partitions.
 	Missing SomePartitions
 	// Leaderless are the partitions of the group's topics that have no working leader.
 	Leaderless SomePartitions
@@ -132,7 +133,7 @@ func transactionDescription(t *kafkawire.DescribedTransaction, how detail) *Desc
 	return d
 }
 
-// A groupAPI is the Kafka API that describes groups of one type. It reports a group of another type as not found.
+// A groupAPI is the Kafka API that describes groups of one type. That API reports a group of another type as not found.
 type groupAPI struct {
 	key       kafkawire.APIKey
 	groupType string

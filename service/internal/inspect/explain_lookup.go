@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Found is the result of looking up one key at one broker.
+// A Found is the result of looking up one key at one broker.
 type Found struct {
 	kafkawire.Coordinator
 	Version kafkawire.Version

@@ -40,8 +40,7 @@ type detail struct {
 
 func (d detail) maySee(topic string) bool { return IsInternal(topic) || d.maySeeTopic(topic) }
 
-// limit returns how many members or topics a description may name: the given number if d asks for full detail, and
-// otherwise 1.
+// limit returns how many members or topics a description may name: the given number if d.full is set, and otherwise 1.
 func (d detail) limit(full int) int {
 	if d.full {
 		return full
@@ -80,8 +79,8 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 //
 // A rebalance waits for the members that must give up partitions, and judgeMembers marks them Awaited. Some Kafka versions
 // don't report which partitions a member must give up, so an old member epoch serves as the sign. But a member that only
-// gains partitions also keeps its old epoch until its next heartbeat. So a member with fewer partitions than its target
-// assignment is marked only if all members with an old epoch are in that situation.
+// gains partitions also keeps its old epoch until its next heartbeat. Therefore, members with fewer partitions than their
+// target assignment are marked only if no other member has an old epoch.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"
@@ -141,8 +140,8 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.addTopics(names, how)
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
-	// A pattern can reveal any topic name, so show it only to a caller who may see all topics. Only such a caller's
-	// permission matches the empty topic name.
+	// A pattern can reveal any topic name, so show it only to a caller who may see all topics. The empty topic name tests
+	// for that, because no narrower permission matches it.
 	if how.maySeeTopic("") {
 		d.Pattern = clientText(a.Pattern)
 	}

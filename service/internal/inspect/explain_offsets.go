@@ -77,9 +77,9 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch sends one OffsetFetch request per group, with RequireStable set to stable. For each partition in a response, the
-// function keep decides whether to keep tracking it in h, and with which offset. fetch returns the groups for which keep
-// accepted a partition. After an error, the result also includes the groups that got no response.
+// fetch sends one OffsetFetch request per group. The argument stable sets RequireStable. For each partition in a response,
+// the callback decides whether h tracks the partition, and with which offset. The result lists the groups for which the
+// callback accepted a partition. After an error, the result also includes the groups that got no response.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, stable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {

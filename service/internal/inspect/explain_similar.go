@@ -59,8 +59,8 @@ func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, 
 }
 
 // closest returns, for each key, the name in the lists that is the fewest typos away, or "" if none is close. It skips the
-// names that maySee rejects. On a tie, the first name in sort order wins. If ctx ends while it searches a long list, it
-// returns nil.
+// names that maySee rejects. On a tie, the first name in sort order wins. It returns nil if ctx ends during the search of a
+// long list.
 func closest(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {
@@ -97,7 +97,7 @@ func closest(ctx context.Context, keys []string, lists []Keys, maySee func(strin
 	return names, searched
 }
 
-// searches caches the results of recent searches for similar names in long lists of keys.
+// A searches value caches the results of recent searches for similar names in long lists of keys.
 type searches struct {
 	mu     sync.Mutex
 	since  time.Time

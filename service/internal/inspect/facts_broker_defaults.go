@@ -29,9 +29,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 }
 
 // readDefault returns the highest default min.insync.replicas of all brokers. It uses the value from each broker's own
-// configs, if beginOwnDefaults got one. It asks the remaining brokers for the configs of the given topic, which must
-// inherit the default. That is only a fallback because it is slower with ZooKeeper, where coordsvc sends one request for
-// topic configs at a time.
+// configs, if beginOwnDefaults got one. As a fallback, it asks the remaining brokers for the configs of the given topic,
+// which must inherit the default. The fallback is slower with ZooKeeper, where coordsvc sends one request for topic configs
+// at a time.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32

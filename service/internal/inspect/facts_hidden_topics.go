@@ -14,7 +14,7 @@ import (
 // Visibility says whether ACLs hide any of a broker's topics from coordsvc. Metadata omits such topics without an error.
 // The zero value means that no topic is hidden.
 type Visibility struct {
-	// Hidden are the names of the hidden topics. They must never appear in a response of coordsvc.
+	// Hidden holds the names of the hidden topics. They must never appear in a response of coordsvc.
 	Hidden []string
 	// Unlisted says why coordsvc could not find out which topics are hidden. If it is set, Hidden is not known.
 	Unlisted Cause

@@ -13,7 +13,8 @@ import (
 )
 
 // storedTopics lists the user topics that are in a broker's log directories, but not in the snapshot of Metadata that was
-// taken at snapshotAt. Keeping the names of all topics on all brokers would take more memory than the snapshot itself.
+// taken at snapshotAt. It omits the other topics, because their names on all brokers would take more memory than the
+// snapshot itself.
 type storedTopics struct {
 	names      []string
 	snapshotAt time.Time
@@ -68,9 +69,8 @@ func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snaps
 	return slices.Compact(resp.unknown), nil
 }
 
-// logDirs is a DescribeLogDirs response that keeps only the names of the topics that are missing from the snapshot in
-// known. Its Decode method drops the rest right away, because the memory limit accounts for the full response only during
-// decoding.
+// logDirs is a DescribeLogDirs response that keeps only the names of the topics that are missing from a snapshot. Its
+// Decode method drops the rest right away, because the memory limit accounts for the full response only during decoding.
 type logDirs struct {
 	kafkawire.DescribeLogDirsResponse
 

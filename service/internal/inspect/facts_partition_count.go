@@ -96,8 +96,8 @@ func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, nod
 	return nil
 }
 
-// A resizeCheck holds the state of the check whether one topic's partition count has changed. The check looks up made-up
-// keys, whose hashes are far apart so that they spread over the partitions.
+// A resizeCheck holds the state of one topic's check for a changed partition count. The check looks up made-up keys, whose
+// hashes are far apart so that they spread over the partitions.
 type resizeCheck struct {
 	keyType kafkawire.KeyType
 	keys    []string
@@ -128,8 +128,8 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
 // lookUpAll returns a request that looks up all of s.keys. Kafka logs each key to which it denies access, so the request
-// first tries a single key, and stops if that is denied. It skips this trial if allowed is true, which means that Kafka
-// accepted our last made-up key.
+// first tries a single key, and stops if that is denied. It skips this trial if the given flag is set, which means that
+// Kafka accepted our last made-up key.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -177,8 +177,8 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether any of s.keys has a coordinator in found that is not the leader of the key's partition. The
-// caller may pass the same topic as read at different times, and a key then counts only if its coordinator is the leader
+// disagrees reports whether any of s.keys was found to have a coordinator that doesn't lead the key's partition. The caller
+// may pass several versions of the topic, read at different times. A key then counts only if its coordinator is the leader
 // in none of them. The result is false if no key got a coordinator, because the broker is then probably just starting.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {

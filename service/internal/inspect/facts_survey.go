@@ -15,7 +15,7 @@ import (
 // keeps listing a dead broker as in sync for several seconds.
 type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
-	// Loading are the brokers that are still loading a partition of an internal topic.
+	// Loading lists the brokers that are still loading a partition of an internal topic.
 	Loading []int32
 	// Gaps has an entry for each topic for which coordsvc could not check whether the leaders serve their partitions.
 	Gaps []Gap
@@ -27,7 +27,7 @@ type Survey struct {
 //
 //   - It checks that each of the nodes responds and has loaded its consumer groups.
 //   - It asks the leaders of each internal topic whether they serve their partitions.
-//   - For each internal topic, it counts the keys on the brokers that the function leaders returns.
+//   - For each internal topic, it counts the keys on the brokers that leaders(topic) returns.
 //   - It checks whether Kafka can create __consumer_offsets, if that topic is missing.
 func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes, nodes []int32) *Survey {
 	s := new(Survey)
@@ -92,8 +92,8 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 }
 
 // askLeaders asks the leaders of a topic's partitions, in parallel, whether they serve these partitions as coordinators.
-// It skips the brokers in except, and records the results in topic.Responses, including failed requests. It returns a
-// Cause only if the check isn't possible, for example because coordsvc lacks a permission.
+// The last argument lists brokers to skip. askLeaders records the results in topic.Responses, including failed requests. It
+// returns a Cause only if the check isn't possible, for example because coordsvc lacks a permission.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)
@@ -127,7 +127,7 @@ func (s *Survey) discardTopic(topic *Topic) {
 	}
 }
 
-// askLoading checks whether a broker is still loading groups, and sets only the field loading in its result. It uses
+// askLoading checks whether a broker is still loading groups, and sets only keyList.loading in its result. It uses
 // ListGroups, which returns an error as long as any partition is loading.
 func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 	var resp unusedGroups

@@ -207,14 +207,14 @@ func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []st
 }
 
 // nextSize returns how many topics the next DescribeConfigs request should name, so that it takes about zooKeeperHold. The
-// last request named size topics, and the argument worked is how long the broker spent on it.
+// arguments are the number of topics in the last request, and how long the broker spent on that request.
 func nextSize(size int, worked time.Duration) int {
 	const maxGrowth = 4
 	fitting := int(time.Duration(size) * zooKeeperHold / max(worked, time.Millisecond))
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted rechecks the topics that are marked as deleted in read, and updates their entries. The broker that
+// confirmDeleted rechecks the topics that the given map marks as deleted, and updates their entries. The broker that
 // reported them as unknown may just not have heard of them yet. So confirmDeleted asks the broker that supplied the
 // snapshot, which listed these topics. If even that broker doesn't know a topic now, the topic really was deleted.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {

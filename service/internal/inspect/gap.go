@@ -47,8 +47,8 @@ type Cause struct {
 	// Failed reports that a request failed, so trying again may help.
 	Failed bool
 	// Overdue reports that the pool is holding the request back, because a broker still hasn't answered an earlier one. A
-	// longer timeout doesn't help then. ZooKeeper reports that ZooKeeper is probably down, and Final that retrying later
-	// won't help either. See [pool.OverdueError].
+	// longer timeout doesn't help then. The field ZooKeeper is set if ZooKeeper is probably down. Final is set if retrying
+	// later won't help either. See [pool.OverdueError].
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool

@@ -126,8 +126,8 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 }
 
 // checkServing sets k.Incomplete if the list may lack keys, because the broker may not be serving all the partitions that
-// it leads. It uses the answers that askLeader has recorded in topic.Responses, and why is the Cause that askLeader
-// returned. The result is true if another attempt would not help, so the caller should stop retrying.
+// it leads. It uses the answers that askLeader has recorded in topic.Responses, and the Cause that askLeader returned. The
+// result is true if another attempt would not help, so the caller should stop retrying.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)

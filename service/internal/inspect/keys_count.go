@@ -82,8 +82,8 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 	}
 }
 
-// Count returns the number of keys in each partition of the topic, by partition index. The argument all holds the key
-// lists that the topic's leaders returned. The gaps describe the keys that could not be counted, and why.
+// Count returns the number of keys in each partition of the topic, by partition index. Its argument holds the key lists
+// that the topic's leaders returned. The gaps describe the keys that could not be counted, and why.
 func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	keys = make(map[int32]uint32, len(t.Partitions))
 	incomplete := map[Cause][]int32{}
@@ -121,8 +121,8 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 }
 
 // Leaderless returns a gap for the keys that can't be listed because their partitions have no leader. It looks only at the
-// partitions for which chosen returns true, and returns nil if these all have a leader. A partition can be leaderless even
-// if all brokers are up, because a broker that has just started doesn't lead anything yet.
+// partitions that the callback selects, and returns nil if these all have a leader. A partition can be leaderless even if
+// all brokers are up, because a broker that has just started doesn't lead anything yet.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// learned holds the facts about one cluster that an Inspector remembers between calls.
+// A learned value holds the facts about one cluster that an Inspector remembers between calls.
 type learned struct {
 	generation int64 // the cluster that these facts belong to; see [pool.Cluster.Generation]
 
@@ -18,8 +18,8 @@ type learned struct {
 }
 
 // learned returns the remembered facts about the cluster that the pool is connected to. After a long outage, the pool
-// starts over from the bootstrap addresses, and may reach another cluster. While that is possible, learned returns an
-// empty value. The old facts are kept, in case the pool reaches the same cluster again.
+// starts over from the bootstrap addresses, and may reach another cluster. While such a switch is possible, the result is
+// empty. The old facts are kept, in case the pool reaches the same cluster again.
 func (i *Inspector) learned() *learned {
 	if i.cluster.MaySwitch() {
 		return new(learned)

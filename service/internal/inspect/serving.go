@@ -27,8 +27,8 @@ func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int3
 	return p.IfStoppedNow(stopping, t.MinInSync, cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// LostLeaders finds the running followers that have fallen out of an ISR of this topic. It maps each such follower to the
-// leaders that it has fallen behind.
+// LostLeaders finds the running followers that have fallen out of an ISR of this topic. The result maps each such follower
+// to the leaders of the partitions in which that follower lags.
 func (t *Topic) LostLeaders() partitions.LostLeaders {
 	lost := partitions.LostLeaders{}
 	t.addLostLeaders(lost)
@@ -43,7 +43,7 @@ func (t *Topic) addLostLeaders(lost partitions.LostLeaders) {
 	}
 }
 
-// ledWith returns the indexes of the partitions that node leads and whose recorded response is r.
+// ledWith returns the indexes of the partitions that the node leads and whose recorded response is r.
 func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
 	for n := range t.Partitions {
 		if p := &t.Partitions[n]; p.Leader == node && t.Responses.Of(p.Index) == r {
@@ -53,8 +53,8 @@ func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
 	return indexes
 }
 
-// hasFailedFollower reports whether a partition that node leads has a follower that is still in the ISR, but has failed or
-// may have just died. Commits to such a partition hang while the leader waits for that follower.
+// hasFailedFollower reports whether the node leads a partition with an in-sync follower that has failed or may have just
+// died. Commits to such a partition hang while the leader waits for that follower.
 func (t *Topic) hasFailedFollower(node int32) bool {
 	evidence := cmp.Or(t.Evidence, new(partitions.Evidence))
 	hasFailed := func(follower int32) bool {
@@ -104,8 +104,8 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 const refusalTimeout = 2 * time.Second
 
 // askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
-// the broker refuses a partition, askLeader retries for up to refusalTimeout, and returns true as late. If it gets no
-// usable answer, it returns the cause as why.
+// the broker refuses a partition, askLeader retries for up to refusalTimeout. The Cause is set if there was no usable
+// answer, and the second result reports whether there was a retry.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {

@@ -12,7 +12,7 @@ import (
 )
 
 // probe asks a broker whether it serves the keys, like [pool.Lease.Probe]. Brokers reject the empty transactional id, so
-// probe replaces it with likeEmpty, an id that hashes to the same partition.
+// that id is replaced with likeEmpty, an id that hashes to the same partition.
 func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
 	if t == kafkawire.KeyTypeTransaction {
 		keys = slices.Clone(keys)
@@ -97,8 +97,8 @@ func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int
 	}
 }
 
-// likeEmpty is a transactional id with the same hash as the empty id, so it belongs to the same partition. The function
-// probe sends it instead of the empty id, which brokers reject whether they lead that partition or not.
+// likeEmpty is a transactional id with the same hash as the empty id, so it belongs to the same partition. [probe] sends it
+// instead of the empty id, which brokers reject whether they lead that partition or not.
 const likeEmpty = "f5a5a608"
 
 // probeKey is a key that no real client uses. coordsvc asks about it to test whether a broker serves a partition.

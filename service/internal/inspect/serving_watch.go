@@ -18,7 +18,7 @@ type Watch struct {
 	generation int64                     // identifies the cluster that denied them; see [pool.Cluster.Generation]
 }
 
-// A watchedFact identifies something that Kafka can deny a Watch, such as the configs of one internal topic.
+// A watchedFact identifies something that Kafka may forbid a Watch to read, such as the configs of one internal topic.
 type watchedFact struct {
 	keyType kafkawire.KeyType
 	kind    GapKind

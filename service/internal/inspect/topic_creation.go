@@ -80,8 +80,8 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 // lookUpTrialKey tests whether a lookup hangs on ZooKeeper, by looking up only the first key. If Kafka denies that key,
 // the test uses all keys. There is no test if the cluster uses KRaft or the topic is known to exist.
 //
-// The result harmless is true if the caller can safely look up the keys. Otherwise err says why not. The test takes at
-// most half of the remaining time.
+// The first result is true if the caller can safely look up the keys. Otherwise err says why not. The test takes at most
+// half of the remaining time.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

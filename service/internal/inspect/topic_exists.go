@@ -181,9 +181,9 @@ const probesPerRound = 100
 // anyServes looks for signs that an internal topic exists: one of the nodes serves or is loading one of the keys, or lists
 // any key at all. It asks about every key rather than a sample, because ACLs and leaders differ by key.
 //
-// anyServes calls answered as soon as the result is conclusive, so that the caller can stop waiting for slow brokers. That
-// is when a broker serves a key, when a broker has returned its list of keys, or when all nodes have responded about the
-// keys. A single refusal proves nothing, because every broker but the coordinator refuses a key.
+// anyServes runs the callback as soon as the result is conclusive, so that the caller can stop waiting for slow brokers.
+// That is when a broker serves a key, when a broker has returned its list of keys, or when all nodes have responded about
+// the keys. A single refusal proves nothing, because every broker but the coordinator refuses a key.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, answered func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {

@@ -347,7 +347,7 @@ func (view *View) names(state TopicState) (names []string) {
 	return names
 }
 
-// addSettings adds the topic configs to a view. While the request is in flight, it calls meanwhile, which may change the
+// addSettings adds the topic configs to a view. While the request is in flight, it runs the callback, which may change the
 // view.
 //
 // If ZooKeeper is down, the request hangs, and must give up early enough for the call to report the outage. So ctx must

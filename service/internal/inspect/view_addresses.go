@@ -152,8 +152,8 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals finds out why a coordinator has refused its own keys: its address may lead to another broker. If so, the
-// explanations in refused are changed to say that the coordinator is unreachable.
+// checkRefusals checks whether a coordinator has refused its own keys because its address leads to another broker. If so,
+// the given explanations are changed to say that the coordinator is unreachable.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {

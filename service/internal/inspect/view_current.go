@@ -8,21 +8,21 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A viewPlan holds the options for currentView. Only the field complete is required.
+// A viewPlan holds the options for currentView. The only required field is viewPlan.complete.
 type viewPlan struct {
 	types []kafkawire.KeyType
 	// afterFirst runs after the first Metadata response, and afterRoll runs after the brokers have returned their broker
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// The function read, if set, reads the view instead of bareView. Neither is called if the call's first Metadata
-	// response already contains an up-to-date view.
+	// If this function is set, it replaces bareView as the way to read the view. Neither is called if the call's first
+	// Metadata response already contains an up-to-date view.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
-	// The function complete adds more facts to the view, while the request for the quorum is in flight.
+	// This function adds more facts to the view, while the request for the quorum is in flight.
 	complete func(context.Context, *View) error
 	quorum   quorumUse
 	// askAll makes currentView ask every broker for its broker list. Otherwise currentView asks only a few random brokers,
-	// plus those that concerned returns, unless it sees a sign of a fault.
+	// plus those that viewPlan.concerned returns, unless it sees a sign of a fault.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
 	// rollWait is the minimum time that currentView waits for a broker to return its broker list. Zero means minSilence.
@@ -93,7 +93,7 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 
 // readPlanned reads a view from a broker with up-to-date metadata, and passes the view to plan.complete. If the call's
 // first response came from such a broker, it reuses the view from that response. Any request that it shares with other
-// calls must have been sent after the time in began.
+// calls must have been sent after the given time.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:

@@ -18,7 +18,7 @@ import (
 // could not read the quorum (see NotSeen).
 type Quorum struct {
 	Leader int32
-	// Voters are the ids of the voters, sorted. Lagging are the voters that are down or behind the leader.
+	// Voters are the ids of the voters, sorted. Lagging lists the voters that are down or behind the leader.
 	Voters, Lagging []int32
 	// ByOffsets reports that coordsvc measured the voters' lag in offsets, because this Kafka version doesn't report when
 	// they last caught up. In an idle cluster, a dead voter then looks up to date.
@@ -29,8 +29,8 @@ type Quorum struct {
 	// long enough.
 	Silent    bool
 	ZooKeeper bool
-	// Replaced are the voters whose disk seems to have been replaced. DescribeQuorum lists such a node twice: as a lagging
-	// voter, and as an observer that keeps up.
+	// Replaced lists the voters whose disk seems to have been replaced. DescribeQuorum lists such a node twice: as a
+	// lagging voter, and as an observer that keeps up.
 	Replaced []int32
 
 	current, behind partitions.Nodes // the voters and observers that keep up with the leader, and those that don't
@@ -49,8 +49,8 @@ const (
 	maxVoterLag = 2 * time.Second
 )
 
-// Works reports whether a majority of the voters is up to date, so that the quorum can commit changes. The result known
-// is false if coordsvc cannot tell.
+// Works reports whether a majority of the voters is up to date, so that the quorum can commit changes. The second result is
+// false if coordsvc cannot tell.
 func (q *Quorum) Works() (works, known bool) {
 	hasMajority := len(q.Voters)-len(q.Lagging) > len(q.Voters)/2
 	return hasMajority, q.Silent || q.Voters != nil
@@ -106,7 +106,7 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 const quickQuorum = 200 * time.Millisecond
 
 // quorumFor reads the state of the quorum, in at most half of the remaining time. If Kafka would deny the request, or the
-// cluster is Redpanda, it returns nil without asking, unless use is quorumAlways.
+// cluster is Redpanda, it returns nil without asking. With quorumAlways, it asks even then.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	// DescribeQuorum needs DESCRIBE on CLUSTER. SeesAllGroups tells us whether coordsvc has that permission.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
@@ -123,7 +123,7 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 }
 
 // sharedQuorum returns the state of the controller quorum. Concurrent calls share one request. To keep its result fresh, a
-// call shares only a request that was sent after the time in began.
+// call shares only a request that was sent after the given time.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
 	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
 	// would need another connection.

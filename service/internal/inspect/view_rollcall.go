@@ -38,8 +38,7 @@ type rollReply struct {
 	listed []int32
 	addr   string
 	err    error
-	// The field total is the time until the reply, including the wait for a connection. The field request excludes that
-	// wait.
+	// Both fields measure the time until the reply. The first includes the wait for a connection, and the second doesn't.
 	total, request time.Duration
 }
 
@@ -98,8 +97,8 @@ func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses p
 }
 
 // askForLists asks the nodes for their broker lists, and records the replies in r. It skips the nodes that were already
-// asked, and waits only briefly for a reply. With brokers older than Kafka 0.10, it only connects and sends no request,
-// because their Metadata would include all topics.
+// asked, and waits only briefly for a reply. With brokers older than Kafka 0.10, it connects but sends no request, because
+// their Metadata would include all topics.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -133,7 +132,7 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 
 // awaitDNS waits for a DNS lookup that is holding up the dial to a broker, for at most half of the call's remaining time.
 // It returns true if there was such a lookup and it has ended. askForLists gives each broker only a short time, so without
-// this extra wait, slow DNS would fail the broker even in a call with a long timeout.
+// this extra wait, slow DNS would make the broker seem unresponsive even in a call with a long timeout.
 func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 	const poll = 100 * time.Millisecond
 
