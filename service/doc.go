@@ -6,7 +6,8 @@
 //	defer finder.Close(ctx)
 //	results, err := finder.Find(ctx, kafkawire.KeyTypeGroup, []string{"orders", "billing"})
 //
-// [pool.NewCluster] makes the cluster. Give ctx a deadline, or Find keeps retrying while Kafka is down.
+// [pool.NewCluster] makes the cluster. Give ctx a deadline, because otherwise [Finder.Find] keeps retrying while Kafka is
+// down.
 //
 // Each [Result] has a coordinator or an error. To serve the gRPC API, add a [CoordinatorService] for each Kafka cluster
 // to [Clusters], and register that with your server.

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Find returns these errors for a whole call, without any results.
+// [Finder.Find] returns these errors for a whole call, without any results.
 var (
 	// ErrTooManyWaiting means that the call would exceed FinderConfig.MaxWaitingKeys.
 	ErrTooManyWaiting = errors.New("too many keys are waiting for the brokers")
@@ -38,8 +38,8 @@ type Finder struct {
 	// waiting is the number of keys that all calls together are waiting for.
 	waiting atomic.Int64
 
-	// stop is the context of all batches. A batch serves many calls, so it can't use one caller's context. Close cancels
-	// stop, and then waits for the Finder's goroutines with work.Wait.
+	// stop is the context of all batches. A batch serves many calls, so it can't use one caller's context. [Finder.Close]
+	// cancels f.stop, and then waits for the goroutines in f.work.
 	stop   context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup
@@ -125,7 +125,7 @@ func (f *Finder) begin(p *pending, c *call) bool {
 	return true
 }
 
-// leave ends a call that can't wait any longer, and returns the results that it has so far. Its unsent keys are
+// leave ends a call that can't wait any longer, and returns the results that it has so far. The call's unsent keys are
 // dropped, unless another call is waiting for them too.
 func (f *Finder) leave(p *pending, c *call) []Result {
 	f.mu.Lock()

@@ -37,9 +37,9 @@ func (b *batch) failUnanswered(err error) {
 	}
 }
 
-// reportFound tells the pool that the batch's broker works, if it has returned at least one coordinator. If the same key
-// had failed on other brokers before, those brokers were probably at fault, so reportFound asks the pool to avoid them
-// for a while.
+// reportFound tells the pool that the batch's broker works, if that broker has returned at least one coordinator. If a
+// key succeeded here after failing on other brokers, those brokers were probably at fault, so reportFound asks the pool
+// to avoid them for a while.
 func (b *batch) reportFound() {
 	reported := false
 	for i := range b.results {

@@ -7,25 +7,26 @@ import "time"
 // also sends the keys to another broker, or to the same broker if there is no other. Each key gets the first final result
 // that arrives.
 //
-// A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is not hedged. Any other batch is
-// hedged at most once, at the earlier of the two times below. Here a call's timeout means the time that the call has left
-// when the batch begins.
+// A batch is hedged at most once, at the earlier of the two times below. Both depend on how much time the waiting calls
+// have left when the batch begins.
 //
 //   - If there is another broker, and the batch's broker has been silent on all connections: after half of the shortest
-//     timeout among the waiting calls, but after at least 0.25 s and at most 1 s.
-//   - In any case: after half of the longest timeout, but after at least 1 s.
+//     time left, but after at least 0.25 s and at most 1 s.
+//   - In any case: after half of the longest time left, but after at least 1 s.
 //
-// The first request stays in flight until the longest timeout ends, but no longer than RequestTimeout.
+// The first request stays in flight until the last call's deadline, within the limits of minExchange and RequestTimeout.
 //
 // Take a call with a timeout of 5 s. Its keys go to another broker after 1 s if their broker is silent, and after 2.5 s
 // if it is only slow. At 5 s, a key without a final result gets its last error, or DEADLINE_EXCEEDED.
+//
+// A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is never hedged.
 
 const (
 	minHedge = 250 * time.Millisecond
 	maxHedge = time.Second
 	// minExchange is the minimum timeout of a batch, even if its calls have less time left, because the pool must close a
 	// connection whose request times out. There are two exceptions: a shorter RequestTimeout, and a batch of suspects
-	// (see isolate).
+	// (see [pending.isolate]).
 	minExchange = time.Second
 )
 
@@ -52,8 +53,8 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft returns the least and the most time that any of the waiting calls has left. For a call without a deadline, it
-// uses the argument limit.
+// timeLeft returns the least and the most time that any of the waiting calls has left. The argument limit stands in for
+// the time left of a call without a deadline.
 func timeLeft(lookups []*lookup, now time.Time, limit time.Duration) (shortest, longest time.Duration) {
 	shortest = limit
 	for _, l := range lookups {

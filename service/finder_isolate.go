@@ -13,7 +13,7 @@ import (
 // can't tie up many connections. After each loss, a suspect's next batch has an eighth as many keys, until the suspect is
 // alone. A key stops being a suspect as soon as a broker answers for it, however late.
 //
-// While a suspect is in flight, new calls for that key wait for the suspect's next batch. Otherwise each new call would
+// While a suspect is in flight, new calls for that key wait until its batch has ended. Otherwise each new call would
 // put the bad key into a batch with good keys again.
 
 const (
@@ -51,8 +51,7 @@ func (s *suspicion) countLoss(keys int, now time.Time) {
 
 func (s *suspicion) suspect() bool { return s.lost >= suspectAfter }
 
-// isolation holds the state from which the next batch of suspects gets its timeout and its initial delay. Suspects are
-// keys that may be breaking their requests.
+// isolation holds the state that determines the timeout and the initial delay of the next batch of suspects.
 type isolation struct {
 	timeout  time.Duration // how long the next batch waits for a response
 	failures int           // how many batches of suspects in a row got no valid response
@@ -68,9 +67,9 @@ func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
 
-// timeoutFor returns how long a batch of these suspects waits for a response. It allows more time if some batch has been
-// slow, but has not timed out, since one of these keys first lost a request. The cause may then be a slow broker and not
-// a bad key. In that case, a short timeout would close a working connection and make the pool avoid a healthy broker.
+// timeoutFor returns how long a batch of these suspects waits for a response. It allows more time if, after one of these
+// keys first lost a request, any batch was slow but did not time out. The cause may then be a slow broker and not a bad
+// key. In that case, a short timeout would close a working connection and make the pool avoid a healthy broker.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -78,8 +77,8 @@ func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	return s.timeout
 }
 
-// pause returns how long to delay the next batch of suspects (keys that may be breaking their requests). There is a delay
-// only after several such batches have failed in a row, because the brokers may then be at fault, and not the keys.
+// pause returns how long to delay the next batch of suspects. There is a delay only after several such batches have
+// failed in a row, because the brokers may then be at fault, and not the keys.
 func (s *isolation) pause() time.Duration {
 	if s.failures < failuresBeforePause {
 		return 0
@@ -98,9 +97,8 @@ func (p *pending) isolate(b *batch) {
 	}
 }
 
-// mergeHeldCalls adds more waiting calls to l, if its key was in flight as a suspect (a key that may be breaking its
-// requests). Calls that asked for the key during that time have waited on a placeholder lookup (see isolate), and now
-// move to l. The caller holds Finder.mu.
+// mergeHeldCalls adds to l the calls that asked for l's key while the key was in flight as a suspect. Until now, those
+// calls have waited on a placeholder lookup (see [pending.isolate]). The caller holds Finder.mu.
 func (p *pending) mergeHeldCalls(l *lookup) {
 	if !l.held {
 		return
@@ -112,9 +110,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding queues an ordinary lookup for the calls that are waiting on the placeholder for l's key (see isolate). Call
-// it if l won't be retried as a suspect, because no batch would serve those calls otherwise. It does nothing if l was not
-// sent as a suspect. The caller holds Finder.mu.
+// stopHolding queues an ordinary lookup for the calls that are waiting on the placeholder for l's key (see
+// [pending.isolate]). Call stopHolding if l won't be retried as a suspect, because no batch would serve those calls
+// otherwise. It does nothing if l was not sent as a suspect. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -170,9 +168,9 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame adds "this happens only for this key" to the error of a lost request, if its key is evidently the cause. That
-// takes three signs: the key was alone in the request, it has lost several requests in a row, and brokers have answered
-// other lookups in the meantime.
+// blame adds "this happens only for this key" to the error of a lost request, if its key is evidently the cause. Three
+// things must all be true: the key was alone in the request, several of its requests in a row were lost, and brokers have
+// answered other lookups in the meantime.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)

@@ -24,13 +24,13 @@ type Observer interface {
 // A Tracer creates spans for the batches and requests that serve traced calls.
 type Tracer interface {
 	// Traced reports whether the call with this context is traced. The Finder keeps only the contexts of traced calls,
-	// and passes them to Batch.
+	// and passes them to the Batch method.
 	Traced(ctx context.Context) bool
 	// Batch begins the span of a batch. calls holds the contexts of the traced calls that are waiting for the batch,
-	// and is never empty. The returned context is derived from ctx, and done ends the span.
+	// and is never empty. The returned context is derived from ctx, and the function done ends the span.
 	Batch(ctx context.Context, calls []context.Context, t kafkawire.KeyType, keys int) (batch context.Context, done func([]Result))
-	// Exchange begins a child span of a batch's span, for sending requests to a broker and reading the responses. done
-	// ends the child span.
+	// Exchange begins a child span of a batch's span, for sending requests to a broker and reading the responses. The
+	// returned function ends the child span.
 	Exchange(batch context.Context) (done func(Exchange))
 }
 
@@ -90,8 +90,8 @@ func (f *Finder) tracedCalls(lookups []*lookup) []context.Context {
 	return traced
 }
 
-// acquire waits for a connection that supports at least this FindCoordinator version. It avoids the brokers in the list
-// avoid, as long as another healthy broker is connected.
+// acquire waits for a connection that supports at least this FindCoordinator version. It avoids the listed brokers, as
+// long as another healthy broker is connected.
 func (f *Finder) acquire(version kafkawire.Version, avoid []string) (*pool.Lease, error) {
 	start := time.Now()
 	lease, err := f.cluster.AcquireBut(f.stop, version, avoid...)

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// findOnce looks up the keys on one connection. Unlike Find, it does not retry errors, because its callers use the
+// findOnce looks up the keys on one connection. Unlike [Finder.Find], it does not retry errors, because its callers use the
 // errors to diagnose the cluster. It implements [inspect.LookUp].
 func (f *Finder) findOnce(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]inspect.Found, error) {
 	perRequest := f.cfg.ChunkKeys

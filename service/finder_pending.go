@@ -107,7 +107,7 @@ func (p *pending) addAgain(l *lookup) {
 		to.enqueue(l)
 	case same.queued:
 		same.join(l.slots...)
-	default: // same is a placeholder, on which calls wait while another batch has this key; see isolate
+	default: // the entry is a placeholder, on which calls wait while another batch has this key; see [pending.isolate]
 		l.join(same.slots...)
 		to.remove(same)
 		to.enqueue(l)
@@ -129,8 +129,7 @@ func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 }
 
 // dispatch starts batches for the queued keys. It starts one for the ordinary keys, unless an earlier batch is still
-// about to take them. It starts another for the suspects (keys that may be breaking their requests), unless such a batch
-// is already running. The caller holds Finder.mu.
+// about to take them. It starts another for p.suspects, unless such a batch is already running. The caller holds Finder.mu.
 func (p *pending) dispatch() {
 	if p.f.closed {
 		return
@@ -154,8 +153,8 @@ func (p *pending) startBatch(from *line) {
 }
 
 // gather runs before a new batch asks for a connection, and may delay the batch. An ordinary batch waits briefly for more
-// keys if the Finder is busy. A batch from p.suspects backs off after repeated failures. gather returns the brokers to
-// avoid, which are those that the first queued key has already tried.
+// keys if the Finder is busy. A batch from p.suspects backs off after repeated failures. The result lists the brokers to
+// avoid, because the first queued key was already sent to them.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()

@@ -49,8 +49,8 @@ func (r *response) Decode(src []byte, v kafkawire.Version) error {
 	return nil
 }
 
-// match returns the result of each key. Apache Kafka answers in the order of the keys, but other brokers may not, so
-// match finds each row by its key. Before v4, a response has only one row, which has no key.
+// match returns the result of each key. Apache Kafka answers in the order of the keys, but other brokers may not, so each
+// row is found by its key. Before v4, a response has only one row, which has no key.
 func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lease *pool.Lease) []Result {
 	if v < kafkawire.FirstBatched {
 		return []Result{resultOf(&rows[0], v, lease)}
@@ -106,7 +106,8 @@ func hasUsableAddress(row *kafkawire.Coordinator) bool {
 	return row.NodeID >= 0 && pool.IsHost(row.Host) && validPort
 }
 
-// brokerText quotes a broker's error message. If the broker has none, v1 to v3 send "NONE", and later versions send "".
+// brokerText quotes a broker's error message. It returns "" if there is no message, which FindCoordinator v1 to v3
+// indicate with "NONE".
 func brokerText(s string) string {
 	if s == "" || s == "NONE" {
 		return ""

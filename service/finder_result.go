@@ -31,9 +31,9 @@ type Coordinator struct {
 	Port   int32
 }
 
-// LookupError says why a key has no coordinator. Many keys can share one LookupError, so it doesn't store the key, and
-// [LookupError.Message] takes it as an argument. Compare Result.Err with nil before you assign it to a variable of type
-// error, because a nil pointer would make a non-nil error.
+// LookupError says why a key has no coordinator. Many keys can share one LookupError, so the key is not a field, but an
+// argument of [LookupError.Message]. Compare Result.Err with nil before you assign it to a variable of type error,
+// because a nil pointer would make a non-nil error.
 type LookupError struct {
 	Contract
 	// Detail adds specifics, such as the text of a connection error or the broker's own error message. It may be empty.

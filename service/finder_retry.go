@@ -115,8 +115,8 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 }
 
 // again returns a copy of the lookup for another batch, with the calls that are still waiting. The copy avoids the broker
-// at addr, in addition to the brokers that l avoids. If no known broker would be left, the copy avoids only addr. brokers
-// is the number of known brokers.
+// at addr, in addition to the brokers that l avoids. If no known broker would be left, the copy avoids only addr. The
+// argument brokers is the number of known brokers.
 func (l *lookup) again(addr string, brokers int) *lookup {
 	next := *l
 	next.slots = nil

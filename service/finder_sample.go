@@ -8,7 +8,7 @@ import (
 )
 
 // A sample is a subset of a call's keys, which the Finder looks up in place of all the keys. It has at least two keys
-// from each partition of the internal topic, where the call has that many. This works because all keys of a partition
+// from each partition of the internal topic, if the call has that many. This works because all keys of a partition
 // have the same coordinator: the partition's leader.
 type sample struct {
 	topic      []partitions.Partition // the partitions of the internal topic, as Metadata lists them
@@ -17,11 +17,11 @@ type sample struct {
 }
 
 // maxChance is the accepted risk that a sample is misleading. Brokers that assign keys to partitions differently than
-// coordsvc does could still return the expected coordinator for every sampled key, by coincidence. See proves.
+// coordsvc does could still return the expected coordinator for every sampled key, by coincidence. See [sample.proves].
 const maxChance = 1e-9
 
 // newSample returns a sample of the keys that is large enough to confirm that the brokers assign keys to partitions as
-// coordsvc does (see proves). It returns nil if no sample of at most half the keys is large enough.
+// coordsvc does (see [sample.proves]). It returns nil if no sample of at most half the keys is large enough.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {
@@ -42,9 +42,9 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 
 // choose puts up to perPartition distinct keys of each partition into the sample.
 //
-// The choice also helps to detect that partitions were added since s.topic was read. Within a partition, choose prefers
-// keys that would be separated if the partition count doubled. After partitions are added, such keys are likely to get
-// different coordinators, so the sample no longer matches s.topic.
+// The choice also helps to detect that partitions were added since s.topic was read. Within a partition, the method
+// prefers keys that would land in different partitions if the partition count doubled. After partitions are added, such
+// keys are likely to get different coordinators, so the sample no longer matches s.topic.
 func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
 	s.chosen = nil

@@ -20,10 +20,10 @@ func keyFilter(ctx context.Context) func(key string) bool {
 	return maySee
 }
 
-// WithCallerID returns a context that identifies the caller, for caching. When a lookup with explain finds that a key
-// doesn't exist, it suggests a similar key. Calls with the same id share cached suggestions, so callers with different
-// key filters ([WithKeyFilter]) must have different ids. If a call has a key filter but no id, its suggestions are not
-// cached, and the next such call lists all keys again.
+// WithCallerID returns a context that identifies the caller, for caching. The explanation for a key that doesn't exist
+// may suggest a similar key. Calls with the same id share cached suggestions, so callers with different key filters
+// ([WithKeyFilter]) must have different ids. If a call has a key filter but no id, its suggestions are not cached, and
+// the next such call lists all keys again.
 func WithCallerID(ctx context.Context, id string) context.Context {
 	return context.WithValue(ctx, callerIDKey{}, id)
 }

@@ -21,8 +21,8 @@ var entryLimits = map[string]int{
 // internal topic.
 const maxPartitions = 10_000
 
-// MaxEntries returns the maximum length of a repeated field of a request, given its name in the .proto. fixed is false
-// for a field without a fixed limit, such as keys.
+// MaxEntries returns the maximum length of a repeated field of a request, given its name in the .proto file. The second
+// result is false for a field without a fixed limit, such as "keys" in a lookup.
 func MaxEntries(field string) (limit int, fixed bool) {
 	limit, fixed = entryLimits[field]
 	return limit, fixed
@@ -41,7 +41,7 @@ func IsLookup(req any) bool {
 }
 
 // IsList reports whether a request is for ListKeys or ListPartitions. Such calls are less urgent than OkToStop, IsWhole
-// and lookups with explain.
+// and lookups that ask for an explanation.
 func IsList(req any) bool {
 	switch req.(type) {
 	case *coordsvcv1.ListKeysRequest, *coordsvcv1.ListPartitionsRequest:
@@ -71,7 +71,7 @@ type Reserve func(bytes int64) (release func())
 type reserveKey struct{}
 
 // WithReserve returns a context that limits the memory of the key lists that ListKeys keeps for later pages: a list is
-// kept only if reserve grants the memory. Without a Reserve, the service keeps up to 16 lists of any size.
+// kept only if the function reserve grants the memory. Without a [Reserve], the service keeps up to 16 lists of any size.
 func WithReserve(ctx context.Context, reserve Reserve) context.Context {
 	return context.WithValue(ctx, reserveKey{}, reserve)
 }

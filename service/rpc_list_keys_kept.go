@@ -50,8 +50,8 @@ func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 }
 
 // keep stores a listing for later pages, and returns the id of its slot. If a newer listing of the same selection is
-// already there, that one stays. keep drops the oldest listings to make room, and returns false if there is still not
-// enough memory.
+// already there, that one stays. The oldest listings are dropped to make room, and the second result is false if there is
+// still not enough memory.
 //
 // Complete and incomplete listings get separate slots, so that one caller's short timeout doesn't truncate the lists of
 // other callers.

@@ -13,9 +13,9 @@ const maxFullMessageBytes = 512 << 10
 
 // An errorWriter writes the error messages of one response.
 //
-// By default, a gRPC client rejects a response above 4 MiB, so long error messages could cost it the keys that were
-// found. Once the messages add up to maxFullMessageBytes, a key therefore gets a full message only if no earlier key had
-// the same reason. The other keys get a short message that refers to the earlier one.
+// By default, a gRPC client rejects a response above 4 MiB, so long error messages could make the client lose the
+// coordinators that were found. Once the messages add up to maxFullMessageBytes, a key therefore gets a full message only
+// if no earlier key had the same reason. The other keys get a short message that refers to the earlier one.
 type errorWriter struct {
 	keyType kafkawire.KeyType
 	iam     bool // Amazon MSK checks IAM policies instead of ACLs

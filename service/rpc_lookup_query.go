@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is the address of a broker that returned one of the results although it is cut off from the
 	// controllers. If it is not empty, the response gets a warning.
 	//
-	// replaceIfStale sets it while deciding whether to repeat the lookup. A separate, later check could find a newly
-	// cut-off broker, and would then warn although the lookup was never repeated.
+	// replaceIfStale sets this field while deciding whether to repeat the lookup. A separate, later check could find a
+	// newly cut-off broker, and would then warn although the lookup was never repeated.
 	staleSource string
 }
 

@@ -61,8 +61,8 @@ func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query
 	return s.refuse(q, hanging, nil), nil
 }
 
-// refuse returns a failed result for each key of the query. A key gets the Kafka error code that the map denied has for
-// it, or else the error e. The keys count in the metrics as if the Finder had looked them up.
+// refuse returns a failed result for each key of the query. A key gets the Kafka error code in denied[key] if there is
+// one, and otherwise the error e. The keys count in the metrics as if the Finder had looked them up.
 func (s *CoordinatorService) refuse(q *query, e *LookupError, denied map[string]kafkawire.ErrorCode) []Result {
 	results := make([]Result, len(q.keys))
 	for i, key := range q.keys {

@@ -14,7 +14,7 @@ import (
 )
 
 // LimitResponses limits the total memory of the Kafka responses that are read for lists, health checks such as OkToStop,
-// and lookups with explain. All the given services share the limit. Call it before the first call arrives.
+// and explanations. All the given services share the limit. Call LimitResponses before the first call arrives.
 func LimitResponses(bytes int64, services ...*CoordinatorService) {
 	memory := reads.NewMemory(bytes)
 	for _, s := range services {
@@ -28,9 +28,10 @@ func (s *CoordinatorService) readWithin(memory *reads.Memory) {
 	s.roster = inspect.NewRoster(s.cluster, memory)
 }
 
-// Call runs method, which is an RPC of s, and applies a priority and a memory limit. The RPC's requests to Kafka get a
+// Call runs the given RPC method of s, and applies a priority and a memory limit. The RPC's requests to Kafka get a
 // lower priority than lookups, and the RPC fails if Kafka's responses exceed the limit set by [LimitResponses]. Neither
-// applies to a lookup without explain. [Clusters] runs every RPC through Call, except ListBrokers and ListClusters.
+// applies to a lookup that asks for no explanation. [Clusters] runs every RPC through this function, except ListBrokers
+// and ListClusters.
 func Call[Request, Response any](
 	ctx context.Context, s *CoordinatorService, req Request, method func(*CoordinatorService, context.Context, Request) (*Response, error),
 ) (resp *Response, err error) {

@@ -110,8 +110,8 @@ func tooManyWaiting(most int) error {
 	return errorStatus(e, wholeMessage(e), map[string]string{"cause": "WAITING_KEYS", "setting": setting, "limit": strconv.Itoa(most)})
 }
 
-// errorStatus returns the gRPC status for e, with the given message. The argument more holds extra metadata for the
-// status's ErrorInfo. Its empty values are left out.
+// errorStatus returns the gRPC status for e, with the given message. The last argument holds extra metadata for the
+// status's ErrorInfo. Entries with an empty value are left out.
 func errorStatus(e *LookupError, message string, more map[string]string) error {
 	metadata := map[string]string{"retriable": strconv.FormatBool(e.Retriable)}
 	if e.Kafka {

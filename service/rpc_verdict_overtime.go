@@ -20,10 +20,11 @@ func endOfOvertime(timeout time.Duration) time.Time {
 }
 
 // withOvertime returns the context for the last check of the cluster before a verdict is returned (LookAgain). That check
-// may run after the call's timeout. Call withOvertime when the call begins.
+// may run after the RPC's timeout. Call withOvertime when the RPC begins.
 //
-// The context expires at the time end, or shortly before the caller's deadline if that is earlier. It keeps only half of
-// the usual margin before that deadline (see withMargin), so it outlasts the call's other reads.
+// The context expires at the given end time, or shortly before the caller's deadline if that is earlier. The safety
+// margin before that deadline is only half the usual one (see withMargin), so the last check still has time after the
+// RPC's other requests to Kafka have timed out.
 func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
 	limit := time.Until(end)
 	if deadline, ok := caller.Deadline(); ok {
