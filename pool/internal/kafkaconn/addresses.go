@@ -14,7 +14,7 @@ import (
 // the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
 // nextAddressAfter is the minimum time that the Dialer waits for an address before it also tries the next one. To allow
-// for a slow link, the Dialer waits longer by twice the time that its last successful dial and negotiation took.
+// for a slow link, the Dialer adds twice the duration of its last successful dial and negotiation.
 const nextAddressAfter = 250 * time.Millisecond
 
 // resolve looks up the host to dial, and returns its IP addresses as host:port. The list begins with d.preferred, which

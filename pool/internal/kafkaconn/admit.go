@@ -7,8 +7,8 @@ import (
 )
 
 // Admit decides whether a connection may read a large response into resp. The argument bytes is the response's size.
-// Admit may block until memory is free, and refuses by returning an error. Otherwise it returns the function decoded,
-// which the connection calls when it no longer needs the raw bytes, even if reading or decoding has failed.
+// Admit may block until memory is free, and refuses by returning an error. Otherwise it returns a function that the
+// connection calls once the raw bytes are no longer needed, even if reading or decoding has failed.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
 // largeResponse is the size in bytes above which a connection asks [Admit] before it reads a response.
@@ -16,7 +16,7 @@ const largeResponse = 64 << 10
 
 type admitKey struct{}
 
-// WithAdmit returns a context that makes [Conn.Exchange] call admit before it reads a large response.
+// WithAdmit returns a context that makes [Conn.Exchange] call the given function before it reads a large response.
 func WithAdmit(ctx context.Context, admit Admit) context.Context {
 	return context.WithValue(ctx, admitKey{}, admit)
 }
@@ -27,8 +27,8 @@ func AdmitOf(ctx context.Context) Admit {
 	return admit
 }
 
-// admit reads the size of the next response. If the response is large, admit asks the context's [Admit] function for
-// the memory, and then allocates the buffer. It doesn't reject a size above limit, because the frameReader will.
+// admit reads the size of the next response. If the response is large, the method asks the context's [Admit] function for
+// the memory, and then allocates the buffer. A size above the limit is left for the frameReader to reject.
 func (c *Conn) admit(resp kafkawire.Response, v kafkawire.Version, limit int) (decoded func(), err error) {
 	err = c.in.fill(sizeLength)
 	c.unanswered = c.in.buffered() == 0

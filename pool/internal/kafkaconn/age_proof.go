@@ -11,7 +11,7 @@ import (
 
 // This file decides whether a server that has not responded to ApiVersions is older than Kafka 0.10. A lost connection,
 // a paused broker and a load balancer without a backend all look just like such an old broker, so only a response can
-// prove its age.
+// prove that a broker is old.
 
 // GuessedFor is how long the Dialer remembers its guess that a server is older than Kafka 0.10, and also how long a
 // connection with [Versions.Guessed] may be used. A wrong guess therefore lasts at most twice this time.
@@ -69,7 +69,7 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 // guess returns what the Dialer should remember about a server that responds only to Metadata v0. Normally that is
 // guessedNoAPIVersions, which expires after GuessedFor, so the negotiation is soon repeated. But if the server ignores
 // requests instead of closing the connection, each negotiation takes seconds, and lookups must wait. So if such a server
-// looks old for the second time in a row, guess returns noAPIVersions, which is remembered for longer.
+// looks old for the second time in a row, the result is noAPIVersions, which is remembered for longer.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		return noAPIVersions
@@ -78,7 +78,7 @@ func (n *negotiation) guess() kafkawire.Version {
 }
 
 // An ageProof decodes the response to a Metadata v1 request without topics, to find out whether the broker is older than
-// Kafka 0.10. That version added both Metadata v1 and ApiVersions. An older broker ignores the version of the request
+// Kafka 0.10. That Kafka version added both Metadata v1 and ApiVersions. An older broker ignores the version of the request
 // and responds in the format of v0, which sets isOld.
 type ageProof struct {
 	kafkawire.MetadataResponse

@@ -14,8 +14,8 @@ import (
 // Abort. After an I/O or protocol error, Broken reports true and the connection can only be closed, because the stream
 // may still hold a response that nobody is waiting for.
 type Conn struct {
-	// Slow says that the next exchanges may take long. Their responses may be larger than usual, and the Observer gets
-	// no Begin, End or Took for them. Set it only between exchanges.
+	// Slow says that the next exchanges may take long. Their responses may be larger than usual, and the Observer's
+	// methods Begin, End and Took are not called for them. Set it only between exchanges.
 	Slow bool
 
 	raw      net.Conn // the socket
@@ -73,8 +73,8 @@ func newConn(raw net.Conn, d *Dialer) *Conn {
 // seconds if the peer isn't reading. Any goroutine may call Close, and may do so more than once.
 func (c *Conn) Close() { c.closeOnce.Do(func() { c.raw.Close() }) }
 
-// Abort interrupts the exchange in progress. That exchange and all later ones fail with reason. Abort does not close
-// the socket.
+// Abort interrupts the exchange in progress. That exchange and all later ones fail with the given reason. Abort does not
+// close the socket.
 func (c *Conn) Abort(kind ErrorKind, reason error) {
 	if c.aborted.CompareAndSwap(nil, &Error{Kind: kind, Err: reason}) {
 		close(c.abort)
@@ -114,14 +114,14 @@ func (c *Conn) Broken() bool {
 func (c *Conn) Err() error { return c.broken }
 
 // Break marks the connection as broken, for a problem that the caller has found, such as a response from the wrong
-// cluster. It returns reason wrapped in an [Error].
+// cluster. It returns the given reason wrapped in an [Error].
 func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	c.broken = &Error{Kind: kind, Addr: c.addr, Op: op, Err: reason}
 	return c.broken
 }
 
-// Waited returns when the latest wait for a response began. If the connection broke during that wait, silence is how
-// long the wait had lasted.
+// Waited returns when the latest wait for a response began. If the connection broke during that wait, the second result
+// is how long the wait had lasted.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Kafka asks for at most its quota window, which is 11
@@ -178,12 +178,12 @@ func (c *Conn) call(ctx context.Context, req kafkawire.Request, resp kafkawire.R
 	return err
 }
 
-// readTestAfter is how long a connection must have been idle before Stale tests it with a real read. That is needed
+// readTestAfter is how long a connection must have been idle before [Conn.Stale] tests it with a real read. That is needed
 // only for transports that don't support peeking.
 const readTestAfter = time.Second
 
 // Stale reports whether the broker has closed the connection or sent unexpected bytes while the connection was idle.
-// idle is how long it has been idle.
+// The argument is how long the connection has been idle.
 func (c *Conn) Stale(idle time.Duration) bool {
 	if quiet, ok := c.peeker.quiet(); ok {
 		return !quiet

@@ -214,9 +214,9 @@ func (d *Dialer) addrSetting() string {
 	return "kafka.brokers"
 }
 
-// orCorrectAddress appends a hint on how to fix a wrong address to the advice, unless the Dialer has got through to a
-// broker at this address before. It doesn't suggest changing advertised.listeners, because that affects all clients, and
-// the address may work for them.
+// orCorrectAddress extends the advice with a hint on how to fix a wrong address, unless the Dialer has reached a broker
+// at this address before. It doesn't suggest changing advertised.listeners, because that affects all clients, and the
+// address may work for them.
 func (d *Dialer) orCorrectAddress(advice string) string {
 	switch {
 	case d.preferred.Load() != nil:
@@ -229,8 +229,8 @@ func (d *Dialer) orCorrectAddress(advice string) string {
 }
 
 // These texts name Kafka's connection limits in error messages. Kafka enforces the limits before it reads a byte, and
-// so before TLS. It closes a connection that exceeds a limit for the client's IP address, but lets a connection wait if
-// it exceeds a limit of the broker or the listener.
+// so before TLS. Kafka closes a connection that exceeds a limit for the client's IP address, but delays a connection that
+// exceeds a limit of the broker or the listener.
 const (
 	limitThatCloses = "a broker connection limit (max.connections.per.ip, or the quota connection_creation_rate)"
 	limitThatDelays = "a broker connection limit (max.connections or max.connection.creation.rate)"
@@ -238,8 +238,9 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit returns the text limit followed by a comma, to begin a list of likely causes in an error message. With TLS it
-// returns "": Kafka enforces its connection limits before the handshake, so they can't explain a later failure.
+// orLimit returns its argument, the name of a connection limit, followed by a comma. The result goes at the start of a
+// list of likely causes in an error message. With TLS, orLimit returns "": Kafka enforces its connection limits before
+// the handshake, so they can't explain a later failure.
 func (d *Dialer) orLimit(limit string) string {
 	if d.cfg.TLS != nil {
 		return ""

@@ -50,8 +50,8 @@ type Error struct {
 	Addr string
 	// Op is the operation that failed: "dial", "ApiVersions v3", "acquire".
 	Op string
-	// Have and Want are set if Kind is Unsupported. Have is the range of API versions that the broker offers, or
-	// [NoVersions] if it does not offer the API. Want is the range that the caller can use.
+	// Have and Want are set if Kind is Unsupported. The field Have is the range of API versions that the broker offers,
+	// or [NoVersions] if it does not offer the API. The field Want is the range that the caller can use.
 	Have, Want kafkawire.VersionRange
 	Err        error
 }

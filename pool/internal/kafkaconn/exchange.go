@@ -29,8 +29,8 @@ type exchange struct {
 	encodeErr error // why a request could not be encoded; the responses to earlier requests are still read
 }
 
-// Exchange sends the requests in version v and decodes the responses into resps, in order. At most window requests are
-// in flight. The responses in resps[:done] are valid, even if there is an error.
+// Exchange sends the requests in version v and decodes the responses into resps, in order. The argument window limits how
+// many requests are in flight. The responses in resps[:done] are valid, even if there is an error.
 //
 // An I/O or protocol error breaks the connection, but an error in encoding a request does not. In that case Exchange
 // reads the responses to the earlier requests, and sends neither the bad request nor any later one.
@@ -61,7 +61,7 @@ func (c *Conn) usable(ctx context.Context) error {
 	return nil
 }
 
-// begin starts an exchange, and makes the end of ctx interrupt its reads and writes. Pass the result to [Conn.end].
+// begin starts an exchange, whose reads and writes are interrupted when ctx ends. Pass the result to [Conn.end].
 func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 	c.ctx, c.waiting = ctx, false
 	if !c.Slow {
@@ -85,7 +85,7 @@ func (c *Conn) end(stop func() bool) {
 	c.ctx = nil
 
 	// Free a large buffer even if the connection broke in the middle of a response. The garbage collector might not free
-	// it, because the pool keeps a reference to each broker's newest connection, broken or not.
+	// the buffer, because the pool keeps a reference to each broker's newest connection, broken or not.
 	if c.in.buffered() == 0 || c.broken != nil {
 		c.in.shrink()
 	}
@@ -207,7 +207,7 @@ const (
 	batchFactor     = 128       // high, because a short key may get a long host name or error message
 	maxOther        = 2 << 20   // other small responses: this (200 bytes for each of 10,000 keys) plus twice the request size
 	maxAllTopics    = 8 << 20   // Metadata for all topics; enough for 150,000 partitions with three replicas
-	maxSlow         = 32 << 20  // any response while Conn.Slow is set; enough for Metadata with 600,000 partitions
+	maxSlow         = 32 << 20  // while Conn.Slow is set (but see isList); enough for Metadata with 600,000 partitions
 	maxAdmitted     = 1 << 30   // replaces maxSlow if the context has an Admit function, which limits the memory itself
 )
 

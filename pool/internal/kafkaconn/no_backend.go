@@ -10,8 +10,8 @@ import (
 // This file recognizes a proxy that can't reach its broker. A TCP proxy just closes the connection, but Kroxylicious
 // first answers ApiVersions with UNKNOWN_SERVER_ERROR. That response is no sign that the broker is alive.
 
-// backendDials is how many times to dial a bootstrap address whose proxy can't reach a broker. The proxy may choose
-// another broker for each connection.
+// backendDials is the maximum number of times to dial a bootstrap address whose proxy can't reach a broker. The proxy may
+// choose another broker for each connection.
 const backendDials = 5
 
 var errNoBackend = Advise(errors.New("a proxy probably can't reach the broker, because ApiVersions returned UNKNOWN_SERVER_ERROR"),

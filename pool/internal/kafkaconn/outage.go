@@ -34,8 +34,8 @@ func adviseOnLogin(err error, advice string) error {
 	return Advise(credentialsError{asPrintable(err)}, advice)
 }
 
-// A credentialsError means that coordsvc could not get its credentials from SASL.Credential, Sign or Kerberos. The
-// broker has not rejected anything.
+// A credentialsError means that coordsvc could not get its credentials from SASL.Credential, SASL.Sign or SASL.Kerberos.
+// The broker has not rejected anything.
 type credentialsError struct{ error }
 
 func (e credentialsError) Unwrap() error { return e.error }

@@ -15,8 +15,8 @@ import (
 
 type dialFunc = func(ctx context.Context, network, addr string) (net.Conn, error)
 
-// ThroughProxy returns a Config.Dial that connects through a SOCKS5 proxy. The function dial opens the connection to the
-// proxy.
+// ThroughProxy returns a Config.Dial that connects through a SOCKS5 proxy. The given dial function opens the connection
+// to the proxy.
 func ThroughProxy(at *url.URL, dial dialFunc) dialFunc {
 	var auth *proxy.Auth
 	if at.User != nil {
@@ -42,7 +42,7 @@ func ThroughProxy(at *url.URL, dial dialFunc) dialFunc {
 			nc.Close()
 			return nil, explainProxy(at.Host, addr, err)
 		}
-		return nc, nil // return nc itself, because the wrapper of package proxy would hide the socket from Stale
+		return nc, nil // return nc itself, because package proxy's wrapper would hide the socket from [Conn.Stale]
 	}
 }
 

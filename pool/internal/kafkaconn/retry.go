@@ -39,7 +39,7 @@ func (n *negotiation) takeRetry() bool {
 }
 
 // mayRepeatCheck reports whether Connect should start over because the connection was lost during [Config.Check]. It is
-// false with SASL, because a login is never repeated, and if the previous Connect failed too.
+// false if the previous Connect failed too. It is also false with SASL, because a login is never repeated.
 func (d *Dialer) mayRepeatCheck(err error) bool {
 	api, wasClosed := ClosedOn(err)
 	wasLost := wasClosed && api == kafkawire.APIKeyMetadata || errors.Is(err, errMayRequireSASL)

@@ -52,8 +52,8 @@ type Session struct {
 
 // A conversation is the client's side of one authentication with a SASL mechanism.
 type conversation interface {
-	// next returns the response to the broker's challenge, which is nil in the first round. done means that there is
-	// nothing more to send, and that the broker has proved its own identity if the mechanism requires that.
+	// next returns the response to the broker's challenge. The challenge is nil in the first round. The result done is
+	// true if there is nothing more to send, and the broker has proved its own identity if the mechanism requires that.
 	next(challenge []byte) (response []byte, done bool, err error)
 }
 
@@ -224,8 +224,8 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 	}
 }
 
-// sendBare sends a token in the format of Kafka 0.10 and 0.11, which is just a size and the bytes. If the argument
-// answered is true, it also reads and returns the broker's token. Such a broker rejects credentials by closing the
+// sendBare sends a token in the format of Kafka 0.10 and 0.11, which is just a size and the bytes. If a response is
+// expected, it also reads and returns the broker's token. A broker that old rejects credentials by closing the
 // connection.
 func (s *saslExchange) sendBare(token []byte, answered bool) ([]byte, error) {
 	answer, err := s.c.exchangeToken(s.ctx, token, answered)
@@ -260,7 +260,7 @@ func (c *Conn) failLogin(err error) error {
 	return c.broken
 }
 
-// exchangeToken sends a token without Kafka's headers. If the argument answered is true, it reads the broker's token in
+// exchangeToken sends a token without Kafka's headers. If a response is expected, it reads the broker's token in
 // the same format.
 func (c *Conn) exchangeToken(ctx context.Context, token []byte, answered bool) ([]byte, error) {
 	if err := c.usable(ctx); err != nil {

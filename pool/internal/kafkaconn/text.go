@@ -27,7 +27,7 @@ func asPrintable(err error) error {
 	return err
 }
 
-// printable truncates a text, and escapes any characters that cannot be printed. The argument shown is how many bytes of
+// printable truncates a text, and escapes any characters that cannot be printed. The second argument is how many bytes of
 // the text to keep.
 func printable(text string, shown int) string {
 	text = clip(text, shown)

@@ -164,7 +164,7 @@ func sentByBroker(err error) []*x509.Certificate {
 
 // explainValidity diagnoses a certificate that has expired or is not valid yet, and says where to replace it. The
 // argument chain holds the certificates that the broker sent. The broker's own certificate and the intermediate CAs in
-// chain must be replaced on the broker, and any other CA in kafka.tls.ca-file.
+// that chain must be replaced on the broker, and any other CA in kafka.tls.ca-file.
 func explainValidity(cert *x509.Certificate, chain []*x509.Certificate) diagnosis {
 	owner, advice := "the broker's certificate", "renew it on the broker"
 	if len(chain) > 0 && !cert.Equal(chain[0]) {

@@ -47,7 +47,7 @@ var assumedVersions = Versions{
 // many.
 const maxAPIs = 1000
 
-// newVersions builds the Versions from an ApiVersions response. The argument answered is the version of that response.
+// newVersions builds the Versions from an ApiVersions response. The second argument is the version of that response.
 func newVersions(list *kafkawire.APIVersionsResponse, answered kafkawire.Version) *Versions {
 	v := &Versions{APIs: slices.Clone(list.APIs[:min(len(list.APIs), maxAPIs)]), APIVersions: answered}
 	if _, ok := list.Range(kafkawire.APIKeyAPIVersions); !ok {

@@ -29,7 +29,8 @@ func (c *Conn) startWait() {
 }
 
 // setDeadline sets the deadline of reads and writes, and returns an error if c.ctx has ended or Abort has been called.
-// Both of those interrupt I/O by setting a deadline in the past, which setDeadline may just have overwritten.
+// The check is needed because both events interrupt I/O by setting a deadline in the past, which setDeadline may just
+// have overwritten.
 func (c *Conn) setDeadline(t time.Time) error {
 	if err := c.nc.SetDeadline(t); err != nil {
 		return err
@@ -64,7 +65,7 @@ func (c *Conn) write() error {
 func (c *Conn) Unanswered() bool { return c.unanswered }
 
 // AwaitResponse waits, without a time limit, for the first byte of the response to an unanswered request. It returns an
-// error if the connection ends first. Other goroutines may call Broken or Close meanwhile.
+// error if the connection ends first. Other goroutines may call [Conn.Broken] or [Conn.Close] meanwhile.
 func (c *Conn) AwaitResponse() error {
 	for {
 		if err := c.nc.SetDeadline(time.Time{}); err != nil {
