@@ -9,8 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A choice is advice that gives the operator two options: follow remedy to remove a risk, or add flags to the command to
-// accept it. flags is empty if the risk should not be accepted, for example because stopping fewer nodes avoids it.
+// A choice is advice that gives the operator two options: follow a remedy to remove a risk, or accept the risk by adding
+// flags to the command. There are no flags if the risk should not be accepted, for example because stopping fewer nodes
+// avoids it.
 type choice struct{ cause, remedy, flags string }
 
 var (
@@ -40,7 +41,7 @@ func (r Reason) stopsTooMany() bool {
 }
 
 // stepsAmong returns the steps of r's advice, worded so that they can be merged with the steps of the other reasons. If
-// several reasons have the same remedy, each returns the same step, which lists the --ignore flags of them all. The report
+// several reasons have the same remedy, each returns the same step, which lists all their --ignore flags. The report
 // can then print that step only once. If any reason advises stopping fewer nodes, the step offers no flags.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
@@ -76,8 +77,8 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	return s.reasonFor(t, t.String()+" "+predicate, distinct(t.noListener))
 }
 
-// reasonFor returns a reason with the given message, and picks the advice that suits the partitions counted in t. leaders
-// are the brokers that would have to lead these partitions, but lack the listener that coordsvc uses.
+// reasonFor returns a reason with the given message, and picks the advice that suits the partitions counted in t. The
+// argument leaders lists the brokers that would have to lead these partitions, but lack the listener that coordsvc uses.
 func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 	switch {
 	case t.obstacle == tooFewReplicas && s.whole: // adding replicas may need new brokers, so also offer a lower minimum
@@ -97,8 +98,8 @@ func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 	}
 }
 
-// choice returns the advice for partitions that waiting won't make safe. It addresses t.obstacle, such as a replication
-// factor that is too low.
+// choice returns the advice for partitions whose problem won't go away by waiting. It addresses t.obstacle, such as a
+// replication factor that is too low.
 func (t *tally) choice() choice {
 	if t.obstacle == tooManyStop {
 		return stopFewerBrokers

@@ -15,16 +15,16 @@ type damage struct {
 	failures // of user topics
 
 	noListener, lagging tally
-	// internal and user count the partitions whose leader or in-sync follower has failed, in internal topics and in user
-	// topics. Metadata doesn't show these failures yet, and won't while the controller quorum is down.
+	// These two fields count the partitions whose leader or in-sync follower has failed, separately for internal topics and
+	// user topics. Metadata doesn't show these failures yet, and won't while the controller quorum is down.
 	internal, user stuckPartitions
 	// coordinators holds the failures of each internal topic, by key type.
 	coordinators [kafkawire.KeyTypeShare + 1]failures
 }
 
-// failures counts the partitions that Metadata shows as failing. onlyReplica counts those whose single replica is
-// offline, and leaderless counts the others without a leader. refusing counts those with too few in-sync replicas for a
-// write.
+// failures counts the partitions that Metadata shows as failing. Each is in one of three tallies: its single replica is
+// offline (onlyReplica), it has no leader for another cause (leaderless), or it has too few in-sync replicas for a write
+// (refusing).
 type failures struct {
 	onlyReplica, leaderless, refusing tally
 }
@@ -85,7 +85,7 @@ func (s *Stop) noteStuck(topic string, p *placement) bool {
 	return true
 }
 
-// noteDamage adds a partition that is already under-replicated or failing to s.damage. It picks the tally for the symptom
+// noteDamage records in s.damage a partition that is already under-replicated or failing. It picks the tally for the symptom
 // that the partition's clients see.
 func (s *Stop) noteDamage(topic string, p *placement) {
 	inSync := 0
@@ -170,8 +170,8 @@ func (s *Stop) damageClauses() (list []string) {
 	return list
 }
 
-// onlyHost returns words such as "broker 2" or "one of brokers 2 and 3". They name the brokers of the partitions that are
-// offline because their only replica is down.
+// onlyHost returns words such as "broker 2" or "one of brokers 2 and 3". Each of these brokers holds the only replica of an
+// offline partition.
 func (f *failures) onlyHost() string {
 	return english.Form(len(f.onlyReplica.awaited), "broker ", "one of brokers ") + english.And(distinct(f.onlyReplica.awaited))
 }

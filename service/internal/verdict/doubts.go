@@ -35,9 +35,9 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether the verdict needs topic configs that could not be read. why is the cause of that failure.
-// ok-to-stop needs the configs whenever a broker stops. is-whole rarely needs them, so it goes on without them if, for
-// example, coordsvc lacked a permission or ran out of time.
+// needsConfigs reports whether the verdict needs topic configs that could not be read. The argument why gives the cause.
+// ok-to-stop needs the configs whenever a broker stops. is-whole needs them only if [inspect.Facts.HealthNeedsConfigs] is
+// true, and the cause is not a missing permission, a lack of time or a ZooKeeper outage.
 func (s *Stop) needsConfigs(why inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil
@@ -66,10 +66,10 @@ func (s *Stop) unreadDoubts() (doubts []doubt) {
 	return doubts
 }
 
-// needsFact reports whether the verdict must be Unknown because a request to one broker failed. gap is an element of
-// [inspect.Facts.Unread], and names that broker. The result is false if the broker doesn't respond at all, because the
-// rule brokerSilent reports that. It is also false for a broker that was merely slow, if that broker is not stopping and
-// the verdict doesn't rely on it.
+// needsFact reports whether the verdict must be Unknown because a request to one broker failed. The gap comes from
+// [inspect.Facts.Unread], and names that broker. The result is false if the broker doesn't respond at all, because the rule
+// brokerSilent reports that. It is also false for a broker that was merely slow, if that broker is not stopping and the
+// verdict doesn't rely on it.
 func (s *Stop) needsFact(gap inspect.Gap) bool {
 	node := gap.Brokers[0]
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)

@@ -118,8 +118,8 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether a reassignment is stuck because the node is not running. Call it only for a node to which the
-// reassignment adds a replica. Only is-whole reports this problem, so the result is false for ok-to-stop.
+// blocksMove reports whether a reassignment is stuck because the node is not running. The node must be a target of the
+// reassignment. Only is-whole reports this problem, so the result is false for ok-to-stop.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }

@@ -41,8 +41,8 @@ func (s *Stop) repairDisks(message string) *Reason {
 }
 
 // failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It leaves out
-// ignored brokers. It also leaves out stopping brokers, because repairing their disks requires stopping them anyway. The
-// exception is a leaderless partition that is-whole reports, for which no broker is left out.
+// ignored brokers. It also leaves out stopping brokers, because repairing their disks requires stopping them anyway.
+// However, it leaves out no broker if is-whole must report the partition as leaderless.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk

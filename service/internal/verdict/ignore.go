@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ignorableBrokers returns the stopped brokers for which the advice can suggest --ignore-broker. To find out whether the
-// flag would help, it takes the rules that blamed these brokers, and runs them again as if the flag were set. It returns
-// nil if any of those rules still finds a problem.
+// ignorableBrokers returns the brokers that are down and for which the advice can suggest --ignore-broker. To find out
+// whether the flag would help, it reruns the rules that blamed these brokers, as if the flag were set. It returns nil if
+// any of those rules still finds a problem.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	var stopped partitions.Nodes
 	var caused []string

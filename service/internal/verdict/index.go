@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A position locates a partition of a user topic. topic is an index into Facts.UserTopics, and partition is the argument
-// for [inspect.UserTopic.At].
+// A position locates a partition of a user topic. Its fields are an index into Facts.UserTopics, and the argument for
+// [inspect.UserTopic.At].
 type position struct{ topic, partition int32 }
 
 // IndexByBroker indexes the partitions of user topics by broker, which speeds up later calls of [Judge.Stop] for a single
@@ -88,7 +88,7 @@ func (j *Judge) isResilient(p *partitions.Partition, minInSync int32) bool {
 }
 
 // count adds one partition of the topic to the totals. The calls for one topic must be consecutive, or the topic is
-// counted twice. brokers is the number of brokers in the cluster.
+// counted twice. The argument brokers is the size of the cluster.
 func (s *resilientTopics) count(topic *inspect.UserTopic, brokers int) {
 	if s.reliesOn == nil {
 		s.reliesOn = make([]bool, brokers)
@@ -103,8 +103,8 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, brokers int) {
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
 // addResilientTopics accounts for the topics that can safely lose any single broker, without looking at their partitions.
-// It adds the totals that [Judge.IndexByBroker] has computed for the stopping broker to s.Topics. It does nothing unless
-// that index exists and exactly one broker stops.
+// It updates s.Topics with the stopping broker's precomputed totals. It does nothing unless [Judge.IndexByBroker] has run
+// and exactly one broker stops.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return

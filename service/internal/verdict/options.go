@@ -46,7 +46,7 @@ type Judge struct {
 
 // NewJudge returns a Judge. The caller must first run [inspect.Inspector.Complete] on facts, with all brokers that the
 // Judge will be asked about. Matching the --ignore-topic patterns against all topics can be slow, so NewJudge regularly
-// calls interrupted, and gives up if that function returns an error.
+// calls the given function, and gives up if it returns an error.
 func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (*Judge, error) {
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
 	j.failingBrokers = facts.Evidence.In(partitions.BrokerDown, partitions.BrokerSilent).Where(facts.Brokers.Has)

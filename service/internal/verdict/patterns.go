@@ -37,8 +37,8 @@ type matcher struct {
 	having [utf8.RuneSelf][]nameSet
 	// ofLength[n] are the names with n characters.
 	ofLength []nameSet
-	// matching is scratch space for match, which reads the pattern from left to right. matching[n] holds the names that
-	// fit the part read so far, assuming that the stars in that part have consumed n characters in total.
+	// matching is scratch space for [matcher.match], which reads the pattern from left to right. matching[n] holds the
+	// names that fit the part read so far, assuming that the stars in that part have consumed n characters in total.
 	matching []nameSet
 }
 
@@ -115,8 +115,8 @@ func stretch(matching []nameSet) {
 }
 
 // narrow advances matcher.matching past a pattern character other than a star. having[n] holds the names that have this
-// character in the right place, assuming that the stars have consumed n characters. narrow removes all other names from
-// matching[n], and reports whether any name remains.
+// character in the right place, assuming that the stars have consumed n characters. All other names are removed from
+// matching[n]. The result reports whether any name remains.
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 	for n, names := range having[:len(matching)] {

@@ -56,8 +56,8 @@ func (s *Stop) lostMajority() *Reason {
 	return r
 }
 
-// noMajority returns a reason if, with the requested nodes stopped, the up-to-date voters would not be a majority. This
-// applies even if no voter stops, because Kafka can't move any leader without a majority.
+// noMajority returns a reason if the up-to-date voters that keep running would not be a majority. This applies even if no
+// voter stops, because Kafka can't move any leader without a majority.
 func noMajority(s *Stop) *Reason {
 	if s.IgnoreQuorum {
 		return s.lostMajority()

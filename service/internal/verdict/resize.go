@@ -9,8 +9,8 @@ import (
 )
 
 // resizes returns, for each internal topic, whether its partition count has changed. It returns nil if the verdict doesn't
-// depend on that. Topics in --ignore-topic are included, because that flag only accepts a temporary outage, whereas a
-// restart after such a change loses offsets or transaction state.
+// depend on that. Topics in --ignore-topic are included, because that flag accepts only a temporary outage. A restart after
+// the count has changed is worse: it loses offsets or transaction state.
 func (s *Stop) resizes() []inspect.Resize {
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil

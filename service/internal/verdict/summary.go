@@ -178,7 +178,7 @@ func (r *Report) answer(cluster string) string {
 	}
 }
 
-// addEffects adds each clause to the effects as a sentence, unless it is there already or is listed in except.
+// addEffects adds each clause to the effects as a sentence, unless it is there already or is one of the given exceptions.
 func (s *Summary) addEffects(clauses []string, except ...string) {
 	for _, clause := range clauses {
 		if line := sentence(clause); clause != "" && !slices.Contains(except, clause) && !slices.Contains(s.Effects, line) {
@@ -211,9 +211,9 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the operator's next step. That is normally the action of lead, the reason in the headline. But if waiting
-// would fix lead and not some other reason, action returns the step for that other reason. Starting brokers that are down
-// always comes first, though.
+// action returns the operator's next step. The step normally comes from the lead reason, which is the one in the headline.
+// If waiting would resolve the lead reason but not another one, the step comes from that other reason. However, a lead
+// reason that blames brokers that are down always keeps its step.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {

@@ -74,7 +74,7 @@ func (s *Stop) addTo(t *tally, topic string) {
 	}
 }
 
-// count adds a partition to t, together with what keeps the partition from being safe: lagging replicas, a failed disk, or
+// count adds a partition to t, and records why the partition is at risk: lagging replicas, a failed disk, or
 // an [obstacle] such as a replication factor of 1. It reports whether waiting would help the partition.
 func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
 	s.addTo(t, topic)
@@ -122,7 +122,7 @@ type AffectedTopic struct {
 	// Partitions is the number of partitions that have this effect, and Example is the first such partition.
 	Partitions int
 	Example    partitions.Partition
-	// Needed is the number of in-sync replicas that the partition Example needs for a write, or 0 if it is not known.
+	// Needed is the number of in-sync replicas that the example partition needs for a write, or 0 if it is not known.
 	Needed       int
 	WaitingHelps bool
 }

@@ -76,8 +76,8 @@ type Reason struct {
 	// isFault reports that the reason describes a real problem in Kafka, and not just a fact that coordsvc could not
 	// check. Only rules with the verdict Unknown need to set it, because [Reason.complete] sets it for all others.
 	isFault bool
-	// covers takes a gap (a fact that coordsvc could not check), and reports whether the field action already says what to
-	// do about it. If so, the gap need not be shown separately. covers may be nil.
+	// covers reports whether Reason.action already says what to do about a gap (a fact that coordsvc could not check). If
+	// so, the gap need not be shown separately. The function may be nil.
 	covers func(inspect.Gap) bool
 	choice choice // set if Advice offers a remedy, or flags that accept the risk
 
@@ -85,11 +85,11 @@ type Reason struct {
 	// own advice, if any, follows.
 	outageFirst bool
 	steps       []string // the rule's own advice, split into steps so that the report can drop duplicates
-	explained   []int32  // brokers that could not be checked, for a cause that the field effects already gives
+	explained   []int32  // brokers that could not be checked, for a cause that is already in Reason.effects
 
-	// The remaining fields are used to build the [Summary]. cause is a short clause for the headline, and defaults to
-	// Message. effects are clauses that describe the harm, and default to Message too. action is the operator's next
-	// step, and defaults to Advice.
+	// The remaining fields are used to build the [Summary]. They hold a short clause for the headline (cause), the
+	// operator's next step (action), and clauses that describe the harm (effects). The action defaults to Advice, and the
+	// other two default to Message.
 	cause, action string
 	effects       []string
 	toStart       []int32 // the brokers that are down, if this reason blames them
@@ -146,8 +146,8 @@ func (j *Judge) Stop(nodes []int32) *Report {
 	return j.newStop(nodes, false).report(stopRules)
 }
 
-// Whole reports on the cluster's health, for is-whole. Its verdict is never NotSafe. nodes are the nodes that the caller
-// expects to be running. absentHosts are hosts that the caller expects, but that match no running node.
+// Whole reports on the cluster's health, for is-whole. Its verdict is never NotSafe. The caller expects the given nodes to
+// be running. absentHosts are hosts that the caller also expects, but that match no running node.
 func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 	s := j.newStop(nil, true)
 	s.expected, s.absentHosts = distinct(nodes), absentHosts
@@ -223,9 +223,9 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons that the report's message gives as the cause of the verdict. If any reasons are real
-// problems in Kafka, it returns the worst of these, because they tell the operator the most. Otherwise every reason is a
-// fact that could not be checked, and it returns them all.
+// leading returns the reasons that the report's message gives as the cause of the verdict. It prefers real problems in
+// Kafka, because they tell the operator the most, and returns those with the worst verdict. If there are none, it returns
+// all reasons.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {

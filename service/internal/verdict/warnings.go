@@ -52,9 +52,9 @@ func (s *Stop) withoutListener() partitions.Nodes {
 	return s.in(partitions.BrokerNotChecked).Without(s.facts.Brokers)
 }
 
-// assumedControllers warns about each node that the caller has named, and that coordsvc takes for a controller only
-// because it is an observer of the quorum. That guess may be wrong, because a new broker is also an observer until it has
-// registered. Kafka's responses look the same in both cases.
+// assumedControllers warns if the caller has named a node whose role coordsvc had to guess. coordsvc assumes that an
+// observer of the quorum is a controller unless Kafka lists it as a broker. That may be wrong, because a new broker is also
+// an observer until it has registered. Kafka's responses look the same in both cases.
 func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	named := partitions.NodesOf(s.expected).Without(s.IgnoreBrokers)
 	if verdict == Safe { // only a Safe verdict depends on the stopping nodes being controllers
