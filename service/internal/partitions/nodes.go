@@ -24,7 +24,7 @@ func (n Nodes) With(node int32) Nodes {
 	return n
 }
 
-// Where returns the nodes for which keep is true.
+// Where returns the nodes that satisfy the predicate.
 func (n Nodes) Where(keep func(node int32) bool) (kept Nodes) {
 	for _, node := range n {
 		if keep(node) {

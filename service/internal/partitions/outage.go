@@ -12,8 +12,8 @@ import (
 // same to coordsvc, so a remedy must be harmless whichever of them has happened.
 type Remedy int
 
-// These are the remedies. For what each one tells the operator, see remedyTexts. Start has no entry there, because it only
-// says to start the broker.
+// These are the remedies. For what each one tells the operator, see remedyTexts. The remedy Start has no entry there,
+// because it only says to start the broker.
 const (
 	// These remedies are for a broker in the state BrokerDown.
 	Start Remedy = iota + 1
@@ -68,7 +68,7 @@ type Outage struct {
 	evidence    *Evidence
 }
 
-// Outage returns the nodes that are failing. It leaves out the nodes in ignored, because the operator knows that they are
+// Outage returns the nodes that are failing. It leaves out the ignored nodes, because the operator knows that they are
 // lost, and should not be told to start them. However, it includes an ignored broker that Kafka still lists and that
 // doesn't respond (BrokerSilent).
 func (e *Evidence) Outage(ignored []int32) Outage {
@@ -107,8 +107,8 @@ func (o Outage) Advice() string {
 }
 
 // CoversAll reports whether the text from Advice also says what to do about controllers that are down, and about brokers
-// that are cut off from the controllers. Advice includes those steps only if it may go on to advise restarting an
-// unresponsive broker, because they must be done first.
+// that are cut off from the controllers. Those steps must come before any restart of an unresponsive broker, so the text
+// has them only if there is such a broker and the cluster can elect leaders.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to
@@ -149,7 +149,7 @@ func (o Outage) repairs(brokers Nodes) string {
 // which is safe only after the outage has ended.
 func (o Outage) Before(advice string) string { return sequence(o.Advice(), "After that,", advice) }
 
-// sequence joins two pieces of advice, of which either may be empty. The words in link go before the second one.
+// sequence joins two pieces of advice, of which either may be empty. The linking words, such as "Then", go between them.
 func sequence(first, link, second string) string {
 	if first == "" || second == "" {
 		return first + second
@@ -157,8 +157,8 @@ func sequence(first, link, second string) string {
 	return first + " " + link + " " + strings.ToLower(second[:1]) + second[1:]
 }
 
-// Stopped returns the brokers in down, except for those whose process is running (see [Broker.IsStarting]). It would make
-// no sense to advise starting or replacing a broker that is already starting.
+// Stopped takes brokers that are down, and leaves out those whose process is running (see [Broker.IsStarting]). It would
+// make no sense to advise starting or replacing a broker that is already starting.
 func (e *Evidence) Stopped(down []int32) Nodes {
 	return NodesOf(down).Where(func(node int32) bool { return !e.Broker(node).IsStarting() })
 }

@@ -66,7 +66,7 @@ func Read(m *kafkawire.MetadataResponse, r Release, topic string) (list []Partit
 	return list, m.Topics[i].ErrorCode
 }
 
-// A Reader reads the partitions of one Metadata response. Running are the brokers which that response lists.
+// A Reader reads the partitions of one Metadata response. The field Running holds the brokers that the response lists.
 type Reader struct {
 	Release
 

@@ -15,7 +15,7 @@ const (
 )
 
 // SeveralBrokers reports whether a cluster has more than one broker. Besides the running brokers, it counts stopped
-// brokers that have a replica of a partition in list.
+// brokers that have a replica of one of the given partitions.
 func SeveralBrokers(running []int32, list []Partition) bool {
 	several := len(running) > 1
 	for i := range list {
@@ -34,7 +34,7 @@ type Loss struct {
 	Leaderless bool
 }
 
-// Condition returns the clause that introduces the advice from Repair, such as "If broker 3 is permanently lost".
+// Condition returns the clause that introduces the advice from [Loss.Repair], such as "If broker 3 is permanently lost".
 func (l Loss) Condition() string {
 	if l.OnlyDisks {
 		return "If the " + l.form("disk", "disks") + " of " + english.Brokers(l.Brokers) + " cannot be repaired"

@@ -25,8 +25,8 @@ func creationWarnings(s *inspect.Survey) []string {
 	return []string{CannotCreate(s.NoOffsetsTopic)}
 }
 
-// cannotCreateWords returns the message and the advice for [inspect.TopicCannotBeCreated]. client names the kind of
-// client that needs the topic, such as "a consumer".
+// cannotCreateWords returns the message and the advice for [inspect.TopicCannotBeCreated]. The last argument says who needs
+// the topic, such as "a consumer".
 func cannotCreateWords(t kafkawire.KeyType, e *inspect.Explanation, client string) (message, advice string) {
 	setting := inspect.FactorSetting(t)
 	if e.Cordoned != nil {

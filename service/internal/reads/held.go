@@ -17,7 +17,7 @@ type call struct {
 	refusal *MemoryError
 }
 
-// A use is one call's reference to the result of a shared read. Calling leave drops the reference.
+// A use is one call's reference to the result of a shared read. Its leave function drops the reference.
 type use struct {
 	*Account
 	leave func()
@@ -29,8 +29,8 @@ type (
 )
 
 // BeginCall returns the context for one API call. Kafka requests with this context have a lower priority than coordinator
-// lookups. Their responses count against the memory limit until end is called. If a response does not fit, the context is
-// canceled and end returns the error. The caller must then discard the call's result.
+// lookups. Their responses count against the memory limit until the returned function is called. If a response does not
+// fit, the context is canceled and that function returns the error. The caller must then discard the call's result.
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
 	c := &call{Account: Account{memory: m}, held: map[any]use{}}
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
@@ -60,9 +60,9 @@ func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// hold keeps u, a reference to the result of a shared read, until the call ends. The argument read is a key that
-// identifies what was read. If the call already has a reference under that key, hold drops the old one. hold returns
-// false if c is nil or has ended, and the caller must then drop u itself.
+// hold keeps u, a reference to the result of a shared read, until the call ends. The first argument is a key that
+// identifies what was read. Any earlier reference under that key is dropped. The result is false if c is nil or has ended,
+// and the caller must then drop u itself.
 func (c *call) hold(read any, u use) bool {
 	if c == nil {
 		return false

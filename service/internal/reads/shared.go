@@ -17,21 +17,21 @@ type Shared[ID comparable, T any] struct {
 	memory *Memory
 	// bypass is a second Shared, which keeps list calls (see [ForList]) from delaying other calls, such as ok-to-stop.
 	// Only a few large results per ID may be in use, and if one broker hangs, a list call holds the other brokers'
-	// results until it times out. So while a list call holds a large result for an ID, other calls read that ID through
-	// bypass.
+	// results until it times out. So while a list call holds a large result for an ID, other calls read that ID through the
+	// second Shared.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
 	pending   map[ID]*sharedRead[T] // the read that has not started yet, which any call may join
 	latest    map[ID]*sharedRead[T] // the read that started last; a call may join it only if the call began earlier
-	running   map[ID]chan struct{}  // set while run is active for the ID; a send starts the pending read early
+	running   map[ID]chan struct{}  // set while [Shared.run] is active for the ID; a send starts the pending read early
 	slots     map[ID]chan struct{}  // a semaphore with one element per running read or large result in use
 	listSlots map[ID]int            // how many of the large results in use were read for list calls
 }
 
 type sharedRead[T any] struct {
 	requested time.Time     // guarded by Shared.mu
-	read      Reader[T]     // from the last call to join before the start, which has the newest information
+	read      Reader[T]     // from the last call that joined before the start, because it has the newest information
 	done      chan struct{} // closed when the result is set
 	value     T
 	err       error
@@ -96,9 +96,9 @@ type listKey struct{}
 // large result, other kinds of calls start a separate read instead of waiting for that result to be freed.
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
-// Get returns a result for id that was requested from Kafka after began, which is when the calling RPC began. If there is
-// no such result yet, Get joins or starts a shared read, which runs the function read. Several calls may get the same
-// value, so they must not modify it.
+// Get returns a result for id that was requested from Kafka after the given time, which is when the calling RPC began. If
+// there is no such result yet, Get joins a shared read, or starts one with the given [Reader]. Several calls may get the
+// same value, so they must not modify it.
 func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
 		of *Shared[ID, T]
@@ -189,9 +189,8 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
-// join returns the read that a call should use, and adds the call to the read's users. The argument began is when the
-// call began. If the latest read started after that, join returns it. Otherwise join returns the read that has not
-// started yet, and creates one if there is none.
+// join returns the read that a call should use, and adds the call to the read's users. That is the latest read, if it
+// started after the call began. Otherwise it is the pending read, which is created if there is none.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -299,8 +298,8 @@ func (s *Shared[ID, T]) startPending(id ID) *sharedRead[T] {
 	return r
 }
 
-// forget makes the latest result for id unavailable to further calls. The argument requested is when its read started,
-// and forget does nothing if a newer read has replaced that one.
+// forget makes the latest result for id unavailable to further calls. It does so only if that result's read started at the
+// given time, so that a newer result stays available.
 func (s *Shared[ID, T]) forget(id ID, requested time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
