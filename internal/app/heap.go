@@ -19,8 +19,8 @@ const (
 )
 
 // keepHeapRoom makes garbage collections less frequent while the heap is small. After each collection, it sets the GC
-// percentage so that about heapRoom bytes can be allocated before the next one. It continues until stop is called, and
-// does nothing if GOGC is set. Go still collects earlier if GOMEMLIMIT requires it.
+// percentage so that about heapRoom bytes can be allocated before the next one. It continues until the returned function is
+// called, and does nothing if GOGC is set. Go still collects earlier if GOMEMLIMIT requires it.
 func keepHeapRoom() (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}

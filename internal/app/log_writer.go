@@ -21,7 +21,7 @@ const (
 // writes the first line immediately, and then buffers further lines for logPace, or until they reach maxBuffered bytes.
 //
 // If a write blocks for logStuckAfter, the writer drops all lines until that write returns, and then logs their number.
-// Otherwise a log collector that has stopped reading would block every call, and the exit too.
+// Otherwise a log collector that has stopped reading would block every call, and keep the process from exiting.
 type pacedWriter struct {
 	mu       sync.Mutex
 	w        io.Writer
@@ -90,8 +90,8 @@ func (p *pacedWriter) write() {
 	}
 }
 
-// resumeAfter waits until a blocked write returns, which closes written. It then logs how many lines were dropped
-// meanwhile, and accepts lines again.
+// resumeAfter waits until the channel is closed, which means that the blocked write has returned. It then logs how many
+// lines were dropped meanwhile, and accepts lines again.
 func (p *pacedWriter) resumeAfter(written <-chan struct{}) {
 	<-written
 
@@ -107,8 +107,8 @@ func (p *pacedWriter) resumeAfter(written <-chan struct{}) {
 	p.write()
 }
 
-// endPause runs when a pause ends, which is a period of logPace in which new lines are buffered. If there are buffered
-// lines, it writes them and starts another pause.
+// endPause runs after new lines have been buffered for logPace (a pause). If there are buffered lines, it writes them and
+// starts another pause.
 func (p *pacedWriter) endPause() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -69,8 +69,8 @@ func containerLimit(root fs.FS) int64 {
 }
 
 // lowestLimit returns the lowest memory limit of a cgroup and its ancestors. It reads the file with the given name in
-// each directory from mount/group up to mount. Missing files are skipped, because inside a container, group may be a path
-// that exists only on the host. The container's own limit is then in mount itself.
+// each directory from mount/group up to mount. Missing files are skipped, because inside a container, the cgroup's path may
+// exist only on the host. The container's own limit is then directly under the mount point.
 func lowestLimit(root fs.FS, mount, group, name string) int64 {
 	least := int64(math.MaxInt64)
 	for group = path.Clean("/" + group); ; group = path.Dir(group) {

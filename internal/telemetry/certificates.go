@@ -13,8 +13,8 @@ type Certificate struct {
 	NotAfter time.Time
 }
 
-// Certificates adds a metric with the expiry time of each certificate in use. Each scrape calls list, so it must be
-// cheap.
+// Certificates adds a metric with the expiry time of each certificate in use. Each scrape calls the given function, which
+// must therefore be cheap.
 func (m *Metrics) Certificates(list func() []Certificate) {
 	labels := []string{"certificate"}
 	if m.byCluster {

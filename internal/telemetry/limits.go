@@ -2,7 +2,7 @@ package telemetry
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// Limits lists the settings that limits_met_total has a series for. Each is a limit that can make the server refuse a
+// Limits lists the settings that have a series in limits_met_total. Each is a limit that can make the server refuse a
 // call.
 var Limits = []string{
 	"limits.max-calls-in-flight", "limits.max-calls-memory", "limits.max-message-bytes", "limits.max-waiting-keys", "lookup.max-keys",

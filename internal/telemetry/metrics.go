@@ -56,7 +56,7 @@ func (m *Metrics) Handler() http.Handler {
 	})
 }
 
-// Ready adds the metric coordsvc_ready, which calls ready on each scrape.
+// Ready adds the metric coordsvc_ready, which calls the given function on each scrape.
 func (m *Metrics) Ready(ready func() bool) {
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "ready",

@@ -175,7 +175,7 @@ func (t *Tracing) Call(ctx context.Context, fullMethod, protocol, requestID stri
 }
 
 // OpenTelemetry has renamed these attributes, but dashboards still search for the old names, so spans carry both.
-// rpc.method is not listed, because it kept its name. It has only its new value, which includes the service name.
+// rpc.method kept its name but changed its format, so spans carry only the new format, which includes the service name.
 const (
 	oldRPCSystem     = "rpc.system"
 	oldRPCService    = "rpc.service"
