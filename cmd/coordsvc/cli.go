@@ -31,7 +31,7 @@ type streams struct {
 // their own values.
 type invocation struct {
 	streams
-	ctx     context.Context // is canceled by Ctrl-C or another signal to stop
+	ctx     context.Context // is canceled by Ctrl-C, SIGTERM or SIGHUP
 	program string
 	environ []string
 	network app.Network       // the network that the client commands and serve use
@@ -310,7 +310,7 @@ func newSettingsFlags(sections ...string) settingsFlags {
 	return settingsFlags{Flags: flags.Fields(), flags: flags, listens: len(sections) == 0 || slices.Contains(sections, "http")}
 }
 
-// load reads the settings from the flags, the environment and the settings file. The argument require names settings
+// load reads the settings from the flags, the environment and the settings file. The trailing arguments name the settings
 // that must have a value. The error lists every invalid setting.
 func (f *settingsFlags) load(inv *invocation, require ...string) (*config.Loaded, error) {
 	loaded, err := config.Load(config.Sources{File: string(f.File), Personal: f.terminal, OneCluster: f.terminal,

@@ -36,8 +36,8 @@ func (c *clientFlags) ask(inv *invocation, call func(context.Context, client, *d
 	return t.ask(inv, call)
 }
 
-// ask connects to Kafka or to the service, and runs the callback with the client and the timeout for API calls. If the
-// callback returns a gRPC status, ask turns that status into an error with an exit code.
+// ask connects to Kafka or to the service, and runs the callback with the client and the timeout for API calls. A gRPC
+// status from the callback becomes an error with an exit code.
 func (t target) ask(inv *invocation, call func(context.Context, client, *durationpb.Duration) error) error {
 	api, err := t.connect(inv)
 	if err != nil {

@@ -56,8 +56,8 @@ func (s *splitter) next(keys []string) []string {
 	return keys
 }
 
-// lowerLimit lowers maxKeys if err says that the call was too large, and reports whether the caller should retry. The
-// argument sent is the number of keys in that call.
+// lowerLimit lowers maxKeys if err says that the call was too large, and reports whether the caller should retry. The last
+// argument is the number of keys in that call.
 func (s *splitter) lowerLimit(err error, sent int) bool {
 	info := errorInfo(err)
 	limit, _ := strconv.Atoi(info.GetMetadata()["limit"])

@@ -88,9 +88,9 @@ func listBrokers(ctx context.Context, api client, timeout time.Duration) (*coord
 	}
 }
 
-// mayLackBrokers reports whether the list of brokers may be incomplete, because coordsvc could not check something (the
-// API calls that a gap). A check that failed for lack of an ACL doesn't count. The command reports such a check, but
-// neither retries nor fails because of it.
+// mayLackBrokers reports whether the list of brokers may be incomplete, because the response has a gap (something that
+// coordsvc could not check). A gap that a missing ACL caused doesn't count: the command prints it, but neither retries nor
+// fails.
 func mayLackBrokers(list *coordsvcv1.ListBrokersResponse) bool {
 	return slices.ContainsFunc(list.GetGaps(), func(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl() == nil })
 }

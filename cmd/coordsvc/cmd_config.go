@@ -35,14 +35,15 @@ Examples:
     COORDSVC_KAFKA_BROKERS=kafka-1.example:9092 coordsvc config`
 }
 
-// Run prints the settings even if some are invalid, because seeing them helps the user to find the mistake.
+// Run prints the settings. It prints those of "coordsvc serve" even if some are invalid, because seeing them helps the
+// user to find the mistake.
 func (c *configCmd) Run(inv *invocation) error {
 	if c.Terminal || len(c.given()) > 0 {
 		return c.showTerminal(inv)
 	}
 
 	loaded, mistakes := c.load(inv, requiredToServe...)
-	if mistakes == nil { // after an error, load has already printed the warnings
+	if mistakes == nil { // after an error, c.load has already printed the warnings
 		printWarnings(inv, loaded)
 	}
 	if err := printSettings(inv, c.Output, loaded.Entries()); err != nil {
@@ -105,7 +106,7 @@ func (c *configCmd) showTerminal(inv *invocation) error {
 }
 
 // warnListen warns about each configured listen address that this machine can't bind. That is not an error, because people
-// also check settings that are meant for other machines. The test binds the configured host with a free port, because a
+// also check settings that are meant for other machines. warnListen tries a free port on the configured host, because a
 // running service may be using the configured port.
 func warnListen(inv *invocation, loaded *config.Loaded) {
 	for _, listener := range []struct{ path, address string }{

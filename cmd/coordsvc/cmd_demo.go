@@ -163,8 +163,8 @@ func (c *demoCmd) greet(inv *invocation, loaded *config.Loaded, open *app.Servic
 	fmt.Fprint(out, "\nPress Ctrl-C to stop the demo.\n")
 }
 
-// exportLine returns a shell command that sets COORDSVC_SERVER to the demo's REST address. If this binary is not the
-// coordsvc on PATH, as with "go run", the command also adds the binary's directory to PATH.
+// exportLine returns a shell command that sets COORDSVC_SERVER to the demo's REST address. If this binary is named
+// coordsvc but is not the one on PATH, as with "go run", the command also adds the binary's directory to PATH.
 func exportLine(rest string) string {
 	line := "export COORDSVC_SERVER=" + shell.Quote("http://"+rest)
 	own, err := os.Executable()

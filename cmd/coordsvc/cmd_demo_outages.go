@@ -33,7 +33,7 @@ var outageSteps = []outageStep{
 // terminal.
 const firstOutage = 20 * time.Second
 
-// playOutages repeats outageSteps until ctx ends. The argument after is time.After, which tests can replace.
+// playOutages repeats outageSteps until ctx ends. The last argument is time.After, except in tests.
 func playOutages(ctx context.Context, out io.Writer, cluster *democluster.Cluster, after func(time.Duration) <-chan time.Time) error {
 	for i, pause := 0, firstOutage; ; i++ {
 		select {

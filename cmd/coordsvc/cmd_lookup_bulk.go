@@ -21,7 +21,7 @@ type bulkLookup struct {
 	keyType  coordsvcv1.KeyType
 	timeout  time.Duration
 	// strictTimeout is true if the user gave --timeout. Otherwise a large batch may take longer than the timeout, because
-	// ask retries its failed keys for as long as that makes progress.
+	// [bulkLookup.ask] retries failed keys for as long as it makes progress.
 	strictTimeout bool
 	maxKeys       int
 	printer       printer
@@ -38,8 +38,9 @@ type bulkLookup struct {
 const maxFailedCalls = 3
 
 // do looks up the keys in batches, prints the results, and returns how many keys failed. If the call for the first batch
-// fails, do returns that error, and prints results only if b.printEveryKey is set. If a later call fails, do reports that
-// batch's keys as failed, and continues. It makes no more calls after maxFailedCalls failures in a row.
+// fails, the lookup ends with that error, and prints results only if b.printEveryKey is set. If a later call fails, the
+// lookup reports that batch's keys as failed, and continues. It makes no more calls after maxFailedCalls failures in a
+// row.
 func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 	failed, failedCalls := 0, 0
 	var response *coordsvcv1.FindCoordinatorsResponse
@@ -116,12 +117,13 @@ func failedCallText(done, part, keys, failedCalls int, err error) string {
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is the smallest batch whose failed keys ask retries, even after the timeout. A large batch can need more time,
-// because brokers older than Kafka 3.0 take one key per request, and a new cluster must first create its internal topic.
+// manyKeys is the smallest batch size at which [bulkLookup.ask] retries failed keys, even after the timeout. A large batch
+// can need more time, because brokers older than Kafka 3.0 take one key per request, and a new cluster must first create
+// its internal topic.
 const manyKeys = 100
 
-// ask looks up one batch of keys. If the batch has at least manyKeys keys and b.strictTimeout is not set, ask also
-// retries the keys that failed with a retriable error. It stops when a retry resolves none of them.
+// ask looks up one batch of keys. If the batch has at least manyKeys keys and b.strictTimeout is not set, the keys that
+// failed with a retriable error are retried, until a retry resolves none of them.
 func (b *bulkLookup) ask(ctx context.Context, part []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	response, err := b.call(ctx, part)
 	if err == nil && !b.strictTimeout && len(part) >= manyKeys {

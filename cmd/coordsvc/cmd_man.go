@@ -79,7 +79,7 @@ func manPage(app *kong.Application) string {
 	return m.String()
 }
 
-// A man builds a manual page in the format of man(7).
+// man is a builder for a manual page in the format of man(7).
 type man struct{ strings.Builder }
 
 func (m *man) line(line string) { m.WriteString(line + "\n") }

@@ -95,7 +95,7 @@ type watcher struct {
 	allFound    bool
 }
 
-// A watched records what the watcher last printed about one key.
+// watched holds what the watcher last printed about one key.
 type watched struct {
 	outcome string // the coordinator, or the error's reason
 	warned  bool
@@ -107,9 +107,9 @@ type watched struct {
 // watchEvery is the time between two lookups.
 const watchEvery = time.Second
 
-// run looks up the keys repeatedly, and prints their changes. If stable is not 0, run returns nil once all keys have kept
-// their coordinators for that long. It returns an error if ctx ends, or if a call fails with an error that is not
-// retriable.
+// run looks up the keys repeatedly, and prints their changes. If the given duration is not 0, it returns nil once all keys
+// have kept their coordinators for that long. It returns an error if ctx ends, or if a call fails with an error that is
+// not retriable.
 func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 	var since time.Time // when a coordinator last changed, or a key last had no coordinator
 	out := bufio.NewWriter(w.out)

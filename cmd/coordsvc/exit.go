@@ -73,8 +73,8 @@ func reachableFailure(reachable, all int) error {
 	}
 }
 
-// callFailure turns the gRPC status of a failed call into an error with an exit code. After Ctrl-C, any error becomes
-// errInterrupted. Other errors, and nil, are returned unchanged.
+// callFailure turns the gRPC status of a failed call into an error with an exit code. Any other error, or nil, is returned
+// unchanged. After Ctrl-C, however, every error becomes errInterrupted.
 func (inv *invocation) callFailure(err error) error {
 	switch _, isStatus := status.FromError(err); {
 	case err == nil:

@@ -35,8 +35,8 @@ const (
 	// and at most maxPause.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
-	// Normally --wait ends as soon as a response says that waiting won't help. If the problem may be a false alarm (see
-	// mayBeMomentary), the responses must keep saying so for the duration confirmFor.
+	// confirmFor is how long --wait keeps checking a problem that may be a false alarm (see mayBeMomentary), although the
+	// responses say that waiting won't help. For other problems, the first such response ends --wait.
 	confirmFor = 10 * time.Second
 )
 
@@ -84,9 +84,8 @@ func isGood(a gateAnswer) bool {
 	return a.(*coordsvcv1.IsWholeResponse).GetWhole()
 }
 
-// A gate runs the check of ok-to-stop or is-whole. limit and stableFor are the values of --wait and --stable-for. If limit
-// is 0, the gate checks once. Otherwise it repeats the check until the check has kept passing for stableFor, limit has
-// elapsed, or the response says that waiting won't help.
+// A gate runs the check of ok-to-stop or is-whole. The fields limit and stableFor hold --wait and --stable-for. Without
+// --wait, the gate checks once. With --wait, it repeats the check (see [gate.poll]).
 type gate struct {
 	limit, stableFor time.Duration
 	progress         io.Writer
@@ -117,9 +116,9 @@ func (g *gate) run(inv *invocation, settings *clientFlags, call gateCall) (gateA
 	return last, err
 }
 
-// poll calls ask repeatedly, and returns the last answer. It stops when the check has kept passing for g.stableFor, when
-// the answer says that waiting won't help, or when g.limit has elapsed. Calls may fail while brokers restart, so poll
-// continues after a retriable error.
+// poll runs the callback repeatedly, or once if g.limit is 0, and returns the last answer. It stops when the check has
+// kept passing for g.stableFor, when the answer says that waiting won't help, or when g.limit has elapsed. Calls may fail
+// while brokers restart, so polling continues after a retriable error.
 func (g *gate) poll(ctx context.Context, ask func() (gateAnswer, error)) (gateAnswer, error) {
 	if g.limit == 0 {
 		return ask()
@@ -190,7 +189,7 @@ func mayBeMomentary(a gateAnswer) bool {
 }
 
 // finishGate prints the result of ok-to-stop or is-whole. If the check failed, it returns an error that sets the exit
-// code. The callback tables, which may be nil, prints more details below the summary.
+// code. The callback, which may be nil, prints more details below the summary.
 func finishGate(inv *invocation, format string, answer gateAnswer, tables func(io.Writer) error) error {
 	var err error
 	if format == "json" {

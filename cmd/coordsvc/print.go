@@ -22,14 +22,14 @@ func isTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// style colors text for terminals, unless the user sets NO_COLOR (https://no-color.org).
+// A style adds color to text for terminals, unless the user sets NO_COLOR (https://no-color.org).
 type style struct{ colors bool }
 
 func styleFor(w io.Writer, environ []string) style {
 	return style{isTerminal(w) && !isSet(environ, "NO_COLOR") && !isSet(environ, "TERM=dumb")}
 }
 
-// isSet reports whether the environment variable name has a non-empty value. If name has the form NAME=VALUE, it reports
+// isSet reports whether the named environment variable has a non-empty value. If name has the form NAME=VALUE, it reports
 // whether the variable has exactly that value.
 func isSet(environ []string, name string) bool {
 	for _, variable := range environ {
@@ -91,7 +91,7 @@ func printCommand(w io.Writer, command string) {
 	}
 }
 
-// A once remembers the texts that a command has printed, so that it can avoid repeating them.
+// once is the set of texts that a command has printed and shouldn't repeat.
 type once map[string]bool
 
 // first returns text if it has not seen that text before, and otherwise "".
@@ -147,8 +147,8 @@ func (inv *invocation) printBuffered(write func(io.Writer) error) error {
 	return nil
 }
 
-// printList prints a response in the format that -o selects. The callback names supplies the lines for "-o name", and the
-// callback table prints the output for "-o table".
+// printList prints a response in the format that -o selects. The first callback returns the lines for "-o name", and the
+// second prints the output for "-o table".
 func (inv *invocation) printList(format string, resp proto.Message, names func() []string, table func(io.Writer) error) error {
 	return inv.printBuffered(func(w io.Writer) error {
 		switch format {

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// printNotSeen prints the things that coordsvc could not check, which the API calls gaps. If gaps is empty, it prints
-// notSeen instead, because older versions of the service send only those plain texts.
+// printNotSeen prints the gaps, which are the things that coordsvc could not check. If there are none, it prints notSeen
+// instead, because older versions of the service send only those plain texts.
 func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
 	if len(gaps) > 0 {
 		printGaps(w, gaps)
@@ -28,8 +28,8 @@ func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
 	printGrants(w, gaps, once{})
 }
 
-// splitByACL divides gaps (things that coordsvc could not check) into those that a missing ACL caused, and the rest.
-// Callers print the first group directly above the commands that grant the ACLs.
+// splitByACL divides gaps into those that a missing ACL caused, and the rest. Callers print the first group directly above
+// the commands that grant the ACLs.
 func splitByACL(gaps []*coordsvcv1.Gap) (denied, rest []*coordsvcv1.Gap) {
 	for _, gap := range gaps {
 		if gap.GetMissingAcl() != nil {
@@ -120,6 +120,5 @@ func mayLockOut(gap *coordsvcv1.Gap) bool {
 	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
 }
 
-// gapText formats a gap (something that coordsvc could not check) as "fact: cause", like the entries of the API's field
-// not_seen.
+// gapText formats a gap as "fact: cause", like the entries of the API's field not_seen.
 func gapText(gap *coordsvcv1.Gap) string { return gap.GetFact() + ": " + gap.GetCause() }
