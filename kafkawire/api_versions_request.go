@@ -12,8 +12,8 @@ import "fmt"
 //	NodeId                 int32            v5; -1 is none
 //	tagged fields                           v3 and later
 //
-// The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later. coordsvc sends v3 by default and
-// v4 at most, because some brokers reset the connection if they get a version above v3.
+// The request uses header v1 in versions 0 to 2, and header v2 in versions 3 and later. coordsvc sends v3 by default,
+// because some brokers reset the connection if they get a higher version. It never sends v5.
 //
 // Source: ApiVersionsRequest.json; KIP-35 (v0), KIP-511 (v3), KIP-1242 (v5).
 type APIVersionsRequest struct {

@@ -1,7 +1,7 @@
 package kafkawire
 
-// A codec either encodes or decodes one message. A message that uses it lists its fields once, in the order of Kafka's
-// schema, in a method named fields. Encode and Decode both call that method, so they cannot disagree.
+// A codec either encodes or decodes one message. A message type that uses a codec lists its fields once, in the order of
+// Kafka's schema, in a method named fields. Encode and Decode both call that method, so they cannot disagree.
 //
 // A codec that decodes (a decoder) makes one pass over the fields. A codec that encodes (an encoder) makes two: first to
 // validate them, so that an invalid message writes nothing, and then to write them. Several goroutines may encode the
@@ -28,8 +28,8 @@ func decoder(src []byte, message string, key APIKey, v Version) codec {
 	return c
 }
 
-// encode calls the function fields twice: once to validate the message, and once to write it. That function takes no
-// codec argument, and must capture the codec instead. Passing the codec to a callback would make it escape to the heap.
+// encode runs the callback twice: once to validate the message, and once to write it. The callback must capture the codec,
+// because passing the codec as an argument would make it escape to the heap.
 func (c *codec) encode(fields func()) ([]byte, error) {
 	fields()
 	if c.check.err != nil {
@@ -62,7 +62,7 @@ func (c *codec) fallBackToV0() {
 // refuse makes encoding fail with err. It has no effect on decoding.
 func (c *codec) refuse(field string, err error) { c.check.refuse(field, err) }
 
-// nullableStruct encodes or decodes a struct that may be null. When encoding, it writes null if the argument present is
+// nullableStruct encodes or decodes a struct that may be null. When encoding, it writes null if the argument "present" is
 // false.
 func (c *codec) nullableStruct(field string, present bool, fields func()) {
 	marker := int8(null)

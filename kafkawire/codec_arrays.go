@@ -18,7 +18,7 @@ func (c *codec) length(field string, size, n int) int {
 	return n
 }
 
-// structs encodes or decodes an array of structs. For each struct, it calls the function fields, and then reads or
+// structs encodes or decodes an array of structs. For each struct, it runs the callback, and then reads or
 // writes the struct's tagged fields.
 func structs[T any](c *codec, field string, size int, list *[]T, fields func(*T)) {
 	n := c.length(field, size, len(*list))
@@ -28,7 +28,7 @@ func structs[T any](c *codec, field string, size int, list *[]T, fields func(*T)
 	elements(c, field, *list, fields)
 }
 
-// sharedStructs is like structs, but takes the decoded slice from the allocator shared, so that a message with many
+// sharedStructs is like structs, but takes the decoded slice from the given allocator, so that a message with many
 // short arrays needs few allocations.
 func sharedStructs[T any](c *codec, field string, size int, list *[]T, shared *blocks[T], fields func(*T)) {
 	if c.decoding {
@@ -50,8 +50,8 @@ func elements[T any](c *codec, field string, list []T, fields func(*T)) {
 }
 
 // summedStructs encodes or decodes an array of structs without storing them in a slice. It is for arrays that the Go
-// message only summarizes or discards. A decoder calls the function fields once for each struct on the wire, and an
-// encoder calls it n times.
+// message only summarizes or discards. A decoder runs the callback once for each struct on the wire, and an encoder runs
+// it n times.
 func (c *codec) summedStructs(field string, size, n int, fields func()) {
 	for left := c.length(field, size, n); left > 0 && c.r.err == nil; left-- {
 		fields()
@@ -73,8 +73,8 @@ func topics[T any](c *codec, list *[]T, fields func(*T)) {
 	structs(c, "Topics", minTopic, list, fields)
 }
 
-// atMost makes a decoder reject the next array if it has more than limit elements. The argument format is the error
-// message, with a %d for the array's length and another for the limit.
+// atMost makes a decoder reject the next array if it has more than limit elements. The last argument is the error message,
+// with a %d for the array's length and another for the limit.
 func (c *codec) atMost(field string, size, limit int, format string) {
 	if !c.decoding {
 		return
@@ -94,7 +94,7 @@ func (c *codec) oneStruct(field string, fields func()) {
 }
 
 // optionalStruct encodes or decodes an array that has at most one struct. When encoding, it writes an empty array if the
-// argument present is false.
+// argument "present" is false.
 func (c *codec) optionalStruct(field string, present bool, fields func()) {
 	start := c.r.off
 	n := c.length(field, 1, oneIf(present))

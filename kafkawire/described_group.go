@@ -37,7 +37,7 @@ const (
 )
 
 // groups encodes or decodes the array Groups in the response of DescribeGroups, ConsumerGroupDescribe,
-// ShareGroupDescribe or StreamsGroupDescribe. It calls the function fields once for each group, and s holds that group's
+// ShareGroupDescribe or StreamsGroupDescribe. It runs the callback once for each group, and s holds that group's
 // assignment during the call.
 func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
 	// By default, decoded strings point into one copy of the whole message. Copy each string separately here, so that
@@ -55,8 +55,8 @@ func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*D
 	})
 }
 
-// members encodes or decodes the array Members of a group. It calls fields once for each member, and s.member holds that
-// member's epoch and partition counts during the call.
+// members encodes or decodes the array Members of a group. It runs the callback once for each member, and s.member holds
+// that member's epoch and partition counts during the call.
 func (s *assignmentSums) members(c *codec, g *DescribedGroup, fields func(*GroupMember)) {
 	i := 0
 	sharedStructs(c, "Members", minGroupMember, &g.Members, &s.memberLists, func(member *GroupMember) {

@@ -76,8 +76,8 @@ package kafkawire
 // 3. Add a row and a sample to messages_test.go, so that the tests of bad input cover the API, and a
 //    line for each message to fuzz_test.go. Then follow steps 3 and 4 above
 //
-// The four responses that describe groups keep only a summary of the members' subscriptions and assignments. Their
-// fields methods leave those lists to the code in group_assignment.go.
+// The four responses that describe groups keep only a summary of the members' subscriptions and assignments. The code in
+// group_assignment.go encodes and decodes those lists.
 //
 // To add an error code, append a row to the table in error_code.go and to testdata/error_codes.tsv. Add a constant only
 // if some code acts on that error.

@@ -46,7 +46,7 @@ type DecodeError struct {
 	Message string  // such as "FindCoordinatorResponse"
 	Version Version // the version that was being decoded; -1 for a response header
 	Field   string  // the name in Kafka's schema, such as "Coordinators[3].Host"; empty if no single field is at fault
-	Offset  int     // the position of the field's first byte in the decoded slice
+	Offset  int     // the position in the decoded slice, usually that of the field's first byte
 	Err     error   // wraps one of the sentinel errors
 }
 

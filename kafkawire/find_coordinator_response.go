@@ -150,7 +150,7 @@ func (m *FindCoordinatorResponse) DecodeSharing(src []byte, v Version, keys []st
 	return err
 }
 
-// Hosts is a parameter of DecodeSharing.
+// Hosts is the type of the last parameter of DecodeSharing.
 //
 // Deprecated: it has no effect.
 type Hosts struct{}

@@ -13,9 +13,8 @@ type GroupAssignment struct {
 	Epoch int32
 	// Members has one element for each member of the group, in the same order.
 	Members []MemberAssignment
-	// Topics lists the topics that members subscribe to or own partitions of, including partitions that they will get in
-	// a rebalance. For a streams group, it lists the source topics. The list is cut off at 100 topics, and MoreTopics is
-	// then true.
+	// Topics lists the topics that members subscribe to, and the topics in their current or target assignments. For a
+	// streams group, it lists the source topics. The list is cut off at 100 topics, and MoreTopics is then true.
 	Topics     []GroupTopic
 	MoreTopics bool
 	// Pattern is the regular expression of the first member that subscribes by pattern, or "". Only
@@ -89,7 +88,7 @@ type assignmentSums struct {
 // A topicSet is a subset of a group's topics. Element i is true if the set contains Topics[i].
 type topicSet [maxGroupTopics]bool
 
-// start resets s for the next group. a is the assignment to encode, and is nil while decoding.
+// start resets s for the next group. The argument is the assignment to encode, or nil while decoding.
 func (s *assignmentSums) start(a *GroupAssignment) {
 	s.GroupAssignment = GroupAssignment{}
 	if a != nil {

@@ -62,9 +62,9 @@ func (c *codec) embedded(field string) codec {
 	return inner
 }
 
-// consumerMessage encodes or decodes a subscription or an assignment in the consumer protocol. The argument inner is the
-// codec that c.embedded returned. The message has three parts: a version, the part that the function fields handles, and
-// user data. A decoder stops before the user data, because the rest of the message differs between versions.
+// consumerMessage encodes or decodes a subscription or an assignment in the consumer protocol. The argument "inner" is the
+// codec that c.embedded returned. The message has three parts: a version, the fields that the callback handles, and user
+// data. A decoder stops before the user data, because the rest of the message differs between versions.
 func (s *assignmentSums) consumerMessage(c, inner *codec, fields func()) {
 	switch {
 	case c.decoding && !s.unreadable && inner.r.left() > 0:

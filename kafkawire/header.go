@@ -119,8 +119,8 @@ func frameSize(n int) (uint32, error) {
 // frame's memory. The version is not checked against [Supported], because a broker must answer ApiVersions even in a
 // version that it doesn't know.
 //
-// If the package doesn't support the API key, the error is [ErrUnknownAPI]. key and h are still valid then, but body is
-// nil, because the end of the header depends on the API.
+// If the package doesn't support the API key, the error is [ErrUnknownAPI]. The returned key and header are still valid
+// then, but the body is nil, because the end of the header depends on the API.
 func DecodeRequestHeader(frame []byte) (key APIKey, h RequestHeader, body []byte, err error) {
 	r := reader{src: frame, message: "RequestHeader", version: 1}
 	key = APIKey(r.int16("request_api_key"))

@@ -59,7 +59,7 @@ func (r *reader) fail(field string, err error) {
 	r.src = r.src[:r.off]
 }
 
-// failAt is like fail, but reports the error at the offset start. Use it if the invalid field has already been read.
+// failAt is like fail, but reports the error at the given offset. Use it if the invalid field has already been read.
 func (r *reader) failAt(start int, field string, err error) {
 	if r.err == nil {
 		r.off = start
@@ -161,8 +161,8 @@ func (r *reader) shortLength(size int) (n int, ok bool) {
 	return n, true
 }
 
-// checkLength validates a length that was read at the offset start. It returns n if n is null (-1), or if n is at most
-// limit and that many bytes are left. Otherwise it records an error and returns 0.
+// checkLength validates the length n, which was read at the offset "start". It returns n if n is null (-1), or if n is
+// within the limit and n bytes are left. Otherwise it records an error and returns 0.
 func (r *reader) checkLength(field string, start int, n, limit int64) int {
 	switch {
 	case n < null || n > limit:
@@ -260,7 +260,7 @@ func (r *reader) copied(n int) []byte {
 	return append([]byte(nil), r.next(n)...)
 }
 
-// nullableArray reads the number of elements in an array, and returns null (-1) for a null array. The argument size is
+// nullableArray reads the number of elements in an array, and returns null (-1) for a null array. The last argument is
 // the smallest wire size of an element. nullableArray fails if the elements can't fit in the remaining bytes, so callers
 // can safely allocate a slice of the returned length.
 func (r *reader) nullableArray(field string, size int) int {

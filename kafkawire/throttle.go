@@ -9,7 +9,7 @@ type ThrottledResponse interface {
 	Throttle(v Version) (millis int32)
 }
 
-// throttleFrom returns millis if v is at least the version first, and otherwise 0. Pass the API's first version in which
+// throttleFrom returns millis if v >= first, and otherwise 0. The argument "first" is the API's earliest version in which
 // the broker responds at once and throttles afterward (KIP-219).
 func (v Version) throttleFrom(first Version, millis int32) int32 {
 	if v < first {
