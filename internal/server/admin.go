@@ -24,7 +24,7 @@ import (
 //	/readyz  200 while the instance can answer calls, else 503. With ?cluster=NAME, only
 //	         that Kafka cluster counts. Without the parameter, one ready cluster is enough.
 //
-// The parameter "more" holds additional pages, such as /metrics, by path (see adminPages).
+// The last argument maps the paths of additional pages, such as /metrics, to their handlers (see adminPages).
 func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more map[string]http.HandlerFunc) http.Handler {
 	pages := map[string]http.HandlerFunc{
 		"/livez": func(w http.ResponseWriter, _ *http.Request) {

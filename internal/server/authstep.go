@@ -95,7 +95,7 @@ func clusterOf(ctx context.Context, req any, clusters Clusters) (string, error) 
 	return clusters.ChooseFor(ctx, r.GetCluster())
 }
 
-// withNameFilters adds filters to ctx that tell the service which topics and keys the caller may see.
+// withNameFilters returns a context that tells the service which topics and keys the caller may see.
 func (a *access) withNameFilters(ctx context.Context, caller auth.Caller, cluster string, req any) context.Context {
 	if maySee := a.auth.TopicFilter(caller, cluster); maySee != nil {
 		ctx = service.WithTopicFilter(ctx, maySee)
@@ -152,8 +152,8 @@ const maxDeniedKeys = 50
 const issuerRetry = time.Second
 
 // refusalStatus converts an *auth.RefusalError to a gRPC status. The status identifies each denied key by its position in
-// the request, such as keys[3], because maxDeniedKeys long keys would not fit into a gRPC trailer. The function field
-// turns a key's index into that text.
+// the request, such as keys[3], because the keys themselves might not fit into a gRPC trailer. The second argument formats
+// a key's index in that way.
 func refusalStatus(err error, field func(i int) string) error {
 	var refused *auth.RefusalError
 	if !errors.As(err, &refused) {

@@ -30,13 +30,13 @@
 // # Adding an RPC
 //
 //  1. api/proto/coordsvc/v1: describe the RPC in coordinators.proto and its REST path in http.yaml. A request about one
-//     Kafka cluster needs the field cluster. openapi.yaml lists the fields that a response always contains. Run "make
+//     Kafka cluster needs a "cluster" field. openapi.yaml lists the fields that a response always contains. Run "make
 //     generate".
 //  2. service: implement the method of CoordinatorService in a file of its own, such as service/rpc_list_keys.go.
 //  3. service/rpc_clusters.go: add the method to Clusters, which passes the call to its Kafka cluster.
 //  4. inProcess (inprocess.go): add the method, so that REST and the console can call it.
 //  5. authorize (authstep.go): decide who may call the RPC. Until you do, every caller is refused.
-//  6. If a command needs the RPC, add it to the interface client in cmd/coordsvc/client.go, and to the client of
+//  6. If a command needs the RPC, add it to the client interface in cmd/coordsvc/client.go, and to the client of
 //     --server in internal/remote/rpcs.go.
 //  7. service/rpc_limits.go: give each repeated field a limit. If the response can be long, count it in memoryOf
 //     (memory.go). If the RPC returns a list, add it to service.IsList.

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// errorLog returns a logger for what net/http reports outside of handlers. handshakes may be
-// nil if the port has no TLS.
+// errorLog returns a logger for what net/http reports outside of handlers. The handshakeLog may be nil if the port has no
+// TLS.
 func errorLog(logger *slog.Logger, handshakes *handshakeLog) *log.Logger {
 	return log.New(httpErrors{logger, handshakes}, "", 0)
 }

@@ -174,10 +174,11 @@ func isDuration(field protoreflect.FieldDescriptor) bool {
 	return field.Message() != nil && field.Message().FullName() == durationName
 }
 
-// keyTypeField describes the field key_type, so that a key type in a URL's path can be parsed like one in a query.
+// keyTypeField is the descriptor of key_type, so that a key type in a URL's path can be parsed like one in a query.
 var keyTypeField = (*coordsvcv1.GetCoordinatorRequest)(nil).ProtoReflect().Descriptor().Fields().ByName("key_type")
 
-// enumValue returns the canonical name of an enum value. text is the value's name in any letter case, or its number.
+// enumValue returns the canonical name of an enum value. The given text may be the value's name in any letter case, or its
+// number.
 func enumValue(field protoreflect.FieldDescriptor, text string) (string, error) {
 	value := enumNamed(field, text)
 	if n, err := strconv.ParseInt(text, 10, 32); value == nil && err == nil {

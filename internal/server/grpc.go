@@ -45,7 +45,7 @@ func newHealth() *health.Server {
 // readinessInterval is how often gRPC health polls for readiness, so it may lag this far behind /readyz.
 const readinessInterval = 100 * time.Millisecond
 
-// followReadiness polls ready and keeps the status of gRPC health in line with it, until ctx is done.
+// followReadiness polls the readiness function and updates the gRPC health status to match, until ctx is done.
 func followReadiness(ctx context.Context, h *health.Server, ready func() bool) {
 	ticker := time.NewTicker(readinessInterval)
 	defer ticker.Stop()

@@ -55,7 +55,7 @@ func hintForBody(keys []string) *string {
 	}
 
 	w := warnings[0]
-	w.Count = 1 // only the first keys were checked, so their count would mislead
+	w.Count = 1 // only the first keys were checked, so a count of suspicious keys would mislead
 	if w.Advice == keytext.ListAdvice {
 		w.Advice = "coordsvc treats it as one key. To look up several keys, make each one a separate string in the array"
 	}

@@ -16,7 +16,7 @@ type inFlight struct {
 	mu     sync.Mutex
 	calls  int
 	closed bool
-	empty  chan struct{} // closed when closed is set and calls is 0
+	empty  chan struct{} // closed once f.closed is set and f.calls is 0
 }
 
 func newInFlight(maxCalls int) *inFlight {
@@ -25,7 +25,7 @@ func newInFlight(maxCalls int) *inFlight {
 
 var errStopped = newStatus(codes.Unavailable, "STOPPING", "this instance has stopped; retry, or call another instance").Err()
 
-// enter admits a call, or returns the reason for refusing it. An admitted call must call leave when it ends.
+// enter admits a call, or returns the reason for refusing it. When an admitted call ends, the caller must call f.leave.
 func (f *inFlight) enter() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -50,8 +50,8 @@ func (p *inProcess) ListClusters(ctx context.Context, request *coordsvcv1.ListCl
 	return intercept(ctx, p, coordsvcv1.CoordinatorService_ListClusters_FullMethodName, p.service.ListClusters, request)
 }
 
-// intercept runs the interceptors around method. When a REST call gets here, request contains only the values from the
-// URL's path. The admission interceptor later fills in the other fields from the query or the body.
+// intercept runs the interceptors around a service method. When a REST call gets here, its request contains only the
+// values from the URL's path. The admission interceptor later fills in the other fields from the query or the body.
 func intercept[Request, Response any](ctx context.Context, p *inProcess, name string, method func(context.Context, *Request) (*Response, error), request *Request) (*Response, error) {
 	call := restCallOf(ctx)
 	call.request = any(request).(proto.Message)

@@ -27,7 +27,7 @@ type callRecord struct {
 	cluster   string        // the name of the Kafka cluster; set by the policy step
 	caller    *auth.Caller  // nil before the authenticate step, and for methods that need no authentication
 	unread    unreadRequest // the rest of the request, which the admission step reads
-	waits     *waits.Record // what the call has waited for; nil unless it is a list, check or explanation
+	waits     *waits.Record // what the call has waited for; nil unless it is an inspection (see shares.go)
 	permit    *permit       // nil before the admission step, and for gRPC health and reflection
 }
 
@@ -97,7 +97,7 @@ const requestIDHeader = "x-request-id"
 
 // requestID returns the interceptor that takes the caller's request id, or creates one, and sends it back in the response.
 //
-// A gRPC response always has the id in its trailers, but has it in the headers only if the call succeeds. That is because
+// A unary gRPC call always gets the id in its trailers, but in its headers only if it succeeds. That is because
 // gRPC clients retry a failed call only if the response consists of nothing but trailers (gRFC A6).
 func requestID() step {
 	identify := func(ctx context.Context) metadata.MD {
@@ -149,9 +149,9 @@ func (s *identifiedStream) SendMsg(m any) error {
 // maxRequestIDLength is the longest request id that a caller may supply, in bytes. It leaves ample room for a trace id.
 const maxRequestIDLength = 128
 
-// requestIDFrom returns offered if it is a usable request id, and otherwise a new id. A usable id consists of 1 to 128
-// visible ASCII characters. It contains no quotes or backslashes, because logs escape them, so a search for the id would
-// fail.
+// requestIDFrom returns the request id that the caller offered if it is usable, and otherwise a new id. A usable id
+// consists of 1 to 128 visible ASCII characters. Quotes and backslashes are not allowed, because logs escape them, so a
+// search for the id would fail.
 func requestIDFrom(offered string) string {
 	unfit := func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\'' || r == '\\' }
 	if offered == "" || len(offered) > maxRequestIDLength || strings.ContainsFunc(offered, unfit) {
@@ -287,7 +287,7 @@ func statuses(logger *slog.Logger) step {
 				"request_id", requestIDOf(ctx), "error", err)
 			s = internalError(requestIDOf(ctx))
 		}
-		if delay, ok := retryDelay(s); ok { // retrying gRPC clients read this trailer instead of the RetryInfo
+		if delay, ok := retryDelay(s); ok { // gRPC's built-in retries read this trailer instead of the RetryInfo
 			setTrailer(metadata.Pairs("grpc-retry-pushback-ms", strconv.FormatInt(delay.Milliseconds(), 10)))
 		}
 		return fitTrailers(s).Err()

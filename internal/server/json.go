@@ -21,7 +21,7 @@ func marshalLine(m proto.Message) ([]byte, error) {
 }
 
 // responseJSON makes the gateway write responses with apicodec.MarshalJSON. The embedded JSONPb only supplies the other
-// methods that the gateway requires. It never decodes any data, because hideQueryAndBody removes request bodies.
+// methods that the gateway requires. JSONPb never decodes any data, because hideQueryAndBody removes request bodies.
 type responseJSON struct{ runtime.JSONPb }
 
 func (*responseJSON) ContentType(any) string { return jsonContentType }

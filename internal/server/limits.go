@@ -60,7 +60,7 @@ const (
 	busyBodyTimeout   = 2 * time.Second
 
 	// writeSlack is the extra time that an HTTP request gets for writing its response. It must be enough for the largest
-	// one.
+	// response.
 	writeSlack = 20 * time.Second
 
 	adminIdleTimeout = 2 * time.Minute
@@ -82,7 +82,7 @@ const (
 // streams, because the server reads unary requests itself (receive.go).
 //
 // The flow control windows are static, because dynamic windows would let a client send up to 16 MiB per stream before we
-// read it. This doesn't slow down long messages, because reading a message opens the window.
+// read it. Static windows don't slow down long messages, because reading a message opens the window.
 //
 // Connections have a maximum age, so that clients behind a load balancer find new instances. The grace period is longer
 // than any call, so no call is lost.
@@ -249,7 +249,7 @@ func (l *limiter) reportLimit(err error) error {
 	return err
 }
 
-// tooLarge returns the error for a message that is too large. size is -1 if we know only that it exceeds the limit.
+// tooLarge returns the error for a message that is too large. The size is -1 if we know only that it exceeds the limit.
 func (l *limiter) tooLarge(size int64) error {
 	if l.health == nil { // l is the limiter for health checks, whose limit is not a setting
 		return refuse(codes.ResourceExhausted, "REQUEST_TOO_LARGE", "the request exceeds the limit of %d bytes", l.maxMessageBytes)
@@ -326,7 +326,7 @@ func recordConnectTime(ctx context.Context, _ net.Conn) context.Context {
 	return context.WithValue(ctx, connectedKey{}, time.Now())
 }
 
-// isConnectionOld reports whether the connection of r is older than maxAge. ServeHTTP then asks the client to close it
+// isConnectionOld reports whether the connection of r is older than maxAge. If so, ServeHTTP asks the client to close it
 // after the response.
 func isConnectionOld(r *http.Request, maxAge time.Duration) bool {
 	since, ok := r.Context().Value(connectedKey{}).(time.Time)

@@ -46,7 +46,7 @@ type messageStream interface {
 type grpcRequest struct {
 	message any
 	decode  func(message any) error // grpc-go's own reader; used if the stream doesn't implement messageStream
-	warn    func()                  // logs a warning when read falls back to decode
+	warn    func()                  // logs a warning when r.decode has to be used
 }
 
 func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation) error {
@@ -64,9 +64,9 @@ func (r *grpcRequest) read(ctx context.Context, l *limiter, memory *reservation)
 	return err
 }
 
-// readAfterAuth returns a copy of service whose handlers run the interceptors without first reading the request. The
-// admission interceptor reads the request later, after authentication. Otherwise unauthenticated clients could make us
-// decode millions of empty keys, each of which takes 2 bytes in the message but 16 in memory.
+// readAfterAuth returns a copy of a service description, whose handlers run the interceptors without first reading the
+// request. The admission interceptor reads the request later, after authentication. Otherwise unauthenticated clients
+// could make us decode millions of empty keys, each of which takes 2 bytes in the message but 16 in memory.
 func readAfterAuth(service *grpc.ServiceDesc, logger *slog.Logger) *grpc.ServiceDesc {
 	warn := sync.OnceFunc(func() {
 		logger.Warn("this version of grpc-go does not let coordsvc read requests itself; requests over the limit are refused",

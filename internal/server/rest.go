@@ -116,7 +116,7 @@ func (h *restHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // route passes a request to grpc-gateway, unless it is one that the gateway can't handle, such as OPTIONS or a console
-// page. route answers those itself.
+// page. restHandler answers those requests itself.
 func (h *restHandler) route(w http.ResponseWriter, r *http.Request) {
 	ctx := r.Context()
 	if isGRPC(restCallOf(ctx).r) {

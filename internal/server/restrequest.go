@@ -23,7 +23,7 @@ import (
 type restCall struct {
 	requestID string
 	w         http.ResponseWriter
-	r         *http.Request // as received, with the query and the body that the gateway does not see
+	r         *http.Request // as received, including the query and the body, which the gateway does not see
 
 	path    map[string]string // values from the path, by field
 	request proto.Message     // the API request, which the read method fills
@@ -54,8 +54,8 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 }
 
 // releasePermitEarly stops counting a refused call as in flight, and frees its memory. Normally that happens only after
-// the call is logged and its response is written. But clients that keep repeating a refused call would then crowd out
-// other calls. It does nothing for a console page, whose later API calls need the same permit.
+// the call is logged and its response is written. With that delay, clients that keep repeating a refused call would crowd
+// out other calls. releasePermitEarly does nothing for a console page, whose later API calls need the same permit.
 func (c *restCall) releasePermitEarly() {
 	if !c.isConsolePage {
 		c.permit.release()

@@ -13,9 +13,9 @@ import (
 // canceledCallTimeout is how long a canceled call may take to return.
 const canceledCallTimeout = 2 * time.Second
 
-// Run serves until ctx is done or a listener fails, and then stops the server. If ctx was the reason, Run returns nil,
-// even if it had to cancel calls. It waits for the calls in flight, so the caller may then close the service. If a
-// canceled call doesn't return within canceledCallTimeout, Run logs an error and stops waiting. A Server can run only
+// Run serves until ctx is done or a listener fails, and then stops the server. If it stops because ctx is done, Run
+// returns nil, even if it had to cancel calls. It waits for the calls in flight, so the caller may then close the service.
+// If a canceled call doesn't return within canceledCallTimeout, Run logs an error and stops waiting. A Server can run only
 // once.
 func (s *Server) Run(ctx context.Context) error {
 	if s.grpcListener == nil {

@@ -73,8 +73,8 @@ type Config struct {
 	// ReloadInterval is how often the files named in TLS and Auth are checked for changes.
 	ReloadInterval time.Duration
 
-	// Reflection serves gRPC reflection to authenticated callers. Docs serves the
-	// documentation of the API on the REST port without authentication.
+	// Reflection turns on gRPC reflection for authenticated callers. Docs turns on the API documentation on the REST port,
+	// which needs no authentication.
 	Reflection, Docs bool
 
 	// Console turns on the web pages for operators on the REST port. DefaultTimeout applies to calls that set no timeout,
@@ -182,17 +182,17 @@ type Server struct {
 	grpcListener, restListener, adminListener net.Listener
 }
 
-// drain signals the two stages of a shutdown. First, stopping is set: the server reports that it is not ready, but still
-// serves. After DrainDelay, endStreams cancels the context in the streams field, which ends the health and reflection
-// streams.
+// drain signals the two stages of a shutdown. First, the stopping flag is set: the server reports that it is not ready,
+// but still serves. After DrainDelay, endStreams cancels the context in the streams field, which ends the health and
+// reflection streams.
 type drain struct {
 	stopping   atomic.Bool
 	streams    context.Context
 	endStreams context.CancelFunc
 }
 
-// New returns a server for svc, which does not listen yet. The function ready reports whether svc can answer calls. The
-// server calls ready often, so it must not block.
+// New returns a server for svc, without opening its ports. The ready callback reports whether svc can answer calls. It is
+// called often, so it must not block.
 func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool, logger *slog.Logger) (*Server, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err

@@ -85,8 +85,8 @@ func (s *shares) of(cluster string) *clusterShare {
 }
 
 // sharing returns the interceptor that keeps one cluster, or one kind of call, from using up the server's limits. It
-// refuses a call that exceeds its part of them (see the table at [shares]). An inspection may also have to wait in a
-// queue, for up to half of its timeout. An admitted call counts against these limits until its permit is released.
+// refuses a call that would exceed its share (see the table at [shares]). An inspection may also have to wait in a queue,
+// for up to half of its timeout. Releasing a call's permit also frees its share.
 func sharing(s *shares) step {
 	reserve := service.Reserve(s.reserveKeptList)
 	return step{

@@ -47,7 +47,7 @@ func sizeInTrailers(s *status.Status) int {
 	return size
 }
 
-// withShorterDetails returns a copy of s with the given message. It keeps at most maxText/4 field violations, and cuts
+// withShorterDetails returns a copy of s with the given message. It keeps at most maxText/4 field violations, and shortens
 // their texts and the ErrorInfo's metadata values to maxText bytes each.
 func withShorterDetails(s *status.Status, message string, maxText int) *status.Status {
 	var details []protoadapt.MessageV1

@@ -20,7 +20,7 @@ const maxRunning = 16
 // one for the other inspections.
 type queue struct {
 	turns   *semaphore.Weighted // each running call holds a weight that is based on its memory
-	size    int64               // the capacity of turns, in bytes
+	size    int64               // the capacity of the semaphore, in bytes
 	running *quota              // the memory of the running calls of this kind, in all clusters
 }
 
@@ -29,8 +29,8 @@ func newQueue(size int64, running *quota) *queue {
 }
 
 // An inspection is a list, a check such as OkToStop, or a lookup with explanations. The struct records what such a call
-// has taken from the limits on concurrent calls and on memory, so that release can give it back. Call release even if
-// admit fails.
+// has taken from the limits on concurrent calls and on memory. [inspection.release] gives that back, and must be called
+// even if [inspection.admit] fails.
 type inspection struct {
 	shares *shares
 	memory *reservation // the memory reserved for the call, which belongs to its permit
@@ -39,7 +39,7 @@ type inspection struct {
 	slots   []*quota
 	queue   *queue
 	weight  int64 // how much of the semaphore queue.turns the call holds; 0 until it may run
-	request int64 // the memory for the request itself, which stays reserved after release
+	request int64 // the memory for the request itself, which i.release does not free
 	running int64 // how much of queue.running the call holds
 }
 
@@ -127,8 +127,8 @@ func (i *inspection) takeMemory(need int64) error {
 	return i.memory.take(need - i.request)
 }
 
-// release gives back what admit has taken. It frees the memory before it releases the queue's semaphore. Otherwise the
-// next call could start while this call's memory is still reserved, and be refused.
+// release gives back what [inspection.admit] has taken. It frees the memory before it releases the queue's semaphore.
+// Otherwise the next call could start while this call's memory is still reserved, and be refused.
 func (i *inspection) release() {
 	if i.weight > 0 {
 		i.memory.shrink(i.request)
