@@ -79,8 +79,8 @@ func estimateJSONSize(m proto.Message) int {
 	return size
 }
 
-// jsonWriter appends JSON to buf. The methods text and number write their name argument verbatim, so it must include the
-// punctuation, as in `,"host":`.
+// jsonWriter appends JSON to buf. [jsonWriter.text] and [jsonWriter.number] write the field name verbatim, so it must
+// include the punctuation, as in `,"host":`.
 type jsonWriter struct {
 	buf     []byte
 	notUTF8 bool
@@ -180,7 +180,8 @@ func (w *jsonWriter) number(name string, n int32) {
 	w.buf = strconv.AppendInt(w.buf, int64(n), 10)
 }
 
-// text writes name, and then s as a JSON string. Like protojson, it escapes only the characters that JSON requires.
+// text writes the field name, and then s as a JSON string. Like protojson, it escapes only the characters that JSON
+// requires.
 func (w *jsonWriter) text(name, s string) {
 	w.raw(name)
 	w.buf = append(w.buf, '"')

@@ -80,7 +80,7 @@ func (Protobuf) Unmarshal(data mem.BufferSlice, v any) error {
 const protoResultSize = 80
 
 // estimateProtoSize estimates the encoded size of a response, to choose its buffer. A low estimate only costs time: the
-// buffer has to grow, and Buffers can then reuse it only if its new capacity is a power of two.
+// buffer has to grow, and the pool can then reuse it only if its new capacity is a power of two.
 func estimateProtoSize(m *coordsvcv1.FindCoordinatorsResponse) int {
 	size := protoResultSize
 	for _, row := range m.GetResults() {
@@ -142,7 +142,7 @@ func (w *protoWriter) lookupError(e *coordsvcv1.LookupError) {
 }
 
 // begin starts a nested message, and leaves one byte for its length. After writing the message's fields, pass the returned
-// offset to w.end. That fills in the length, and moves the fields if the length needs more than one byte.
+// offset to w.end, which fills in the length, and moves the fields if the length needs more than one byte.
 func (w *protoWriter) begin(tag byte) (begin int) {
 	w.buf = append(w.buf, tag, 0)
 	return len(w.buf)

@@ -52,7 +52,7 @@ func (p *page) grantFor(kind *keyKind, results []*result) (advice, command strin
 	return advice, strings.Join(commands, "\n")
 }
 
-// grant returns the kafka-acls.sh command that allows coordsvc an operation on the resources, or "" if the cluster's
+// grant returns the kafka-acls.sh command that lets coordsvc perform an operation on the resources, or "" if the cluster's
 // permissions aren't managed with that tool.
 func (p *page) grant(operation string, resources ...string) string {
 	if !p.brokersManageACLs() {
@@ -67,6 +67,6 @@ func isGrant(command string) bool {
 	return strings.Contains(command, " --allow-principal User:coordsvc ")
 }
 
-// brokersManageACLs reports whether this cluster's permissions are managed with kafka-acls.sh. ListBrokers returns the
-// start of such a command only if they are.
+// brokersManageACLs reports whether this cluster's permissions are managed with kafka-acls.sh. Only in that case does
+// ListBrokers return the start of a kafka-acls.sh command.
 func (p *page) brokersManageACLs() bool { return len(p.brokers.GetGrantCommand()) > 0 }

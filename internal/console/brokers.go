@@ -52,7 +52,7 @@ type load struct {
 
 type piece struct{ X, Width float64 }
 
-// maxFewBrokers is how many brokers a page can list and still fit its problems and advice into the browser window.
+// maxFewBrokers is how many brokers a page can list without pushing its advice out of the browser window.
 const maxFewBrokers = 12
 
 // Long reports whether the table is so long that a list of problems below it would be off the screen. The page then shows
@@ -111,8 +111,8 @@ var (
 	severity = map[tone]int{unknown: 1, warn: 2, bad: 3}
 )
 
-// stateOf returns the icon and text for a broker's state, so that all pages use the same words. health is nil if the
-// broker is up.
+// stateOf returns the icon and text for a broker's state, so that all pages use the same words. A nil argument means that
+// the broker is up.
 func stateOf(health *coordsvcv1.BrokerHealth) mark {
 	if health.GetStarting() {
 		return stateStarting

@@ -18,8 +18,8 @@ func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {
 	return notices
 }
 
-// healthNotices holds the text and the icon with which the page reports partitions whose KeyPartition.health is one of
-// these values. Partitions without a leader, and those where commits fail, have their own code in brokerTable.problems.
+// healthNotices holds the text and the icon for some values of KeyPartition.health. [brokerTable.problems] handles two
+// other cases itself: partitions without a leader, and those where commits fail.
 var healthNotices = []struct {
 	health, predicate string
 	tone              tone
@@ -85,8 +85,8 @@ func partitionWarnings(all partitions) (list []notice) {
 	return list
 }
 
-// brokerProblems returns the notices about brokers that are not up. Most get a notice of their own. Brokers that are down
-// and that Kafka no longer lists share one, because a whole rack can fail at once.
+// brokerProblems returns the notices about brokers that are not up. Most get a notice of their own. But a single notice
+// covers all brokers that are down and missing from Metadata, because a whole rack can fail at once.
 func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	var dropped []*brokerRow
 	for _, row := range t.Rows {
@@ -173,8 +173,8 @@ func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
 
-// mustStayUp returns the brokers that must keep running until the failed brokers (the argument down) are back. A broker is
-// included if it is not safe to stop, and is in the ISR of a partition that has a replica on a failed broker.
+// mustStayUp returns the brokers that must keep running until the given failed brokers are back. A broker is included if it
+// is not safe to stop, and is in the ISR of a partition that has a replica on a failed broker.
 func (t *brokerTable) mustStayUp(down []int32, all partitions) (nodes []int32) {
 	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {

@@ -117,7 +117,7 @@ func withNode(brokers []*coordsvcv1.Broker, node int32) *coordsvcv1.Broker {
 	return nil
 }
 
-// nodes returns the node ids of the known brokers together with the ids in more, sorted and without duplicates.
+// nodes returns the node ids of the known brokers together with the given ids, sorted and without duplicates.
 func (p *page) nodes(more ...int32) []int32 {
 	nodes := slices.Clone(more)
 	for _, b := range p.brokers.GetBrokers() {

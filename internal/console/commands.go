@@ -31,8 +31,8 @@ func (c *copies) Entries() []copyEntry {
 	return []copyEntry{{"coordsvc " + c.name, c.command}, {"curl", c.curl}, {"JSON", c.json()}}
 }
 
-// elementText escapes text for use between HTML tags. The JSON uses it instead of html/template's escaping, which also
-// escapes each quotation mark. That would nearly double the JSON's size, and slow the browser.
+// elementText escapes text for use between HTML tags. It is used for the JSON response, because html/template would also
+// escape each quotation mark. That would nearly double the JSON's size, and slow the browser.
 var elementText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 func (c *copies) json() template.HTML {
@@ -76,7 +76,7 @@ func (p *page) serviceURL() string {
 	return scheme + p.r.Host + forwardedPrefix(p.r)
 }
 
-// flags returns the CLI flag that selects this key type, followed by the flags in more. Groups are the default type, and
+// flags returns the CLI flag that selects this key type, followed by the given flags. Groups are the default type, and
 // need no flag.
 func (k *keyKind) flags(more ...string) []string {
 	if k == groups {
@@ -107,8 +107,9 @@ type commandWord struct {
 	Whole bool
 }
 
-// commandWords splits a shell command into pieces for the template. It sets Whole on each word with a dash, so that the
-// browser doesn't break the line at that dash. A word that is too long for a phone's screen may still be broken.
+// commandWords splits a shell command into pieces for the template. It sets the Whole field of each word that contains a
+// dash, so that the browser doesn't break the line at that dash. A word that is too long for a phone's screen may still be
+// broken.
 func commandWords(command string) (words []commandWord) {
 	const longestWord, maxWords = 30, 100
 	for _, text := range strings.SplitAfterN(command, " ", maxWords) {

@@ -30,8 +30,8 @@
 //     sent without waiting for it. The templates show each invisible character as a label, such as [U+202E]
 //     (visible.go).
 //
-// To add a screen, implement the interface screen in a file of its own, add its templates to templates/, and add a row
-// to screens. The start page (start.go) is what the lookup screen shows when it is given no keys.
+// To add a screen, implement the [screen] interface in a file of its own, add its templates to templates/, and add a row
+// to the [screens] map. The start page (start.go) is what the lookup screen shows when it is given no keys.
 package console
 
 import (
@@ -89,7 +89,7 @@ type screen interface {
 	answer(ctx context.Context, p *page) (*answer, error)
 }
 
-// screens maps the URL path after /console/ to its screen. The field tab says which link in the top bar is highlighted
+// screens maps the URL path after /console/ to its screen. The tab field says which link in the top bar is highlighted
 // while that screen is shown.
 var screens = map[string]struct {
 	tab string
@@ -127,7 +127,7 @@ var plainPath = regexp.MustCompile(`^(/[\w.~%:@+=-]+)+$`)
 
 // forwardedPrefix returns the path prefix that proxies have stripped from the URL, according to X-Forwarded-Prefix. Each
 // proxy adds the part that it stripped, either in another header or after a comma. Some proxies repeat the previous part,
-// so forwardedPrefix skips a part that the prefix already ends with.
+// so a part is skipped if the prefix already ends with it.
 func forwardedPrefix(r *http.Request) string {
 	var prefix strings.Builder
 	for part := range strings.SplitSeq(strings.Join(r.Header.Values("X-Forwarded-Prefix"), ","), ",") {
@@ -141,7 +141,7 @@ func forwardedPrefix(r *http.Request) string {
 }
 
 // startLink returns the URL that / redirects to, which is the console's start page. The URL is an absolute path if a proxy
-// has reported its path prefix. A relative one would lose that prefix if the browser's URL has no trailing slash.
+// has reported its path prefix. A relative URL would lose that prefix if the browser's URL has no trailing slash.
 func startLink(r *http.Request) string {
 	if prefix := forwardedPrefix(r); plainPath.MatchString(prefix) {
 		return prefix + root

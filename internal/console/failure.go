@@ -146,9 +146,9 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess fills in the answer a for a lookup that the access policy denied, and suggests a policy rule that would
-// allow the lookup. keys holds all requested keys, and n is how many were denied. named holds the denied keys that the
-// error lists, which may be only the first few.
+// requestAccess fills in the answer for a lookup that the access policy denied, and suggests a policy rule that would
+// allow the lookup. The first slice holds all requested keys, and n is how many were denied. The second slice holds the
+// denied keys that the error lists, which may be only the first few.
 func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n int) {
 	what := fmt.Sprintf("%d of %s", n, kind.count(len(keys)))
 	if n == len(keys) {
@@ -175,8 +175,8 @@ func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n i
 	a.Links = append([]link{{"see the brokers" + p.In(), p.Link("brokers")}}, p.otherClusters("try ")...)
 }
 
-// policyRule returns a YAML policy with one rule, which lets the caller look up any key that has one of the given keys as
-// a prefix. It quotes strings as Go does, which works because YAML understands all of Go's escapes.
+// policyRule returns a YAML policy with one rule, which lets the caller look up any key that starts with one of the given
+// keys. It quotes strings as Go does, which works because YAML understands all of Go's escapes.
 func (p *page) policyRule(kind *keyKind, keys []string) string {
 	var prefixes []string
 	for _, key := range keys {

@@ -10,8 +10,8 @@ import (
 type finding struct {
 	name  string
 	state mark
-	// These are the parts of a sentence about keys with this status. For a single key, the sentence is before + key + one,
-	// as in "orders is not served". For several, it is before + count + many, as in "3 groups are not served".
+	// These are the parts of a sentence about keys with this status. For a single key, the sentence is f.before + key +
+	// f.one, as in "orders is not served". For several, it is f.before + count + f.many, as in "3 groups are not served".
 	before, one, many string
 }
 
@@ -59,8 +59,8 @@ func findingIndex(name string) int {
 	return max(0, slices.IndexFunc(findings, func(f finding) bool { return f.name == name }))
 }
 
-// findingOf returns the wording for the status of a result's key. If the API reports SERVING, findingOf also checks
-// whether the key doesn't exist, has a problem or has a warning, and returns that status instead.
+// findingOf returns the wording for the status of a result's key. If the API reports SERVING, but the key doesn't exist,
+// has a problem or has a warning, findingOf returns that more specific status.
 func findingOf(r *result) finding {
 	name, d := r.GetExplanation().GetFinding(), r.GetExplanation().GetDescription()
 	switch {

@@ -28,9 +28,9 @@ type keyForm struct {
 	req coordsvcv1.FindCoordinatorsRequest
 }
 
-// readKeys reads up to limit distinct keys from the parameters "keys" and "key". It then stores them in p.params[field],
-// so that links to this page include them. In a POST, each line is a key. In a GET, each parameter value is a key, and may
-// contain line breaks.
+// readKeys reads distinct keys from the parameters "keys" and "key", up to the given limit. It then stores them in
+// p.params[field], so that links to this page include them. In a POST, each line is a key. In a GET, each parameter value
+// is a key, and may contain line breaks.
 func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	given := slices.Concat(p.params["keys"], p.params["key"])
 	f.Text, f.Limit, f.Kinds = strings.Join(given, "\n"), limit, allKinds
@@ -93,8 +93,8 @@ func (f *keyForm) summary() string {
 // keys in one argument, and Linux accepts at most 128 KiB per argument.
 const maxCommandBytes = 100 << 10
 
-// lookUp calls FindCoordinators for the form's keys, with Explain set, and passes the results to show, which builds the
-// answer. flags holds extra flags for the coordsvc command that the page offers for copying.
+// lookUp calls FindCoordinators for the form's keys, with Explain set, and lets the callback build the answer from the
+// results. The given flags are added to the coordsvc command that the page offers for copying.
 func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.CoordinatorResult) *answer, flags ...string) *answer {
 	resp, err := p.api.FindCoordinators(ctx, &f.req)
 	if err != nil {

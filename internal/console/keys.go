@@ -29,7 +29,7 @@ type keysScreen struct {
 	States     string
 
 	req  coordsvcv1.ListKeysRequest
-	part int32 // the number of keys in one page of the API; the console splits that into its own pages of maxRows
+	part int32 // the number of keys in one API page, which the console splits into pages of maxRows keys
 	page int   // which of the console's pages to show within that API page, starting at 1
 }
 
@@ -131,8 +131,8 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	return a, nil
 }
 
-// paginate returns the keys of the requested page, or of the last page if the list has fewer pages. It also adds the page
-// number and the links to other pages to the answer.
+// paginate returns the keys of the requested page, or of the last page if the list has fewer pages. It also stores the
+// page number and the navigation links in the answer.
 func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysResponse) []*coordsvcv1.CoordinatedKey {
 	keys, token, next := resp.GetKeys(), s.req.GetPageToken(), resp.GetNextPageToken()
 	current := min(s.page, pagesFor(len(keys)))

@@ -22,7 +22,7 @@ type namePart struct {
 	Boxed bool
 }
 
-// A name longer than maxNameRunes is shortened to its first keptStart and its last keptEnd characters.
+// A name longer than maxNameRunes is shortened: keptStart characters remain at its start, and keptEnd at its end.
 const maxNameRunes, keptStart, keptEnd = 64, 24, 12
 
 func shortName(text string) *name {

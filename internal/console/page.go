@@ -38,7 +38,7 @@ type page struct {
 	params   url.Values
 	timeout  time.Duration
 	clusters []*coordsvcv1.Cluster
-	brokers  *coordsvcv1.ListBrokersResponse // listed before the screen makes its calls; for the start page, see withBrokers
+	brokers  *coordsvcv1.ListBrokersResponse // fetched before the screen makes its calls; for the start page, see withBrokers
 
 	staleSession bool // the session's token was refused, but the Authorization header was accepted
 }
@@ -119,8 +119,9 @@ func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
 // timeout of calls that must not hold up the page.
 const slowAfter = 300 * time.Millisecond
 
-// askOrSendTop runs the screen's API calls, and returns the result. If the calls take longer than slowAfter, it sends the
-// page's top bar and form in the meantime, and sets topSent. The HTTP status is then 200, even if the calls fail.
+// askOrSendTop runs the screen's API calls, and returns the result. If the calls take longer than slowAfter, it normally
+// sends the page's top bar and form in the meantime, and sets topSent. The HTTP status is then 200, even if the calls
+// fail.
 func (p *page) askOrSendTop(s screen) (a *answer, topSent bool) {
 	// If the cluster was unreachable, use a short timeout. The cluster may be back, but if not, the user should learn that
 	// quickly.
@@ -166,8 +167,8 @@ func (p *page) write(a *answer) {
 	p.render("answer", a)
 }
 
-// render writes one half of the page: "top" is the top bar and the form, and "answer" is the result. The argument a is
-// nil if the top is sent before the result is ready.
+// render writes one half of the page: "top" is the top bar and the form, and "answer" is the result. The second argument
+// is nil if the top is sent before the result is ready.
 func (p *page) render(half string, a *answer) {
 	data := struct {
 		Page   *page

@@ -55,8 +55,9 @@ type request interface {
 	GetTimeout() *durationpb.Duration
 }
 
-// fill sets the fields of req from the page's parameters, as the REST API would. It skips the parameters in except, which
-// the screen reads itself. If req then has a timeout, that becomes the page's timeout, up to p.MaxTimeout.
+// fill sets the fields of req from the page's parameters, as the REST API would. It skips the parameters named in the
+// remaining arguments, which the screen reads itself. If req then has a timeout, that becomes the page's timeout, up to
+// p.MaxTimeout.
 func (p *page) fill(req request, except ...string) error {
 	params := maps.Clone(p.params)
 	for _, name := range except {
@@ -72,9 +73,9 @@ func (p *page) fill(req request, except ...string) error {
 }
 
 // withExtraSecond returns a context that ends one second after ctx. Before the service reports "safe to stop" or
-// "healthy", it checks the cluster a second time. The extra second leaves time for that, even if the first check took the
-// whole timeout. The caller must set the request's timeout to verdictTimeout, or the first check could use up the extra
-// second too.
+// "healthy", it checks the cluster a second time. The extra time is for that check, in case the first check took the whole
+// timeout. The caller must set the request's timeout to verdictTimeout, or the first check could use up the extra time
+// too.
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))
@@ -103,8 +104,8 @@ func (p *page) Action() string {
 	return p.Link(p.Screen)
 }
 
-// Link returns the link to a screen for this page's cluster. pairs are alternating names and values of further
-// parameters.
+// Link returns the link to a screen for this page's cluster. The remaining arguments are further URL parameters, as
+// alternating names and values.
 func (p *page) Link(screen string, pairs ...any) string { return p.link(screen, p.query(pairs...)) }
 
 func (p *page) link(screen string, params url.Values) string {
@@ -115,7 +116,7 @@ func withQuery(path string, params url.Values) string {
 	return strings.TrimSuffix(path+"?"+params.Encode(), "?")
 }
 
-// query returns URL parameters that name this page's cluster. pairs adds further parameters, as alternating names and
+// query returns URL parameters that name this page's cluster. The arguments add further parameters, as alternating names and
 // values. A []int32 value repeats its parameter for each number.
 func (p *page) query(pairs ...any) url.Values {
 	params := url.Values{}

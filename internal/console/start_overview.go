@@ -13,8 +13,8 @@ import (
 
 // An overview shows a cluster's brokers, its coordinator partitions and some of its groups on the start page.
 type overview struct {
-	// Brokers holds the brokers that the page shows as tiles. In a large cluster, the brokers that are up go into Others
-	// instead, which the page shows as a collapsed list.
+	// Brokers holds the brokers that the page shows as tiles. In a large cluster, the brokers that are up are stored in
+	// the Others field instead, and shown as a collapsed list.
 	Brokers, Others []brokerTile
 	Partitions      *partitionChart
 	// Rebalancing is a sentence that says how many groups are rebalancing, and Groups lists the first few of them. If none
@@ -51,7 +51,7 @@ const (
 var rebalancingStates = []string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}
 
 // overview builds the part of the start page that shows brokers, partitions and groups. It sends nothing to Kafka if the
-// earlier IsWhole call, whose response is whole, has already used up the page's timeout.
+// earlier IsWhole call has already used up the page's timeout.
 func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) *overview {
 	ctx, cancel := context.WithTimeout(ctx, overviewTimeout)
 	defer cancel()
@@ -108,8 +108,8 @@ func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsRespo
 	return resp, resp.GetGaps()
 }
 
-// brokerTiles returns a tile for each broker, including those that are down. counts is nil if the groups could not be
-// counted.
+// brokerTiles returns a tile for each broker, including those that are down. The first argument is nil if the groups could
+// not be counted.
 func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coordsvcv1.IsWholeResponse) (tiles []brokerTile) {
 	all := partitions(counts.GetPartitions())
 	var missing []int32

@@ -62,7 +62,7 @@ type keyAtRisk struct {
 	Fate mark
 }
 
-// checkboxes returns a checkbox for each known broker and each id in checked.
+// checkboxes returns a checkbox for each known broker and each given node id. The boxes of the given ids are checked.
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
@@ -172,7 +172,7 @@ func nameNodes(resp *coordsvcv1.OkToStopResponse) string {
 	return nameBrokers(resp.GetNodeIds())
 }
 
-// showVerdict adds the verdict, such as SAFE, and its summary to the answer. The argument wait is a command line for the
+// showVerdict adds the verdict, such as SAFE, and its summary to the answer. The last argument is a command line for the
 // user to copy, which waits until the verdict is SAFE.
 func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	a.Cause = sentence(resp.GetSummary().GetCause())
@@ -228,8 +228,8 @@ func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 
 const shownAtRisk = 8
 
-// addKeysAtRisk adds links that list the keys in the given partitions. It also adds a table of up to shownAtRisk groups
-// from those partitions, active groups first. It returns what coordsvc could not check while listing the groups.
+// addKeysAtRisk adds links to the lists of the keys in the given partitions. It also adds a table of up to shownAtRisk
+// groups from those partitions, active groups first. It returns what coordsvc could not check while listing the groups.
 func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partitions) []*coordsvcv1.Gap {
 	for _, kind := range listedKinds {
 		if n := atRisk.of(kind).keys(); n > 0 {

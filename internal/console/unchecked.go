@@ -23,8 +23,8 @@ const maxNamedFacts = 2
 func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 
 // unchecked builds the "Could not check" line from gaps, which are the facts that coordsvc could not check. It returns nil
-// if there is nothing to show. Gaps with the same cause share one entry. So do all gaps with a missing topic ACL, if
-// kafka-acls.sh can grant those ACLs.
+// if there is nothing to show. Gaps with the same cause share one entry. All gaps caused by missing topic ACLs also share
+// one, if kafka-acls.sh can grant those ACLs.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap *coordsvcv1.Gap) bool {
 		// Drop a gap that the response's summary already mentions, because the page shows that summary. Keep the gap if an
@@ -84,8 +84,7 @@ func needsAttention(gap *coordsvcv1.Gap) bool {
 
 func needsWildcard(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl().GetResourceName() == "*" }
 
-// commandsOf returns the commands that grant the ACLs that the gaps report as missing, one per line and without
-// duplicates.
+// commandsOf returns the commands that grant the gaps' missing ACLs, one per line and without duplicates.
 func commandsOf(gaps []*coordsvcv1.Gap) string {
 	var commands []string
 	for _, gap := range gaps {

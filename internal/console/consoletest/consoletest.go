@@ -90,8 +90,8 @@ func Start(t *testing.T, changes ...func(*server.Config)) *Site {
 	return site
 }
 
-// StartOutages is like Start, but serves other clusters: more kinds of outages, and very large clusters. Start leaves
-// them out, because few tests need them.
+// StartOutages is like [Start], but serves other clusters: more kinds of outages, and very large clusters. [Start] omits
+// them, because few tests need them.
 func StartOutages(t *testing.T) *Site {
 	t.Helper()
 	twoDown := democluster.Scene("frozen")
@@ -204,8 +204,7 @@ func (s scene) stopping() []int32 {
 	}
 }
 
-// listUntil returns a hook that adds the brokers from s.stopping to each Metadata response, until the flag stopped is
-// set.
+// listUntil returns a hook that adds the brokers from s.stopping to each Metadata response, until the given flag is set.
 func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 	return func(from int32, resp kafkawire.Response) {
 		if s.layout.Alter != nil {
