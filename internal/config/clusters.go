@@ -15,8 +15,8 @@ import (
 )
 
 // This file reads the clusters section of the settings file, which defines additional, named Kafka clusters. A named
-// cluster accepts the same settings as the kafka section. It inherits from that section what it doesn't set itself,
-// except for kafka.brokers and the cases in the map replaces.
+// cluster accepts the same settings as the kafka section. It inherits the values that it doesn't set itself, except for
+// kafka.brokers and any settings that its own values invalidate (see [replaces]).
 
 const (
 	clustersSection = "clusters"
@@ -188,7 +188,7 @@ func tlsAndSASL() []string {
 }
 
 // withCluster returns the settings of a named cluster: a copy of l in which the cluster's values override the kafka
-// section. Flags override the cluster's values in turn. The exceptions are --kafka-brokers and --kafka-properties-file,
+// section. Flags override both. The exceptions are --kafka-brokers and --kafka-properties-file,
 // which apply to the kafka section only.
 func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error) {
 	cluster := *l
@@ -246,8 +246,8 @@ func (l *Loaded) Clusters() []*Loaded {
 }
 
 // Select returns the settings of the cluster with the given name, ignoring case. An empty name selects the cluster in
-// kafka.brokers, or else the only named cluster. If the cluster's settings have mistakes (see Check), Select returns both
-// the cluster and an error.
+// kafka.brokers, or else the only named cluster. If the cluster's settings have mistakes (see [Loaded.Check]), Select
+// returns both the cluster and an error.
 func (l *Loaded) Select(name string) (*Loaded, error) {
 	clusters := l.Clusters()
 	if name == "" && len(clusters) > 0 && (clusters[0].Cluster == "" || len(clusters) == 1) {
@@ -270,7 +270,7 @@ func (l *Loaded) Select(name string) (*Loaded, error) {
 	}
 }
 
-// Check returns the mistakes in a named cluster that Load did not report because Sources.OneCluster was set. The error
+// Check returns a named cluster's mistakes, if [Load] left them unreported because Sources.OneCluster was set. The error
 // joins one *Error for each mistake.
 func (l *Loaded) Check() error {
 	if l.mistakes == nil && l.checkDeferred {

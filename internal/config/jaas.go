@@ -11,9 +11,8 @@ import (
 
 const jaasFile = "kafka.sasl.jaas-file"
 
-// addJAAS reads the JAAS file, if one is set, and adds its settings to the map given, with the lowest precedence. That
-// map holds the values found so far, by setting path. client is the parsed properties file, or an empty File if there is
-// none.
+// addJAAS reads the JAAS file, if one is set, and adds its settings with the lowest precedence. The map argument holds
+// the values found so far, by setting path. client is the parsed properties file, or an empty File if there is none.
 func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []error {
 	named := given[jaasFile]
 	if named == nil {
@@ -21,7 +20,7 @@ func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []
 	}
 	strongest := named[len(named)-1]
 	if find(l.table, jaasFile).assign(&l.Settings, strongest.value) != nil {
-		return nil // load reports the invalid value
+		return nil // applyValues reports the invalid value
 	}
 	path := l.Kafka.SASL.JAASFile
 	if path == "" {

@@ -30,9 +30,9 @@ type Sources struct {
 	Listens bool
 	// Require lists the settings that the command needs, for example kafka.brokers.
 	Require []string
-	// OneCluster is true if the command uses only one cluster. Load then doesn't report mistakes in the settings of the
-	// clusters section, so that an unrelated cluster can't stop the command. Select and Check report the mistakes of the
-	// chosen cluster instead.
+	// OneCluster is true if the command uses only one cluster. Load then doesn't report invalid or contradictory values
+	// in the clusters section, so that an unrelated cluster's values can't stop the command. [Loaded.Select] and
+	// [Loaded.Check] report them for the chosen cluster instead.
 	OneCluster bool
 	// Ignore lists the sections that the command doesn't use, for example kafka. Load skips their values.
 	Ignore []string
@@ -51,15 +51,15 @@ type Loaded struct {
 	table   []*Setting
 	environ []string
 	origins map[string]Origin
-	shown   map[string]string    // what Entries shows in place of a value that may end in a secret
+	shown   map[string]string    // what [Loaded.Entries] shows in place of a value that may end in a secret
 	named   []*Loaded            // the named clusters, from the clusters section
 	own     map[string][]located // in a named cluster: the values that it doesn't inherit, by path
 	parent  *Loaded              // in a named cluster: the top-level settings that it inherits from
 
 	clientNames map[settingAt]string // names of settings in Kafka client files, for WrittenNames; shared by all clusters
 
-	checkDeferred bool    // Load leaves the checks of this named cluster to Check
-	mistakes      []error // the mistakes in this named cluster that Check reports
+	checkDeferred bool    // Load leaves the checks of this named cluster to [Loaded.Check]
+	mistakes      []error // this named cluster's mistakes, for [Loaded.Check] to report
 
 	terminal []located // every value of the command-line client's own settings; see Terminal
 	brokers  []located // every value of kafka.brokers, including overridden values
@@ -169,7 +169,7 @@ type located struct {
 	origin Origin
 }
 
-// applyValues stores the value of the setting s. The argument given lists its values from the lowest precedence to the
+// applyValues stores the value of the setting s. The second argument lists its values from the lowest precedence to the
 // highest, so the last valid one wins. applyValues validates the overridden values too, because they take effect as soon
 // as somebody removes the override.
 func (l *Loaded) applyValues(s *Setting, given []located) []error {

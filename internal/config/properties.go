@@ -17,8 +17,8 @@ const propertiesFile = "kafka.properties-file"
 const maxProperties = 1 << 20
 
 // relatedSettings lists groups of settings that must come from the same source, because a user name from one source
-// doesn't fit the password from another. A row applies if the properties file sets its first setting. The file's values
-// for the whole row are then ignored if a flag, a variable or the settings file sets any setting in the row.
+// doesn't fit the password from another. A row applies if the properties file has the row's first setting. The file's
+// values for the whole row are then ignored if a flag, a variable or the settings file sets any setting in the row.
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
@@ -31,9 +31,9 @@ var relatedSettings = [][]string{
 	{"kafka.tls.key-file", "kafka.tls.cert-file"},
 }
 
-// addProperties reads the properties file and the JAAS file, and adds their settings to the map given, with the lowest
-// precedence. That map holds the values found so far, by setting path. clusters are the named clusters, which may inherit
-// the properties file.
+// addProperties reads the properties file and the JAAS file, and adds their settings with the lowest precedence. The map
+// argument holds the values found so far, by setting path. clusters are the named clusters, which may inherit the
+// properties file.
 func (l *Loaded) addProperties(given map[string][]located, clusters []namedCluster) []error {
 	named := given[propertiesFile]
 	if named == nil {
@@ -41,7 +41,7 @@ func (l *Loaded) addProperties(given map[string][]located, clusters []namedClust
 	}
 	strongest := named[len(named)-1]
 	if find(l.table, propertiesFile).assign(&l.Settings, strongest.value) != nil {
-		return nil // load reports the invalid value
+		return nil // applyValues reports the invalid value
 	}
 
 	path := l.Kafka.PropertiesFile
@@ -97,7 +97,7 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 }
 
 // overriddenIn returns the paths of the settings to ignore in a Kafka client file, because a source with higher
-// precedence sets a related setting. The map given holds the values from those sources.
+// precedence sets a related setting. The map argument holds the values from those sources.
 func overriddenIn(file *clientfile.File, given map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {

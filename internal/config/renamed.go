@@ -27,9 +27,8 @@ func (s *Setting) old() *Setting {
 	return &old
 }
 
-// adoptOldName handles a setting that the user set under its old name. It copies the values in the map given to the
-// current name, and adds a warning. Using both names is a mistake, because coordsvc would have to guess which value is
-// meant.
+// adoptOldName handles a setting that the user set under its old name. It copies the setting's values to the current
+// name, and adds a warning. Using both names is a mistake, because coordsvc would have to guess which value is meant.
 func (l *Loaded) adoptOldName(s *Setting, given map[string][]located) []error {
 	old := given[s.Formerly]
 	if s.Formerly == "" || old == nil {

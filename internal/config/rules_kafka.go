@@ -161,9 +161,9 @@ func (l *Loaded) needs(broken brokenRule, path, other string) {
 	}
 }
 
-// requireOneOf reports a mistake unless exactly one of the two settings first and second is set. If neither is set, the
-// mistake is reported for the setting at path, and its message begins with the argument what, as in "a token endpoint
-// needs X or Y".
+// requireOneOf reports a mistake unless exactly one of two settings, the last two arguments, is set. If neither is set,
+// the mistake is reported for the setting at path, and its message begins with the argument "what", as in "a token
+// endpoint needs X or Y".
 func (l *Loaded) requireOneOf(broken brokenRule, path, what, first, second string) {
 	switch one, other := l.isNonDefault(first), l.isNonDefault(second); {
 	case one && other:

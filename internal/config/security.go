@@ -1,7 +1,7 @@
 package config
 
-// A need is a rule that one setting requires another. The rule is broken if both of its flags are true: given says that
-// the setting is in use, and missing says that the required setting is not. reason is the error message.
+// A need is a rule that one setting requires another. The rule is broken if the setting is in use (need.given), but the
+// required setting is not (need.missing). reason is the error message.
 type need struct {
 	setting string
 	given   bool

@@ -69,7 +69,8 @@ var similarServiceSettings = map[string]string{
 //
 // If listens is true, which means that the service is starting, it also warns about those that look like a misplaced
 // setting of the service. For example, auth.token-file becomes the client's token-file if it loses its indentation, and
-// the service would silently run without authentication. There is no warning if the setting "server" is set too.
+// the service would silently run without authentication. There is no warning if the setting "server" is set too, or for
+// COORDSVC_TOKEN.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
 		similar := similarServiceSettings[s.Path]
@@ -185,7 +186,7 @@ func (l *Loaded) warnAboutKafkaFlags(t *Terminal) {
 	}
 }
 
-// Entries returns the settings for output, without the token.
+// Entries returns the settings for output, with the token redacted.
 func (t *Terminal) Entries() (entries []Entry) {
 	for i, choice := range t.choices() {
 		e := Entry{Setting: terminalTable[i], Value: redact.Text(choice.Value), Origin: choice.Origin}

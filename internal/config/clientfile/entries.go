@@ -23,7 +23,7 @@ const optionPrefix = jaasConfig + " option "
 
 func option(name string) string { return optionPrefix + name }
 
-// find takes alternative names for one config, and returns the first of these entries that has a value. It resolves
+// find takes alternative names for one config, and returns the entry for the first name that has a value. It resolves
 // placeholders such as ${env:NAME} in the value, and records any mistake or warning about it.
 //
 // find marks the entry as used, so that it gets no warning about unused configs. It marks the alternatives too if they
@@ -81,9 +81,8 @@ func (t *translator) set(path, value string, from entry) {
 	t.file.Settings = append(t.file.Settings, Setting{Path: path, Value: value, Key: key, Line: from.line, Variable: from.variable})
 }
 
-// setValue sets the coordsvc setting at path to the value of the first entry in names that has one. It reports whether
-// there was such an entry.
-
+// setValue looks up names with [translator.find], and copies the entry's value to the coordsvc setting at path. It
+// reports whether it found an entry.
 func (t *translator) setValue(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if ok {

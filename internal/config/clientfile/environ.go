@@ -11,7 +11,7 @@ import (
 // oauth.client.id, and only then in the file.
 
 // strimziOptions lists the options of Strimzi's OAuth library that decide who logs in, or which server is trusted. The
-// options for SASL extensions are missing, because their names vary. They are found by the prefix strimziExtension.
+// options for SASL extensions are not listed, because their names vary. They begin with strimziExtension.
 var strimziOptions = []string{
 	"oauth.token.endpoint.uri", "oauth.client.id", "oauth.client.secret", "oauth.scope", "oauth.audience",
 	"oauth.access.token", "oauth.access.token.location", "oauth.refresh.token", "oauth.refresh.token.location",

@@ -63,8 +63,8 @@ func (t *translator) isTrue(names ...string) bool {
 	return isTrue
 }
 
-// warnWithout warns if the option called name is set but unused. The argument needed is the boolean option that would
-// turn it on, such as useKeyTab for keyTab.
+// warnWithout warns if an option, such as keyTab, is set but unused. The second argument names the boolean option that
+// would turn it on, such as useKeyTab.
 func (t *translator) warnWithout(name, needed string) {
 	if t.has(option(name)) && !t.used[option(name)] {
 		t.used[option(name)] = true

@@ -126,7 +126,7 @@ func continues(value string) bool {
 }
 
 // dropsBackslash reports whether Java would silently drop a backslash from text, as in C:\kafka. That happens before a
-// letter or a digit that begins no escape sequence. The argument escapes lists the characters that do begin one.
+// letter or a digit that begins no escape sequence. The second argument lists the characters that do begin one.
 func dropsBackslash(text, escapes string) bool {
 	for i := 0; i+1 < len(text); i++ {
 		if text[i] != '\\' {

@@ -71,8 +71,9 @@ func (t *translator) tokenEndpoint() {
 	}
 }
 
-// orderedNames returns the alternative names of one config in order of precedence, for find. The argument strimzi is the
-// name of Strimzi's option. It comes first if the file uses Strimzi's callback handler, and last otherwise.
+// orderedNames returns the alternative names of one config in order of precedence, for [translator.find]. The argument
+// strimzi is the name of Strimzi's option. It comes first if the file uses Strimzi's callback handler, and last
+// otherwise.
 func (t *translator) orderedNames(strimzi string, others ...string) []string {
 	if t.isStrimzi() {
 		return append([]string{option(strimzi)}, others...)
@@ -80,7 +81,7 @@ func (t *translator) orderedNames(strimzi string, others ...string) []string {
 	return append(others, option(strimzi))
 }
 
-// secret translates a Strimzi option that holds a token to the setting at path, and reports whether it found the token.
+// secret fills the setting at path from one of Strimzi's token options, and reports whether it found a token.
 // Strimzi has two forms: the option NAME holds the token itself, and NAME.location names a file with the token. The file
 // wins if it is readable.
 func (t *translator) secret(path, name string) bool {

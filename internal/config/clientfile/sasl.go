@@ -71,9 +71,9 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the entry names to pass to find. The result always has first, and has second too if both entries have
-// the same value, so that second also counts as used. second is never a fallback, because a file for both Java and
-// librdkafka must not mix one client's user name with the other's password.
+// orSame returns the entry names to pass to [translator.find]. The result always has the first name. If both entries have
+// the same value, it has the second name too, so that both count as used. The second name is never a fallback, because a
+// file for both Java and librdkafka must not mix one client's user name with the other's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
 		return []string{first, second}
@@ -116,7 +116,7 @@ func (t *translator) addOptions(found *login, line int) {
 }
 
 // refuseClasses records a mistake if one of the configs in names is set to a custom Java class, because coordsvc can't
-// run Java code. The argument allowed lists the classes whose behavior coordsvc implements itself. They may have an extra
+// run Java code. The first argument lists the classes whose behavior coordsvc implements itself. They may have an extra
 // package prefix.
 func (t *translator) refuseClasses(allowed []string, names ...string) {
 	for _, name := range names {

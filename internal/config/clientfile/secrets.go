@@ -31,7 +31,7 @@ const runsIntoSecretReason = "the value runs into another setting that has a sec
 var word = regexp.MustCompile(`^[\w-]{1,20}$`)
 
 // shown returns a rejected value for use in a message such as "the class X is not supported". Only a single word or a
-// class name is safe to show. Anything else may be a secret, so shown returns the words "in the file" instead.
+// class name is safe to show. Anything else may be a secret, so it is replaced by the words "in the file".
 func shown(value string) string {
 	if (word.MatchString(value) || className.MatchString(value)) && !redact.IsRandom(value) {
 		return value
