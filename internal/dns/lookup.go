@@ -50,7 +50,7 @@ func (e *Error) Unwrap() error { return e.Err }
 // Failed reports whether err's chain has an [Error].
 func Failed(err error) bool { return errors.As(err, new(*Error)) }
 
-// Query resolves name by calling ask, which is a resolver method such as LookupHost. It records the wait in the [Watch]
+// Query resolves a name with the given resolver function, such as [LookupHost]. It records the wait in the [Watch]
 // of ctx. If the name doesn't exist, the error is a [net.DNSError]. Any other failure is an [Error].
 func Query[T any](ctx context.Context, name string, ask func(context.Context, string) (T, error)) (T, error) {
 	watch := watchOf(ctx)

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A Watch records how long an operation waits for DNS. Attach puts it into a context, and [Query] then reports to it. The
-// zero value is ready to use, and is safe for concurrent use.
+// A Watch records how long an operation waits for DNS. [Watch.Attach] puts it into a context, and [Query] then reports to
+// it. The zero value is ready to use, and is safe for concurrent use.
 type Watch struct {
 	onChange func(waiting bool) // may be nil; called with mu held
 

@@ -64,9 +64,9 @@ func newToken(settings *config.Terminal) (*token, error) {
 	return t, nil
 }
 
-// current returns the token to send. It reads the token file again each time, because a command such as watch, or one
-// with --wait, can run for longer than a token is valid. While the file is unusable, it returns the token that was read
-// at the start.
+// current returns the token to send. It reads the token file again each time, because "coordsvc watch", or a command with
+// --wait, can run for longer than a token is valid. While the file is unusable, it returns the token that was read at the
+// start.
 func (t *token) current() string {
 	if t.file != "" {
 		content, _ := readFile(t.file)

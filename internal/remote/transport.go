@@ -13,8 +13,7 @@ import (
 )
 
 const (
-	// responseSlack is how much longer the client waits for a response than the service may take, to allow for the
-	// network.
+	// responseSlack is added to the time that the service may take to respond, to allow for network delays.
 	responseSlack = 2 * time.Second
 	// transferTime is the extra time for transferring a large call and its response over a slow link.
 	transferTime = 2 * time.Minute

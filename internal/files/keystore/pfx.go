@@ -32,8 +32,8 @@ type macData struct {
 	Rounds int `asn1:"optional,default:1"`
 }
 
-// A plainSafe is a list of entries in a PKCS #12 store that is not encrypted as a whole. Its keys are encrypted one by
-// one instead. PKCS #12 calls such a list a safe, and an entry a bag.
+// A plainSafe is a list of entries in a PKCS #12 store. The list is not encrypted as a whole, although its keys may be.
+// PKCS #12 calls such a list a safe, and an entry a bag.
 type plainSafe struct {
 	Type asn1.ObjectIdentifier
 	Bags []byte `asn1:"explicit,tag:0"`
@@ -61,9 +61,9 @@ func checkRounds(content []byte) error {
 	return nil
 }
 
-// splitByKey splits a PKCS #12 store with several keys into stores with one key each, because package pkcs12 can read
-// only those. Each store keeps all certificates. The caller must have verified the password, because the new stores get a
-// new MAC.
+// splitByKey splits a PKCS #12 store with several keys into stores with one key each, because package pkcs12 can't read
+// more than one key from a store. Each store keeps all certificates. The caller must have verified the password, because
+// the new stores get a new MAC.
 func splitByKey(content []byte, password string) ([][]byte, error) {
 	var store pfx
 	var safes []asn1.RawValue

@@ -86,8 +86,8 @@ func (s Store) decodeKeys() (keys []any, certificates []*x509.Certificate, err e
 	return keys, certificates, nil
 }
 
-// severalKeys is the error text of package pkcs12 for a store with more than one key. When it returns this error, it has
-// already verified the password.
+// severalKeys is the error text of package pkcs12 for a store with more than one key. That package returns this error
+// only after it has verified the password.
 const severalKeys = "pkcs12: expected exactly one key bag"
 
 // chainOf returns the certificate of a key, followed by its issuers. It leaves out the store's other certificates,

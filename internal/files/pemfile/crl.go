@@ -75,7 +75,7 @@ func (c CRLs) Check(chain []*x509.Certificate, now time.Time) error {
 	return nil
 }
 
-// status reports whether the certificate is revoked. The result unknown is nil if a complete, unexpired list covers the
+// status reports whether the certificate is revoked. The error is nil if a complete, unexpired list covers the
 // certificate. Otherwise it explains why the lists can't prove that the certificate is valid.
 func (c CRLs) status(certificate, issuer *x509.Certificate, now time.Time) (revoked bool, unknown error) {
 	lists := c.signedBy(issuer)

@@ -29,7 +29,8 @@ func (e *Error) Error() string {
 }
 func (e *Error) Unwrap() error { return e.Err }
 
-// Value holds a T that is parsed from files, and that Check replaces when they change. It is safe for concurrent use.
+// Value holds a T that is parsed from files. [Value.Check] replaces the T when the files change. A Value is safe for
+// concurrent use.
 type Value[T any] struct {
 	files   []File
 	parse   func(contents [][]byte) (*T, error)
@@ -51,7 +52,7 @@ type Status struct {
 
 type digest [sha256.Size]byte
 
-// Load reads the files and makes the first value. parse gets the contents in the order of
+// Load reads the files and makes the first value. The function parse gets the contents in the order of
 // the files. If one file is wrong, parse should return an *Error.
 func Load[T any](files []File, parse func(contents [][]byte) (*T, error)) (*Value[T], error) {
 	v := &Value[T]{files: files, parse: parse}
@@ -74,8 +75,8 @@ func (v *Value[T]) Status() Status {
 // Files returns the files that the value is made from.
 func (v *Value[T]) Files() []File { return v.files }
 
-// maxReadings limits how many times one call of Check reads the files. If the files are unusable, Check reads them again
-// at once, because it may have seen one old and one new file while another program was replacing them.
+// maxReadings limits how many times one call of [Value.Check] reads the files. If the files are unusable, Check reads
+// them again at once, because it may have seen one old and one new file while another program was replacing them.
 const maxReadings = 3
 
 // Check reads the files again, and replaces the value if they have changed. If nothing has changed since the last Check,

@@ -36,8 +36,8 @@ func And[T any](items []T) string { return list(items, " and ") }
 // Or joins the items as in "1, 2 or 3".
 func Or[T any](items []T) string { return list(items, " or ") }
 
-// Some lists at most limit items and counts the rest, as in "a, b and 3 more". total is the length of the full list. It
-// may exceed len(items) if the caller has only the first items.
+// Some joins the first items, up to the limit, and counts the rest, as in "a, b and 3 more". total is the length of the
+// full list. It may exceed len(items) if the caller has only the first items.
 func Some(items []string, limit, total int) string {
 	items = items[:min(limit, len(items))]
 	if more := total - len(items); more > 0 {

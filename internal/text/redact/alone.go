@@ -58,8 +58,8 @@ var (
 // Path returns a file path in a form that is safe to show, because users sometimes give a secret where a path is
 // expected. A path that exists is returned unchanged. Otherwise, Path replaces the part that doesn't exist with Mark.
 //
-// Text that clearly is a path only goes through [Text]. That applies if it ends in a known extension such as .pem, or if
-// it begins with a directory and the rest looks like ordinary file names.
+// If the value is clearly a path, Path only applies [Text] to it. That is the case if it ends in a known extension such
+// as .pem, or if it begins with a directory and the rest looks like ordinary file names.
 func Path(path string) string {
 	if path == "" || exists(path) {
 		return path

@@ -7,7 +7,7 @@ package spelling
 
 import "strings"
 
-// maxNameLength is the length of the longest name that is checked for typos. A longer text is hardly a mistyped name.
+// maxNameLength is the length of the longest name that is checked for typos. A longer text is unlikely to be a name.
 const maxNameLength = 100
 
 // Nearest returns the candidate that the user probably meant, or "" if none is close. It ignores letter case, dashes and
