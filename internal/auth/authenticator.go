@@ -268,8 +268,8 @@ func (a *Authenticator) KeyFilter(caller Caller, cluster string, keyType coordsv
 	return prefixFilter(func() []string { return p.keyPrefixes(caller, cluster, keyType) })
 }
 
-// prefixFilter returns a function that reports whether a name begins with one of the prefixes that find returns. It
-// calls find only when the filter is first used, because most calls never use the filter.
+// prefixFilter returns a function that reports whether a name begins with one of a list of prefixes. The list is
+// computed only when the filter is first used, because most client calls never use the filter.
 func prefixFilter(find func() []string) func(name string) bool {
 	shortest := sync.OnceValue(func() []string { return shortestPrefixes(find()) })
 	return func(name string) bool { // must be fast, because listing keys calls it for every key in the cluster

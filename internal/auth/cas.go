@@ -68,8 +68,8 @@ func (a *CAs) verify(chains [][]*x509.Certificate) bool {
 }
 
 // ExpiredSubject returns the subject of the CA that an x509 "certificate has expired" message is about, or "" if no CA
-// matches. The message in text doesn't name the certificate, so ExpiredSubject looks for a CA with the expiry time in
-// the message.
+// matches. Such a message gives only the certificate's expiry time, so ExpiredSubject looks for a CA that expires at
+// that time.
 func (a *CAs) ExpiredSubject(text string) string {
 	for _, certificate := range a.byDER {
 		if strings.HasSuffix(text, " is after "+certificate.NotAfter.Format(time.RFC3339)) {

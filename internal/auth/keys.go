@@ -23,8 +23,8 @@ import (
 )
 
 // keySet keeps the public keys of an OIDC issuer. It fetches them in the background: at startup, at regular intervals,
-// and when a token names an unknown key. Anybody can send such a token, so it starts a fetch only if keyTimes.cooldown
-// has passed since the last fetch. While the issuer is down, the old keys stay in use.
+// and when a token names an unknown key. Anybody can send such a token, so an unknown key starts a fetch only if
+// keyTimes.cooldown has passed since the last fetch. While the issuer is down, the old keys stay in use.
 type keySet struct {
 	issuer     string
 	roots      func() *x509.CertPool // nil: the CAs of the system
@@ -107,8 +107,8 @@ func (s *keySet) lookup(header jose.Header) (key jose.JSONWebKey, known bool, re
 	return keys.choose(header)
 }
 
-// requestFetch asks the run goroutine to fetch the keys, and returns a channel that is closed when the fetch ends. It
-// returns nil if the last fetch ended less than times.cooldown ago, or if the goroutine has exited.
+// requestFetch asks the goroutine in [keySet.run] to fetch the keys, and returns a channel that is closed when the fetch
+// ends. It returns nil if the last fetch ended less than times.cooldown ago, or if the goroutine has exited.
 func (s *keySet) requestFetch() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -131,8 +131,8 @@ func (v *verifier) check(claims jwt.Claims) *RefusalError {
 	return nil
 }
 
-// checkIssuer validates the issuer's URL. It requires HTTPS, except for loopback addresses, because an attacker who
-// poses as the issuer could publish their own keys and then forge tokens.
+// checkIssuer validates the issuer's URL. It requires HTTPS, because an attacker who poses as the issuer could publish
+// their own keys and then forge tokens. Only a loopback address may use plain HTTP.
 func checkIssuer(issuer string) error {
 	u, err := url.Parse(issuer)
 	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {

@@ -125,8 +125,8 @@ func withoutSecret(text string) string {
 	return redact.Mark
 }
 
-// mapping reads a YAML mapping. For each entry, it calls the function that fields has for the entry's name. Unknown and
-// repeated names are errors.
+// mapping reads a YAML mapping. For each entry, it calls the function that the given map holds under the entry's name.
+// Unknown and repeated names are errors.
 func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) error) error {
 	node = plainyaml.WithoutComment(node)
 	if node == nil {
@@ -239,7 +239,8 @@ func (r *policyReader) rule(node ast.Node) error {
 	return nil
 }
 
-// stringList returns a function that reads a non-empty YAML list of plain strings, and passes each string to take.
+// stringList returns a function that reads a non-empty YAML list of plain strings, and passes each string to the
+// callback.
 func stringList(name string, take func(string) error) func(ast.Node) error {
 	return func(node ast.Node) error {
 		list, ok := node.(*ast.SequenceNode)

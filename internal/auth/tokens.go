@@ -22,7 +22,7 @@ import (
 // The struct holds only SHA-256 digests, to keep the tokens themselves out of memory dumps.
 type tokens struct {
 	digests [][sha256.Size]byte
-	names   []string // names[i] is the caller with the token digests[i], such as token:ci
+	names   []string // the caller's name for each digest, such as token:ci
 }
 
 const (
