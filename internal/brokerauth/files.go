@@ -24,11 +24,11 @@ type contents struct {
 	client *clientfile.File
 }
 
-// loadReloadable reads the files, and builds a value from them with parse. It returns a function that reads the files
-// again and returns the current value, or the last good value if the files have become unusable.
+// loadReloadable reads the files, and calls the function `parse` to build a value from them. It returns a function that
+// reads the files again and returns the current value, or the last good value if the files have become unusable.
 //
-// A secret or a certificate can also be written inline in the Kafka client config (kafka.properties-file). Its entry in
-// files then has the path of that config, and parse gets only the inline value.
+// A secret or a certificate can also be written inline in the Kafka client config (kafka.properties-file). Its
+// [reload.File] then has the path of that config, and `parse` gets only the inline value.
 func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
 	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
 	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })
@@ -86,7 +86,7 @@ func tokenIn(setting, path string) secretFile {
 }
 
 // secret returns a function that returns the current secret in the file. If no file is configured, that function always
-// returns the argument fixed.
+// returns the string `fixed`.
 func (f secretFile) secret(kafka *config.Kafka, fixed string, logger *slog.Logger) (func() string, error) {
 	if f.Path == "" {
 		return func() string { return fixed }, nil
@@ -117,7 +117,7 @@ func (f secretFile) secret(kafka *config.Kafka, fixed string, logger *slog.Logge
 var hashedName = regexp.MustCompile(`^[0-9a-f]{8}\.[0-9]+$`)
 
 // caFiles expands an OpenSSL certificate directory, which librdkafka accepts in place of a CA file, into the
-// certificate files in it. If file is not such a directory, caFiles returns just file.
+// certificate files in it. For any other path, the result holds only the given file.
 func caFiles(file reload.File) []reload.File {
 	entries, _ := os.ReadDir(file.Path) // package reload reports what is wrong with the path
 	var found []reload.File

@@ -66,7 +66,7 @@ func newTokenEndpoint(kafka *config.Kafka, logger *slog.Logger) (*tokenEndpoint,
 	return e, err
 }
 
-// fetch requests an access token from the endpoint. While it is backing off after an outage of the endpoint, it sends
+// fetch requests an access token from the endpoint. During the backoff after an outage, this method sends
 // nothing and returns the last error. Its errors contain no secrets.
 func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	if err := e.backoff.Err(); err != nil {

@@ -22,8 +22,8 @@ const cacheSetting = "kafka.sasl.kerberos.ticket-cache-file"
 
 var cacheType = regexp.MustCompile(`^([A-Z]+):(.*)$`)
 
-// cachePath returns the path of the ticket cache. name is the value of the ticket-cache-file setting. If it is empty,
-// the path comes from KRB5CCNAME, from krb5.conf, or from Kerberos's default, in that order.
+// cachePath returns the path of the ticket cache. The first argument is the value of the ticket-cache-file setting. If
+// that is empty, the path comes from KRB5CCNAME, from krb5.conf, or from Kerberos's default, in that order.
 func cachePath(name string, c *conf) (string, error) {
 	usual := "/tmp/krb5cc_" + strconv.Itoa(os.Getuid())
 	configured := expand(firstWord(c.first("libdefaults", "default_ccache_name")))
@@ -48,7 +48,7 @@ func cachePath(name string, c *conf) (string, error) {
 }
 
 // readCache returns the ticket-granting ticket in a ticket cache. It fails if the ticket has expired, or if the cache's
-// owner doesn't match the configured principal, which is the argument wanted.
+// owner doesn't match the given principal.
 func readCache(path string, wanted principal) (*ticket, error) {
 	fail := func(problem string) error {
 		return fmt.Errorf("the ticket cache %s %s; run kinit -c with this path, or set %s", redact.Path(path), problem, keytabSetting)
@@ -107,7 +107,8 @@ func parseCache(content []byte) (owner principal, tgt *ticket, err error) {
 	return owner, tgt, nil
 }
 
-// A cacheReader reads the fields of a ticket cache. If the data ends early, it sets failed and returns zero values.
+// A cacheReader reads the fields of a ticket cache. If the data ends early, it records the failure and returns zero
+// values.
 type cacheReader struct {
 	rest   cryptobyte.String
 	failed bool

@@ -96,8 +96,8 @@ func (c *Client) cachedTicket() (*ticket, error) {
 	return readCache(path, c.configuredPrincipal())
 }
 
-// Begin gets a ticket for the broker at host, and starts a GSSAPI authentication with it. It is meant for the Kerberos
-// field of [pool.SASL].
+// Begin gets a ticket for the broker at host, and uses the ticket to start a GSSAPI authentication. This method is meant
+// for the Kerberos field of [pool.SASL].
 func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, error) {
 	current, err := c.credentials()
 	if err != nil {

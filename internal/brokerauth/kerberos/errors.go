@@ -11,7 +11,7 @@ import (
 
 var errPanic = errors.New("coordsvc cannot read a ticket or the KDC's response; get a new keytab or ticket")
 
-// withoutPanic runs call, and turns a panic into errPanic, because gokrb5 panics on some damaged input.
+// withoutPanic runs the given function, and turns a panic into errPanic, because gokrb5 panics on some damaged input.
 func withoutPanic(call func() error) (err error) {
 	defer func() {
 		if recover() != nil {

@@ -76,9 +76,9 @@ func reverseNames(addr string, q *queries) []string {
 }
 
 // completedNames returns the fully qualified names that DNS has for host. It tries both a reverse lookup, as Java does,
-// and a forward lookup, as MIT Kerberos does. Like Java, it accepts only names that begin with host and a dot, because
-// a forged DNS response could otherwise make us authenticate to any principal. If it returns an error, some names may
-// be missing.
+// and a forward lookup, as MIT Kerberos does. Like Java, it accepts only names that begin with the given host name and a
+// dot, because a forged DNS response could otherwise make us authenticate to any principal. If it returns an error, some
+// names may be missing.
 func completedNames(ctx context.Context, host string, r resolver) (completed []string, err error) {
 	var canonical string
 	var forwardErr error

@@ -22,7 +22,7 @@ import (
 const (
 	// kdcTimeout limits one request to one KDC. It begins after the name of the KDC is resolved.
 	kdcTimeout = 5 * time.Second
-	// oneAtATime can be passed to kdcList.ask as nextAfter. It makes ask try the next KDC only after the previous one
+	// oneAtATime can be passed to [kdcList.ask] as nextAfter. The next KDC is then tried only after the previous one
 	// has failed.
 	oneAtATime time.Duration = 0
 	// nextKDCAfter is how long one KDC may be silent before the next one gets the request too.
@@ -78,7 +78,7 @@ func (l *kdcList) failure(code int32) *kdcError {
 }
 
 // ask sends a request to the KDCs, and returns the first reply. If a KDC is silent for nextAfter, the next KDC gets the
-// request too. ask tries TCP before UDP, because many firewalls drop UDP silently. Its error is a *kdcError.
+// request too. TCP is tried before UDP, because many firewalls drop UDP silently. The error is a *kdcError.
 func (l *kdcList) ask(request []byte, nextAfter time.Duration) ([]byte, error) {
 	if l.dnsFailed {
 		return nil, l.failure(noResponse)

@@ -94,8 +94,8 @@ func (k *keys) encryptedTimestamp(key types.EncryptionKey) ([]byte, error) {
 	return encrypted.Marshal()
 }
 
-// acceptedTypes returns the encryption types that a KDC lists when it demands pre-authentication. The argument hints is
-// the data of that error. If the KDC lists no types, the result is the argument offered.
+// acceptedTypes returns the encryption types that a KDC lists when it demands pre-authentication. The hints are the
+// e-data field of the KDC's error. If the KDC lists no types, the result is the types that we offered.
 func acceptedTypes(hints []byte, offered []int32) (accepted []int32) {
 	var all types.PADataSequence
 	_ = all.Unmarshal(hints) // the hints are optional

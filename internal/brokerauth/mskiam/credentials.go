@@ -43,16 +43,16 @@ type source struct {
 	cfg    *aws.Config // nil before the first load
 }
 
-// inputs holds what the SDK's configuration depends on and can change at run time: the region and the versions of the
-// AWS config files. If they change, source.config loads the configuration again.
+// inputs holds the region and the versions of the AWS config files. If they change at run time, [source.config] loads
+// the SDK's configuration again.
 type inputs struct {
 	region string
 	files  [2]fileVersion
 }
 
 // config returns the AWS SDK's configuration, which all connections share. It includes the SDK's credential cache,
-// which renews credentials that expire. Access keys from a file never expire, so config reloads the configuration when
-// the AWS config files change. The first non-empty region that is passed in becomes the SDK's default region.
+// which renews credentials that expire. Access keys from a file never expire, so this method reloads the configuration
+// when the AWS config files change. The first non-empty region that is passed in becomes the SDK's default region.
 func (s *source) config(ctx context.Context, region string) (*aws.Config, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -160,8 +160,8 @@ func (s *source) explainLoad(err error) error {
 	return &config.Error{Setting: setting, Reason: reason}
 }
 
-// retrieve gets unexpired credentials from provider. While it is backing off after an AWS outage, it returns the last
-// error instead.
+// retrieve gets unexpired credentials from the provider. During the backoff after an AWS outage, this method returns the
+// last error instead.
 func (s *source) retrieve(ctx context.Context, provider aws.CredentialsProvider) (aws.Credentials, error) {
 	if err := s.backoff.Err(); err != nil {
 		return aws.Credentials{}, err
