@@ -15,7 +15,7 @@ type State struct {
 	Lagging       map[int32][]int32
 }
 
-// Report applies the function change to the layout, so that the brokers' responses describe the new layout. Unlike
+// Report calls the given function to edit the layout, so that the brokers' responses describe the new layout. Unlike
 // [Cluster.Change], it doesn't open or close any port, so that a test can simulate network failures itself.
 func (c *Cluster) Report(change func(*Layout)) {
 	c.mu.Lock()
@@ -44,7 +44,7 @@ type port struct {
 	close  context.CancelFunc // closes the listener and its connections; nil while they are closed
 }
 
-// Change stops and starts brokers to match state, and elects new leaders. A restarted broker listens at its old
+// Change stops and starts brokers to match the given state, and elects new leaders. A restarted broker listens at its old
 // address. Brokers that were down when the cluster started cannot be started. Do not call Change during Close.
 func (c *Cluster) Change(state State) error {
 	c.mu.Lock()

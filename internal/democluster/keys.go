@@ -46,8 +46,8 @@ func (c *Cluster) isInDamagedPartition(key string) bool {
 	return slices.Contains(c.layout.Damaged, c.layout.partitionOf(key))
 }
 
-// refusal returns the error code with which broker node answers a request about the key. That is NOT_COORDINATOR if the
-// broker can't serve the key, and NONE otherwise.
+// refusal returns the error code with which the given broker answers a request about the key. That is NOT_COORDINATOR if
+// the broker can't serve the key, and NONE otherwise.
 func (c *Cluster) refusal(node int32, t kafkawire.KeyType, key string) kafkawire.ErrorCode {
 	if c.layout.Unused || c.leader(t, key) != node || c.isInDamagedPartition(key) {
 		return kafkawire.ErrNotCoordinator

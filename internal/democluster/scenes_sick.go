@@ -36,8 +36,8 @@ func sickScenes() map[string]Layout {
 	}
 }
 
-// editPartitions calls edit for each partition in a Metadata response. It copies the partitions first, because all
-// responses share them.
+// editPartitions calls the given function for each partition in a Metadata response. It copies the partitions first,
+// because all responses share them.
 func editPartitions(resp kafkawire.Response, edit func(topic string, p *kafkawire.MetadataPartition)) {
 	m, ok := resp.(*kafkawire.MetadataResponse)
 	if !ok {
@@ -143,9 +143,9 @@ func addObserver(node int32, current bool) func(int32, kafkawire.Response) {
 	}
 }
 
-// playMigration simulates brokers in ZooKeeper mode that answer ListPartitionReassignments with the error code
-// ofQuorum. During a migration to KRaft, brokers forward that request to the controller quorum, so coordsvc uses the
-// code to tell whether there is a quorum, and whether it works.
+// playMigration simulates brokers in ZooKeeper mode that answer ListPartitionReassignments with the given error code.
+// During a migration to KRaft, brokers forward that request to the controller quorum, so coordsvc uses the code to tell
+// whether there is a quorum, and whether it works.
 func playMigration(ofQuorum kafkawire.ErrorCode) func(int32, kafkawire.Response) {
 	const leaderAndIsr = 4
 	return func(_ int32, resp kafkawire.Response) {

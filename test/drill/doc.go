@@ -10,7 +10,7 @@
 // finds a wrong answer or can't build a state, it fails and keeps the logs. "make test-kafka" runs a few fixed seeds.
 //
 // Timing matters in the states with a transient fault, so REPEATS sets how many faults each of them has. For example,
-// "make drill SEEDS=24 REPEATS=20" restarts a broker 20 times. These seeds have such a fault:
+// "make drill SEEDS=24 REPEATS=20" restarts a broker 20 times. These seeds have such a fault, by Kafka version:
 //
 //	fault                               4.4.0  3.9.2  2.8.2 (ZooKeeper)
 //	kill -9 and an immediate restart    24     4      14
@@ -54,7 +54,7 @@
 //   - A broker reported as starting must be loading its logs.
 //   - The first step of the advice must do no harm, and must be able to help. Where it can, the drill carries it out.
 //   - If a metric would fire an alert about Kafka, Kafka must really have that fault.
-//   - UNKNOWN, an error or a refused stop needs a fault in Kafka, or must name the problem that coordsvc really has.
+//   - If Kafka has no fault, an UNKNOWN answer, an error or a refused stop must name the problem that coordsvc really has.
 //     A single cut connection is no such problem, because coordsvc must retry the request.
 //
 // During a transient fault, the witness keeps reading the ISRs from the two other brokers. SAFE is wrong if the broker

@@ -39,8 +39,8 @@ func build(ctx context.Context, name string) (folder string, err error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// startControlPlane starts Kubernetes, with nodes that the tool kwok simulates. The arguments programs and kwok are the
-// directories with the binaries, and dir receives keys, data and logs. The caller must stop the control plane, even if
+// startControlPlane starts Kubernetes, with nodes that the tool kwok simulates. The binaries are in the directories
+// `programs` and `kwok`. Keys, data and logs go to the directory `dir`. The caller must stop the control plane, even if
 // startControlPlane returns an error.
 func startControlPlane(ctx context.Context, dir, programs, kwok string, nodes int) (*controlPlane, error) {
 	c := &controlPlane{programs: programs, dir: dir}
@@ -213,8 +213,8 @@ current-context: test
 
 func (c *controlPlane) kubeconfig() string { return filepath.Join(c.dir, "kubeconfig") }
 
-// eventually calls try until it succeeds. The argument within is the timeout, after which the error wraps try's last
-// error. It fails early if one of the control plane's programs exits.
+// eventually calls the given function until that function succeeds. If the timeout passes first, the result wraps the
+// function's last error. The wait ends early with an error if one of the control plane's programs exits.
 func (c *controlPlane) eventually(ctx context.Context, within time.Duration, try func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()

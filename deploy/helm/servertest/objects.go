@@ -40,7 +40,7 @@ func (o *object) ready() bool {
 	})
 }
 
-// get lists the objects of the given kinds in a namespace that match the label selector labels.
+// get lists a namespace's objects that are of the given kinds and match the label selector.
 func (c *controlPlane) get(ctx context.Context, namespace, kinds, labels string) ([]object, error) {
 	out, err := c.kubectl(ctx, "-n", namespace, "get", kinds, "-l", labels, "-o", "json")
 	if err != nil {
@@ -67,7 +67,7 @@ type watch struct {
 	most   int             // the highest number of Pods that existed at once, ready or not
 }
 
-// watchPods starts a watch, and waits until it has seen all Pods ready. The argument all is the expected number of Pods.
+// watchPods starts a watch, and waits until it has seen all Pods ready. The last argument is the expected number of Pods.
 func (c *controlPlane) watchPods(ctx context.Context, namespace, labels string, all int) (*watch, error) {
 	w := &watch{plane: c, pods: map[string]bool{}, done: make(chan struct{}), fewest: -1}
 	w.cmd = exec.CommandContext(ctx, filepath.Join(c.programs, "kubectl"), "--kubeconfig", c.kubeconfig(), "-n", namespace,
@@ -95,7 +95,7 @@ func (w *watch) follow(events io.Reader, all int) {
 			Type   string
 			Object object
 		}
-		if decoder.Decode(&event) != nil { // kubectl has exited; stop reports an error if that was unexpected
+		if decoder.Decode(&event) != nil { // kubectl has exited; [watch.stop] reports an error if that was unexpected
 			return
 		}
 
@@ -120,7 +120,7 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// seen waits until the watch has seen the number of ready Pods drop to the argument few, or lower. Only drops after all
+// seen waits until the watch has seen the number of ready Pods drop to the given number, or lower. Only drops after all
 // Pods were first ready count. The wait is needed because events arrive with a delay.
 func (w *watch) seen(ctx context.Context, few int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {

@@ -58,7 +58,7 @@ func startProcess(dir, program string, args ...string) (*process, error) {
 	return p, nil
 }
 
-// stop sends the program SIGTERM, and kills it if it is still running after grace.
+// stop sends the program SIGTERM, and kills it if it is still running after the grace period.
 func (p *process) stop(grace time.Duration) {
 	p.cmd.Process.Signal(syscall.SIGTERM)
 	select {

@@ -55,7 +55,8 @@ func attachDebugger(addr string) (debugger, error) {
 	return debugger{conn}, nil
 }
 
-// call sends a command and returns its reply. The arguments are ids and int32 values.
+// call sends a command and returns its reply. Each argument must have a fixed size, such as an int32 or the JDWP id of a
+// thread.
 func (d debugger) call(command jdwpCommand, arguments ...any) (*jdwpReply, error) {
 	const headerSize = 11 // the length, the packet id, flags, and the command or the error code
 	packet := append(make([]byte, headerSize-len(command)), command[:]...)
