@@ -167,7 +167,7 @@ func writeDockerArchive(dist string, program *program, img v1.Image) error {
 	return tarball.WriteToFile(filepath.Join(dist, "coordsvc-"+version+"-image-"+program.arch+".docker.tar"), ref, img)
 }
 
-// writeLayout writes the multi-architecture image in index to a tar file, in the OCI image layout format.
+// writeLayout writes the multi-architecture image to a tar file, in the OCI image layout format.
 func writeLayout(path string, src *checkout, index v1.ImageIndex, tag string) error {
 	dir, err := os.MkdirTemp("", "release-")
 	if err != nil {

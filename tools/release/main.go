@@ -120,8 +120,8 @@ func makeRootfs(src *checkout, dir string) error {
 	return nil
 }
 
-// renewed empties the directory dist, calls fill to write the new files, and logs them. It starts from an empty
-// directory because leftover files would end up in SHA256SUMS.
+// renewed empties the directory dist, calls the given function to write the new files, and logs their names and sizes.
+// It starts from an empty directory because leftover files would end up in SHA256SUMS.
 func renewed(dist string, fill func() error) error {
 	if err := os.RemoveAll(dist); err != nil {
 		return err

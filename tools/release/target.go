@@ -18,8 +18,9 @@ var (
 	thisMachine  = target{runtime.GOOS, runtime.GOARCH}
 )
 
-// chooseTargets returns the targets that args selects, such as "linux/amd64". It fails if one of them is not in the
-// list valid, and returns that whole list if args is empty. An argument can name several targets, separated by commas.
+// chooseTargets returns the targets that args selects, such as "linux/amd64". It fails if one of them is not among the
+// valid targets. If args is empty, it returns all valid targets. An argument can name several targets, separated by
+// commas.
 func chooseTargets(valid []target, args []string) ([]target, error) {
 	wanted := strings.Fields(strings.ReplaceAll(strings.Join(args, " "), ",", " "))
 	var names []string
