@@ -15,10 +15,10 @@ import (
 // clear that up, the pool keeps pinging the address until the lists agree again, or until a dial fails (see
 // [Cluster.keepsWarm]).
 
-// A peerList is the broker list from another broker's Metadata. The pool keeps one for each broker, to see whether the
-// rest of the cluster still lists that broker.
+// A peerList is the broker list that one broker returned in its Metadata. For each broker b, the pool keeps a list from
+// some other broker, to see whether the rest of the cluster still lists b.
 type peerList struct {
-	broker *broker
+	broker *broker // the broker that returned the list
 	list   brokerList
 }
 

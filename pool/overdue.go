@@ -43,8 +43,9 @@ type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take.
 	ZooKeeper bool
-	// Final is true if retrying later will not help. The earlier request lost its connection, but may still be blocking a
-	// broker thread. With [Config.OneHandler] or [OneHandler], the pool doesn't risk blocking a second thread.
+	// Final is true if retrying later will not help, because the earlier request lost its connection and may still be
+	// blocking a broker thread. It is set only if the pool may block at most one thread: see [Config.OneHandler], or the
+	// function [OneHandler] for a single context.
 	Final bool
 
 	text string

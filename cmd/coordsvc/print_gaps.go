@@ -28,7 +28,7 @@ func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
 	printGrants(w, gaps, once{})
 }
 
-// splitByACL divides gaps into those that a missing ACL caused, and the rest. Callers print the first group directly above
+// splitByACL separates the gaps that a missing ACL caused from the rest, so that callers can print them directly above
 // the commands that grant the ACLs.
 func splitByACL(gaps []*coordsvcv1.Gap) (denied, rest []*coordsvcv1.Gap) {
 	for _, gap := range gaps {

@@ -62,7 +62,7 @@ func (s *Signer) Message(ctx context.Context, host string) (string, error) {
 }
 
 // awsHost matches an AWS host name, such as b-1.demo.abc123.c2.kafka.eu-west-1.amazonaws.com, and captures the region.
-// It takes the region from the end of the name, because the cluster's name ("demo") could look like a region too.
+// It takes the region from the end of the name, because a cluster's name, such as my-app-1, can look like a region too.
 var awsHost = regexp.MustCompile(`(?i)\.([a-z]+(?:-[a-z]+)+-[0-9]+)(?:\.vpce)?\.(?:amazonaws\.(?:com|com\.cn|eu)|api\.aws|api\.amazonwebservices\.(?:com\.cn|eu))\.?$`)
 
 // regionOf returns the region in the host name of a broker, or "".

@@ -96,8 +96,8 @@ func (s *subscription) lacksOwner(topic string, partition int32) bool {
 	return isSubscribed && !isOwned
 }
 
-// check is the [keyCheck] for unowned partitions. It describes the groups again, and replaces their descriptions. It
-// returns the groups with a partition that has been unowned in every check so far.
+// check sends DescribeGroups for the suspect groups again, and updates each suspect's Description. It returns the groups
+// in which some partition has had no owner in any response so far. It is a [keyCheck].
 func (w *ownerWatch) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	classic := groupAPIs[0]
 	groups, err := classic.do(ctx, lease, distinctKeys(suspects))

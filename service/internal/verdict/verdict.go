@@ -146,8 +146,8 @@ func (j *Judge) Stop(nodes []int32) *Report {
 	return j.newStop(nodes, false).report(stopRules)
 }
 
-// Whole reports on the cluster's health, for is-whole. Its verdict is never NotSafe. The caller expects the given nodes to
-// be running. absentHosts are hosts that the caller also expects, but that match no running node.
+// Whole reports on the cluster's health, for the is-whole command. Its verdict is never NotSafe. It also checks that the
+// given nodes are running. absentHosts are hosts that should be running too, but match no running node.
 func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 	s := j.newStop(nil, true)
 	s.expected, s.absentHosts = distinct(nodes), absentHosts
