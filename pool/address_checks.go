@@ -235,14 +235,13 @@ func (c *Cluster) acquireNode(ctx context.Context, want Want) (*Lease, error) {
 	return lease, nil
 }
 
-// requireNode returns an error if the lease is connected to the wrong broker. The argument node is the id that the
-// caller asked for, and found is the id of the broker that responds. If that broker could not be identified (NoNode),
-// requireNode returns nil.
-func (c *Cluster) requireNode(l *Lease, node, found int32) error {
-	if found == node || found == kafkawire.NoNode {
+// requireNode returns an error if the lease is connected to the wrong broker. It returns nil if actualID is NoNode, which
+// means that the connected broker could not be identified.
+func (c *Cluster) requireNode(l *Lease, wantedID, actualID int32) error {
+	if actualID == wantedID || actualID == kafkawire.NoNode {
 		return nil
 	}
-	p := c.wrongBroker(l.conn, node, found)
+	p := c.wrongBroker(l.conn, wantedID, actualID)
 	p.Message = c.connections.Named(p.Message)
 	p.Advice = c.connections.Named(p.Advice)
 	return p.asError()

@@ -88,8 +88,8 @@ func (c *Cluster) checkBrokerLists() *check {
 	return m.first
 }
 
-// suspectedClusters groups the bootstrap addresses by the cluster that they seem to lead to, and returns one address per
-// group. Two addresses are in the same group if their broker lists overlap. The caller holds c.mu.
+// suspectedClusters returns one bootstrap address for each cluster that the addresses seem to lead to. Two addresses seem
+// to lead to the same cluster if their broker lists overlap. The caller holds c.mu.
 func (c *Cluster) suspectedClusters() (suspects []*broker) {
 	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.listed) == 0 })
 	slices.SortFunc(all, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
@@ -178,9 +178,9 @@ type profile struct {
 	topics   map[uint64]bool // one hash per topic, of its name, id and replica assignment
 }
 
-// readProfiles builds a profile for each of two addresses. For each, it fetches the broker list, and then calls the
-// function read to fill in more fields.
-func (c *Cluster) readProfiles(ctx context.Context, first, second *broker, read func(*profile, context.Context, *Lease) error) (a, b *profile, err error) {
+// readProfiles builds a profile for each of two addresses. For each, it fetches the broker list, and then calls readMore
+// to fill in more fields.
+func (c *Cluster) readProfiles(ctx context.Context, first, second *broker, readMore func(*profile, context.Context, *Lease) error) (a, b *profile, err error) {
 	one := func(of *broker) (*profile, error) {
 		lease, err := c.acquire(ctx, Want{Addr: of.addr}, math.MaxInt)
 		if err != nil {
@@ -192,7 +192,7 @@ func (c *Cluster) readProfiles(ctx context.Context, first, second *broker, read 
 			return nil, err
 		}
 		p := &profile{addr: of.addr, clusterID: resp.ClusterID, brokers: newBrokerList(resp), node: kafkawire.NoNode}
-		return p, read(p, ctx, lease)
+		return p, readMore(p, ctx, lease)
 	}
 	if a, err = one(first); err == nil {
 		b, err = one(second)
@@ -270,7 +270,7 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether the address that the given list has for broker p.node is one of p.listeners.
+// advertises looks up the address of broker p.node in the given list, and reports whether p.listeners contains it.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }

@@ -22,8 +22,8 @@ import (
 //  3. A broker answers only for the groups that it coordinates, and FindCoordinator gives the id of their coordinator. See
 //     address_whois_keys.go.
 
-// askAgainAfter is how long the pool waits before it repeats a request for a broker's id that Kafka has refused. It is
-// long because Kafka logs each denial.
+// askAgainAfter is how long the pool waits before it asks for a broker's id again, after Kafka has refused such a request.
+// It is long because Kafka logs each denial.
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool stops asking for broker ids after a failure that may be temporary.
@@ -33,16 +33,15 @@ const checkAgainAfter = 30 * time.Second
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
 // identify returns the id of the broker on a lease's connection, or NoNode if it cannot find out. It remembers the result
-// for the connection. The argument expected is the id that the broker should have. That id is tried first, so that the
-// broker has no request to reject if the address is right.
-func (c *Cluster) identify(ctx context.Context, l *Lease, expected int32) (int32, error) {
+// for the connection. It tries expectedID first, so that the broker has no request to reject if the address is right.
+func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil
 	}
-	node, err := c.askByConfigs(ctx, l, expected)
+	node, err := c.askByConfigs(ctx, l, expectedID)
 	for _, ask := range []func(context.Context, *Lease, int32) (int32, error){c.askByVersions, c.askByGroups} {
 		if err == nil && node == kafkawire.NoNode && c.IDsDenied() && !c.IDsPaused() && len(c.listedNodes()) > 1 {
-			node, err = ask(ctx, l, expected)
+			node, err = ask(ctx, l, expectedID)
 		}
 	}
 	if err != nil {
@@ -115,7 +114,7 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 }
 
 // describeBroker reads the named configs of a broker. It returns nil and sends nothing if the broker does not offer
-// DescribeConfigs, or if a recent request for a broker's id, to any broker, has failed or been denied.
+// DescribeConfigs, or if the pool has stopped asking for broker ids after a recent failure or denial.
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {
@@ -202,9 +201,8 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 
 // acquireIdentified acquires a connection, and also returns the id of the broker at its other end, or NoNode.
 //
-// Some servers don't support the request for their id, and close the connection. So after
-// two such failures, the pool stops asking for a while (see [Cluster.IDsPaused]), and the third attempt skips the
-// question.
+// Some servers close the connection when they are asked for their id. So after two failed attempts, the pool stops asking
+// for a while (see [Cluster.IDsPaused]), and the third attempt only acquires a connection.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {
 	for attempt := 1; ; attempt++ {
 		lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)

@@ -38,7 +38,7 @@ func NewCluster(cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// Acquire returns a ready connection, to a healthy broker if possible. The argument least is the lowest FindCoordinator
+// Acquire returns a ready connection, to a healthy broker if possible. The second argument is the lowest FindCoordinator
 // version that the broker must support. The caller must Release the lease.
 //
 //   - Acquire prefers fast brokers with few connections in use. Latencies below a millisecond count as equal, and equally

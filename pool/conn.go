@@ -10,7 +10,7 @@ import (
 // A conn is a connection together with the pool's bookkeeping for it. Times are on the cluster's clock.
 type conn struct {
 	*kafkaconn.Conn
-	accepted       bool                    // during the dial, the broker accepted more than ApiVersions
+	accepted       bool                    // the result of [kafkaconn.Conn.Accepted] when the dial ended
 	epoch          int64                   // broker.epoch when the dial began; [Cluster.reset] raises that counter
 	opened         int64                   // when the dial began
 	expires        int64                   // when the connection reaches its maximum age

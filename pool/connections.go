@@ -140,12 +140,12 @@ func (c *Cluster) put(b *broker, cn *conn) {
 	}
 }
 
-// giveBack returns a connection to the pool, or closes it if it must not be reused. The last argument says whether the
-// connection has just carried traffic, which resets its idle time.
-func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
+// giveBack returns a connection to the pool, or closes it if it must not be reused. If wasUsed is true, the connection has
+// just carried traffic, so its idle time is reset.
+func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], wasUsed bool) {
 	cn := res.Value()
 	now := c.clock.now()
-	if used {
+	if wasUsed {
 		cn.idleSince = now
 	}
 
@@ -172,7 +172,7 @@ func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
 	b.inUse--
 	b.idle++
 	c.idle++
-	if used {
+	if wasUsed {
 		res.Release()
 	} else {
 		res.ReleaseUnused()

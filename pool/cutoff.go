@@ -72,21 +72,21 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	c.publishCutOff()
 }
 
-// isOmittedFrom reports whether b is missing from list, which came from another broker. It is false if list has nothing
-// in common with b's own list, because the two then describe different listeners or clusters.
+// isOmittedFrom reports whether b is missing from otherList, which came from another broker. It is false if otherList has
+// nothing in common with b's own list, because the two lists then describe different listeners or clusters.
 //
 // A bootstrap address that no broker advertises could lead to any of the brokers that it has listed. So it counts as
-// missing if list lacks any of those brokers.
-func (b *broker) isOmittedFrom(list brokerList) bool {
-	if !overlap(b.listed, list) {
+// missing if otherList lacks any of those brokers.
+func (b *broker) isOmittedFrom(otherList brokerList) bool {
+	if !overlap(b.listed, otherList) {
 		return false
 	}
 	own := strings.ToLower(b.addr)
 	if b.discovered || b.listed.has(own) {
-		return !list.has(own)
+		return !otherList.has(own)
 	}
 	for addr := range b.listed {
-		if !list.has(addr) {
+		if !otherList.has(addr) {
 			return true
 		}
 	}

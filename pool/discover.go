@@ -193,10 +193,9 @@ func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
 	c.indexNodes()
 }
 
-// applyMetadata updates the pool's brokers from a Metadata response. The argument sender is the address that the
-// response came from. An empty broker list is ignored, because it comes from a broker that has just started. The caller
-// holds c.mu.
-func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, sender string) {
+// applyMetadata updates the pool's brokers from a Metadata response that came from senderAddr. An empty broker list is
+// ignored, because it comes from a broker that has just started. The caller holds c.mu.
+func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr string) {
 	listed := make(map[*broker]bool, len(resp.Brokers))
 	nodes := make(map[int32]bool, len(resp.Brokers))
 	for i := range resp.Brokers {
@@ -232,15 +231,15 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, sender string)
 		c.forgetCluster()
 	}
 
-	c.keepOmitted(listed, sender)
+	c.keepOmitted(listed, senderAddr)
 	c.noteShared(resp)
 	c.keepOnly(listed)
 	c.discovery.appliedAt = c.clock.now()
 	c.noteProblems()
 }
 
-// keepOmitted keeps the pool from dropping healthy brokers that the sender's Metadata omits, by adding them to the given
-// set. The sender's metadata may be stale, so a healthy broker is dropped only once a second broker omits it too.
+// keepOmitted finds the healthy brokers that the sender's Metadata omits, and adds them to the given set so that the pool
+// keeps them. The sender's metadata may be stale, so a healthy broker is dropped only once a second broker omits it too.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted

@@ -99,11 +99,11 @@ func (h *health) unhealthy(now int64) bool {
 // mayDial reports whether a dial may begin.
 func (h *health) mayDial(now int64) bool { return now >= h.noDialUntil }
 
-// dialSucceeded records a new connection. The argument accepted says whether, on this connection, the broker has
-// authenticated us or answered a request other than ApiVersions. ApiVersions alone proves little, because a listener that
-// requires SASL answers that request even without a login, and closes the connection at the next one.
-func (h *health) dialSucceeded(accepted bool) {
-	h.accepted = h.accepted || accepted
+// dialSucceeded records a new connection. wasAccepted says whether, on this connection, the broker has authenticated us or
+// answered a request other than ApiVersions. ApiVersions alone proves little, because a listener that requires SASL
+// answers that request even without a login, and closes the connection at the next one.
+func (h *health) dialSucceeded(wasAccepted bool) {
+	h.accepted = h.accepted || wasAccepted
 	if h.accepted || h.failedDials == 0 {
 		h.recover()
 	}
@@ -119,9 +119,9 @@ func (h *health) accept() {
 
 func (h *health) recover() { h.connected, h.failedDials, h.noDialUntil = true, 0, 0 }
 
-// dialFailed records a failed dial, and starts the backoff. The argument open says whether the pool still has connections
-// to the broker. If so, the broker still works, and is only refusing additional connections.
-func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
+// dialFailed records a failed dial, and starts the backoff. If the pool still has connections to the broker
+// (hasConnections), we assume that the broker works, and is only refusing additional connections.
+func (h *health) dialFailed(kind ErrorKind, hasConnections bool, now int64) {
 	h.failedDials++
 	pause := dialBackoff
 	switch kind {
@@ -132,7 +132,7 @@ func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
 	default: // keep the short backoff, because the broker may be back at any moment
 	}
 	h.noDialUntil = now + int64(pause.after(h.failedDials))
-	h.connected = h.connected && open
+	h.connected = h.connected && hasConnections
 }
 
 // connectionLost notes that the broker's connections were closed. The next dial decides whether the broker is healthy.
@@ -150,11 +150,11 @@ func (h *health) closedWithoutResponse() bool {
 // requestFailed notes a request that timed out, or whose response was invalid.
 func (h *health) requestFailed(now int64) { h.failedAt = now }
 
-// lookupFailed records that a caller's exchange failed. The argument began is when the caller started to wait for the
-// response. The argument closed says whether the broker closed the connection. Exchanges that were in flight at the same
-// time tend to fail together, so they count as one failure.
-func (h *health) lookupFailed(began int64, closed bool, now int64) {
-	if h.lookupFailedAt != 0 && began <= h.lookupFailedAt {
+// lookupFailed records that a caller's exchange failed. waitingSince is when the caller started to wait for the response,
+// and wasClosed says whether the broker closed the connection. Exchanges that were in flight at the same time tend to fail
+// together, so they count as one failure.
+func (h *health) lookupFailed(waitingSince int64, wasClosed bool, now int64) {
+	if h.lookupFailedAt != 0 && waitingSince <= h.lookupFailedAt {
 		return
 	}
 	h.lookupFailedAt = now
@@ -163,7 +163,7 @@ func (h *health) lookupFailed(began int64, closed bool, now int64) {
 		return
 	}
 	h.unhealthyUntil = now + int64(lookupBackoff.after(repeats))
-	if closed && h.resolvedAt.Load() == 0 && h.mayDial(now) {
+	if wasClosed && h.resolvedAt.Load() == 0 && h.mayDial(now) {
 		h.noDialUntil = now + int64(dialBackoff.after(repeats)) // otherwise each lookup would cost a dial
 	}
 }

@@ -87,9 +87,9 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 	return l.conn.authorizer == present, nil
 }
 
-// Exchange sends the requests in version v and decodes the responses into resps, in order. The argument window is the
-// maximum number of requests in flight; fewer are in flight if they are large. The responses in resps[:done] are valid,
-// even if there is an error.
+// Exchange sends the requests in version v and decodes the responses into resps, in order. The last argument limits the
+// number of requests in flight; fewer are in flight if they are large. The responses in resps[:done] are valid, even if
+// there is an error.
 //
 // Exchange waits for each response until RequestTimeout or the end of ctx. Most errors leave the lease unusable, and the
 // caller can then only release it. An encoding error leaves it usable: Exchange reads the responses to the earlier
@@ -168,8 +168,8 @@ func (l *Lease) Reject(code kafkawire.ErrorCode) {
 	l.cluster.sessionLost(l.broker, l.conn)
 }
 
-// Without returns the message with the connection's password or token removed. Use it for text from the broker, which might
-// echo that secret.
+// Without removes the connection's password or token from a message. Use it for text from the broker, which might echo
+// that secret.
 func (l *Lease) Without(message string) string { return l.conn.Redact(message) }
 
 // SessionWaning reports whether the connection's SASL session (KIP-368) expires soon. If so, the broker may have
@@ -253,8 +253,8 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 }
 
 // acquireTimeout returns how long a caller may wait for a connection. That is normally AcquireTimeout, since a lookup can
-// retry at another broker. A low-priority caller (see [Yielding]) often needs one specific broker, so it gets at least as
-// long as three dials take. This matters on a slow link.
+// retry at another broker. A low-priority caller (see [Yielding]) often needs one specific broker, so its timeout is at
+// least three times the duration of a dial. This matters on a slow link.
 func (c *Cluster) acquireTimeout(want *Want) time.Duration {
 	const dials = 3
 	if want.yields {

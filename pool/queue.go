@@ -307,7 +307,7 @@ func (c *Cluster) serveQueueAt(node int32) {
 	c.failUnservable(node)
 }
 
-// handOut gives each idle connection to the first waiter that can use it. See serveQueueAt for the argument node.
+// handOut gives each idle connection to the first waiter that can use it. It skips the same waiters as serveQueueAt.
 func (c *Cluster) handOut(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil && c.idle > 0; {

@@ -20,9 +20,9 @@ type stall struct {
 // because a firewall may have begun to drop packets just after that connection was opened.
 const minStalledConnections = 2
 
-// noteStall updates b.stall after a dial or a request has failed. The argument opened is when the pool began to dial the
-// connection that failed. The caller holds c.mu.
-func (c *Cluster) noteStall(b *broker, opened int64, err error) {
+// noteStall updates b.stall after a dial or a request has failed. openedAt is when the pool began to dial the connection
+// that failed. The caller holds c.mu.
+func (c *Cluster) noteStall(b *broker, openedAt int64, err error) {
 	served := b.activity.servedAt.Load()
 	netErr, isNetErr := errors.AsType[net.Error](err)
 	switch kind := KindOf(err); {
@@ -32,9 +32,9 @@ func (c *Cluster) noteStall(b *broker, opened int64, err error) {
 	case kind == Unreachable && isNetErr && netErr.Timeout(): // no change: a stall can also make connects time out
 	case kind != Timeout:
 		b.stall = stall{}
-	case opened <= served: // no change: a firewall may have dropped this old connection
+	case openedAt <= served: // no change: a firewall may have dropped this old connection
 	case b.stall.since <= served:
-		b.stall = stall{since: opened, connections: 1}
+		b.stall = stall{since: openedAt, connections: 1}
 	default:
 		b.stall.connections++
 	}

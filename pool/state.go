@@ -90,8 +90,8 @@ type discovery struct {
 	// asked lists the addresses that recent refreshes have asked. The next refresh prefers another address, so that the
 	// brokers take turns.
 	asked []string
-	// omittedBy is the address of a broker whose Metadata left out brokers that still respond. The field omitted lists
-	// their addresses. The pool drops those brokers only if a second broker leaves them out too.
+	// omittedBy is the address of a broker whose Metadata left out brokers that still respond. Their addresses are in the
+	// next field. The pool drops those brokers only if a second broker leaves them out too.
 	omittedBy string
 	omitted   []string
 }

@@ -62,9 +62,9 @@ func (c *Cluster) visitBootstrap() {
 // A roundState is what one pass over the bootstrap addresses has found so far, see [Cluster.visitRound].
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
-// visitRound makes one pass over the bootstrap addresses in queue. It skips connected brokers (see isConnectedMember). Of
-// the rest, it visits each address that has failed or never responded, and the others only until one is known to lead to
-// our cluster. The pass stops early if a login is refused or the cluster is not ready.
+// visitRound makes one pass over the bootstrap addresses in queue. It skips connected brokers (see isConnectedMember). It
+// visits the addresses that have failed or never responded. It visits working addresses only while no address is known to
+// lead to our cluster in this pass. The pass stops early if a login is refused or the cluster is not ready.
 //
 // The result is the queue for the next pass. The visited addresses move to its end, so that every address gets a turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {
@@ -157,8 +157,8 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened. If the address has never been
-// checked before, it also records the broker list from the response. It ignores later lists, because a load balancer may
+// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened. If the address is marked as
+// unchecked, it also records the broker list from the response. Otherwise it ignores the list, because a load balancer may
 // lead to a broker whose list is out of date.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
@@ -190,7 +190,7 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 	return nil
 }
 
-// endVisit records the result of checking the bootstrap address b. The argument err comes from [Cluster.visit].
+// endVisit records the result that [Cluster.visit] returned for the bootstrap address b.
 func (c *Cluster) endVisit(b *broker, round *roundState, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -19,8 +19,8 @@ import (
 // lease calls the returned function as soon as the response's raw bytes are no longer needed, even if reading them failed.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
-// Yielding returns a context for low-priority requests, which must not delay coordinator lookups. The function admit,
-// if not nil, limits the memory of their responses. These rules apply to callers with such a context:
+// Yielding returns a context for low-priority requests, which must not delay coordinator lookups. The [Admit] function, if
+// not nil, limits the memory of their responses. These rules apply to callers with such a context:
 //
 //   - Together, they may hold three quarters of MaxConnectionsPerBroker, and at least one connection. At that limit, the
 //     next such caller waits for a free connection until its context ends.
