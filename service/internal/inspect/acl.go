@@ -61,8 +61,8 @@ func missing(acl ACL) Cause {
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
 // refusal returns the Cause to report when a broker denies a request that needs DESCRIBE on CLUSTER. The Cause tells the
-// user to grant that permission, unless view.SeesAllGroups shows that coordsvc already has it. The argument action says
-// what was denied, such as "list reassignments".
+// user to grant that permission, unless view.SeesAllGroups shows that coordsvc already has it. The given action is what the
+// broker denied, such as "list reassignments".
 func (view *View) refusal(action string) Cause {
 	if view.SeesAllGroups {
 		return Cause{Text: "the broker denied the request to " + action + ", although coordsvc has " + describeCluster.Permission(false)}

@@ -57,8 +57,8 @@ func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, as
 	return ask(ctx, lease)
 }
 
-// askShared is like askNode, but concurrent calls with the same id share one request and its response. The argument began
-// is when this call started. The call doesn't share a request that was sent earlier. Use askShared for large responses.
+// askShared is like askNode, but concurrent calls with the same id share one request and its response. A call doesn't share
+// a request that was sent before the given time, which is when that call started. Use askShared for large responses.
 func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
 	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
 	return value, cluster.NameQuota(err, pool.Want{Node: &node})
@@ -90,9 +90,8 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 }
 
 // askHedged is like askAny, but the caller chooses when a slow request also goes to other brokers. Each time the interval
-// passes without a result, askHedged starts another copy of the request. The argument requests is the most copies that may
-// run, including the first.
-func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, requests int, interval time.Duration, ask request[T]) (T, error) {
+// passes without a result, askHedged starts another copy of the request. At most maxCopies run, including the first.
+func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, maxCopies int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T
 		err   error
@@ -103,7 +102,7 @@ func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int3
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	results := make(chan result, requests)
+	results := make(chan result, maxCopies)
 	brokers := &attempts{sources: sources}
 	try := func() {
 		value, err := askInTurn(ctx, cluster, brokers, ask)
@@ -123,7 +122,7 @@ func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int3
 			}
 			failures = append(failures, r)
 		case <-hedge.C:
-			if sent < requests && failures == nil {
+			if sent < maxCopies && failures == nil {
 				running.Go(try)
 				sent++
 			}

@@ -251,8 +251,8 @@ func clientText(text string) string {
 	return strings.Clone(strings.ToValidUTF8(keytext.Shorten(text, maxClientText), "\uFFFD"))
 }
 
-// refused handles an error code that a coordinator returned instead of a description. It changes the finding if the code
-// is an authorization error, or says that the broker doesn't serve the key's partition. For any other code, it sets
+// refused handles an error code that a coordinator returned instead of a description. If the code means that access is
+// denied or that the broker doesn't serve the key's partition, it changes the finding. For any other code, it sets
 // DescriptionNotSeen.
 func (e *Explanation) refused(code kafkawire.ErrorCode) {
 	if denied(code) || isAboutPartition(code) {

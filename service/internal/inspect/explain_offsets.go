@@ -16,7 +16,8 @@ const (
 	// maxOffsetChecks is the most keys that a call may have and still be checked for pending offsets. Each group needs its
 	// own requests, and the broker threads that serve them also serve heartbeats.
 	maxOffsetChecks = 500
-	// maxNamedPartitions limits how many partitions the first OffsetFetch request for a group lists.
+	// maxNamedPartitions limits how many partitions the first OffsetFetch request for a group lists. Above the limit, the
+	// request asks for all committed offsets instead.
 	maxNamedPartitions = 10_000
 	offsetsWindow      = 8 // requests in flight
 )
@@ -77,17 +78,17 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch sends one OffsetFetch request per group. The argument stable sets RequireStable. For each partition in a response,
-// the callback decides whether h tracks the partition, and with which offset. The result lists the groups for which the
-// callback accepted a partition. After an error, the result also includes the groups that got no response.
-func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, stable bool,
+// fetch sends one OffsetFetch request per group. It calls keep for each partition in a response. If keep returns true,
+// fetch stores the partition in h with the offset that keep returned. The result lists the groups for which this fetch
+// stored a partition. After an error, the result also includes the groups that got no response.
+func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {
 	reqs := make([]kafkawire.Request, len(suspects))
 	resps := make([]kafkawire.Response, len(suspects))
 	for n, e := range suspects {
 		topics := h.selection(e)
-		reqs[n] = &kafkawire.OffsetFetchRequest{GroupID: e.Key, Topics: kafkawire.ListOf(topics), AllTopics: topics == nil, RequireStable: stable}
+		reqs[n] = &kafkawire.OffsetFetchRequest{GroupID: e.Key, Topics: kafkawire.ListOf(topics), AllTopics: topics == nil, RequireStable: requireStable}
 		resps[n] = new(kafkawire.OffsetFetchResponse)
 	}
 
@@ -123,7 +124,7 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 }
 
 // selection returns the partitions to list in a group's OffsetFetch request. The first request lists the partitions of the
-// topics that the group consumes, and later requests list those that are still in h.
+// topics that the group consumes, and later requests list the partitions whose offsets have stayed pending.
 //
 // If the topics are unknown or have too many partitions, selection returns nil, which asks for all partitions that have a
 // committed offset. That is only a fallback, because it misses a partition whose very first offset is pending.

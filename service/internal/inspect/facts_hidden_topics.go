@@ -50,15 +50,15 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess estimates whether topics are hidden on a broker that did not list its log directories. The argument wildcard says
-// whether coordsvc is authorized to describe a topic with a random name, and err is the error of that check.
-func (v Visibility) guess(wildcard bool, err error) Visibility {
+// guess estimates whether topics are hidden on a broker that did not list its log directories. Its arguments are the result
+// of checking whether coordsvc is authorized to describe a topic with a random name.
+func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic
 		return Visibility{Unlisted: Cause{Text: "the broker doesn't support Metadata v4, so a check could create a topic"}}
 	case err != nil:
 		return Visibility{Unlisted: failed(err)}
-	case !wildcard:
+	case !mayDescribeRandom:
 		return Visibility{Unlisted: DescribeTopics}
 	default:
 		return Visibility{Unlisted: v.Unlisted, Likely: !v.Unlisted.Failed}

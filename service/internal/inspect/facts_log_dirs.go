@@ -13,8 +13,7 @@ import (
 )
 
 // storedTopics lists the user topics that are in a broker's log directories, but not in the snapshot of Metadata that was
-// taken at snapshotAt. It omits the other topics, because their names on all brokers would take more memory than the
-// snapshot itself.
+// taken at snapshotAt. Keeping every broker's full list of topics would take more memory than the snapshot itself.
 type storedTopics struct {
 	names      []string
 	snapshotAt time.Time

@@ -162,8 +162,8 @@ func orDenial(found []Found, err error) error {
 	return nil
 }
 
-// causeOf converts the error of a lookup into a Cause. It leaves Failed unset if Kafka denied the lookup, or if another
-// broker wouldn't do better (see isFinal).
+// causeOf converts the error of a lookup into a Cause. It leaves Failed unset if Kafka denied the lookup, or if a retry
+// wouldn't help (see isFinal).
 func (s *resizeCheck) causeOf(err error) Cause {
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
