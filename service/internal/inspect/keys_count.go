@@ -177,11 +177,11 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 	return topic.keysGap("that ACLs may hide", missing(describeCluster))
 }
 
-// keysGap returns a gap for keys of the topic that coordsvc could not list. The first argument says which keys these are.
-// For example, "of broker 2" makes the gap's Fact "groups of broker 2".
-func (t *Topic) keysGap(which string, cause Cause, brokers ...int32) Gap {
+// keysGap returns a gap for keys of the topic that coordsvc could not list. The qualifier says which keys these are.
+// For example, with the qualifier "of broker 2", the gap's Fact is "groups of broker 2" for __consumer_offsets.
+func (t *Topic) keysGap(qualifier string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
 		cause.Text += "; try again with a longer --timeout"
 	}
-	return Gap{Kind: GapKeys, Fact: Plural(t.KeyType) + " " + which, Cause: cause, Topic: t, Brokers: brokers}
+	return Gap{Kind: GapKeys, Fact: Plural(t.KeyType) + " " + qualifier, Cause: cause, Topic: t, Brokers: brokers}
 }

@@ -351,9 +351,9 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 
 // madeUpKey returns a different unused key for each n.
 //
-// A share key names a group, a topic and a partition, and Kafka logs an error if that partition doesn't exist. So share
-// keys name the partitions of the internal topic itself. Consecutive share keys have the same group, so that they fit into
-// one request.
+// A share key names a group, a topic and a partition, and Kafka logs an error if that partition doesn't exist. So the
+// made-up share keys name partitions of the internal topic itself. Consecutive keys use the same group, so that they fit
+// into one request.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return probeKey + "-" + strconv.Itoa(n)

@@ -121,14 +121,14 @@ func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 	view.correctMissing(i.checkMissing(ctx, view))
 }
 
-// minConfirmWait is the minimum time that checkMissing still waits for the other brokers once it has a conclusive answer.
+// minConfirmWait is the minimum time that checkMissing still waits for slow brokers once it has a conclusive answer.
 const minConfirmWait = 500 * time.Millisecond
 
 // checkMissing double-checks the internal topics that Metadata reports as unknown. Some Kafka-compatible servers don't
-// show these topics but serve their keys anyway, so it asks the brokers whether they serve any key.
+// show these topics but serve their keys anyway, so checkMissing asks the brokers whether they serve any key.
 //
-// A missing topic is common: any cluster that has never used transactions lacks one. So one slow broker must not delay
-// this check. After the first conclusive answer, the other brokers get only a little more time.
+// This check runs often, because a cluster that has never used transactions has no __transaction_state. So that one slow
+// broker can't delay all those calls, checkMissing waits only a little longer once it has a conclusive answer.
 func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	nodes := view.quickerThan(max(minConfirmWait, 3*view.latency().request))
 	wait := max(minConfirmWait, 6*view.latency().request) // this check may queue behind the call's other requests
@@ -181,10 +181,10 @@ const probesPerRound = 100
 // anyServes looks for signs that an internal topic exists: one of the nodes serves or is loading one of the keys, or lists
 // any key at all. It asks about every key rather than a sample, because ACLs and leaders differ by key.
 //
-// anyServes runs the callback as soon as the result is conclusive, so that the caller can stop waiting for slow brokers.
-// That is when a broker serves a key, when a broker has returned its list of keys, or when all nodes have responded about
-// the keys. A single refusal proves nothing, because every broker but the coordinator refuses a key.
-func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, answered func()) keySearch {
+// anyServes calls onConclusive as soon as the result is conclusive, so that the caller can stop waiting for slow brokers.
+// The result is conclusive once a broker serves a key, a broker has returned its list of keys, or all nodes have responded
+// about the keys. A single refusal proves nothing, because every broker but the coordinator refuses a key.
+func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, onConclusive func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
 		return search
@@ -204,7 +204,7 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			err = nil
 		}
 		if err == nil && int(probed.Add(1)) == len(nodes) {
-			answered()
+			onConclusive()
 		}
 
 		if hasTime := pause(ctx, 0) == nil; hasTime && !serves.Load() {
@@ -216,7 +216,7 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			}
 		}
 		if serves.Load() || hasList.Load() {
-			answered()
+			onConclusive()
 		}
 
 		return err

@@ -74,7 +74,7 @@ type Topic struct {
 	inFirstEpoch   []int32                          // partitions that still have their first leader
 	clusterAction  bool                             // coordsvc has CLUSTER_ACTION on CLUSTER
 	noMinInSync    Cause                            // why MinInSync is 0
-	inherited      bool                             // the topic doesn't set MinInSync, so it is one broker's default
+	inherited      bool                             // MinInSync is one broker's default, because the topic doesn't set it
 	unconfirmed    error                            // the error that kept coordsvc from confirming that the topic is missing
 	settingsDenied bool                             // Kafka recently denied the topic's configs, so don't request them
 }
@@ -247,8 +247,8 @@ func (view *View) resetEvidence() {
 	}
 }
 
-// checkAuthorizer asks the broker whether it has an authorizer, which is needed with old brokers: their Metadata doesn't
-// show coordsvc's permissions, or whether a topic is denied or missing. Without an authorizer nothing is denied, so the
+// checkAuthorizer asks an old broker whether it has an authorizer. Such a broker's Metadata may not show coordsvc's
+// permissions, and reports denied and missing topics in the same way. Without an authorizer nothing is denied, so the
 // Hidden topics become Missing.
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
@@ -347,14 +347,14 @@ func (view *View) names(state TopicState) (names []string) {
 	return names
 }
 
-// addSettings adds the topic configs to a view. While the request is in flight, it runs the callback, which may change the
-// view.
+// addSettings adds the topic configs to a view. While the request is in flight, addSettings calls whileWaiting, which may
+// change the view.
 //
 // If ZooKeeper is down, the request hangs, and must give up early enough for the call to report the outage. So ctx must
 // carry the call's own deadline, not the deadline of a read that several calls share.
-func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func()) error {
+func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting func()) error {
 	if view.Redpanda {
-		meanwhile()
+		whileWaiting()
 		return nil
 	}
 
@@ -368,7 +368,7 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func(
 	var wait sync.WaitGroup
 	present := view.names(Present)
 	wait.Go(func() { settings, err = i.describeAtAny(ctx, view.sources(), present) })
-	meanwhile()
+	whileWaiting()
 	wait.Wait()
 	if err := view.noteConfigsFailure(err); err != nil {
 		return err

@@ -78,9 +78,9 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified deals with brokers whose addresses are unverified, because the pool's request for a broker id has
-// just failed. Such an address may lead to another broker. So the broker is marked as not checked, and its refusals to
-// serve a partition are discarded.
+// distrustUnidentified acts only if the pool's request for a broker id has just failed. An address that the pool hasn't
+// verified may then lead to the wrong broker. So each broker with such an address is marked as not checked, and its
+// refusals to serve a partition are discarded.
 //
 // Some Kafka-compatible servers never answer the request for a broker id. So if the pool has verified no broker at all,
 // only the brokers that refused a partition are marked.

@@ -25,7 +25,7 @@ type viewPlan struct {
 	// plus those that viewPlan.concerned returns, unless it sees a sign of a fault.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
-	// rollWait is the minimum time that currentView waits for a broker to return its broker list. Zero means minSilence.
+	// rollWait is how long currentView waits on a fast link for a broker to return its broker list. Zero means minSilence.
 	rollWait time.Duration
 	// mayAsk reports whether currentView may ask a broker for its broker list. Nil allows all brokers.
 	mayAsk func(node int32) bool

@@ -32,8 +32,8 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 }
 
 // findRestarting distinguishes a failed disk from a restart. In a ZooKeeper cluster, both can leave a broker with only
-// offline replicas, so it asks each such broker for its own Metadata. If the replicas are offline there too, the broker is
-// added to view.lostDisks, and otherwise to view.restarting. Brokers that are already in either list are skipped.
+// offline replicas, so findRestarting asks each such broker for its own Metadata. If the replicas are offline there too,
+// the broker is added to view.lostDisks, and otherwise to view.restarting. Brokers already in either list are skipped.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {

@@ -56,8 +56,8 @@ func (q *Quorum) Works() (works, known bool) {
 	return hasMajority, q.Silent || q.Voters != nil
 }
 
-// addQuorum stores the state of the quorum in the view. It also records in view.Evidence which nodes are voters, and
-// either which nodes keep up or that the quorum is down. q may be nil.
+// addQuorum stores the state of the quorum in the view. In view.Evidence, it records which nodes are voters and which
+// keep up. If the quorum is down, it sets Evidence.Frozen instead of recording which nodes keep up. q may be nil.
 func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	view.Quorum = q
 	if q == nil {

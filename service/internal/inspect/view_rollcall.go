@@ -56,8 +56,8 @@ type firstResponse struct {
 	took time.Duration
 }
 
-// askFirst gets the list of brokers from any broker. If the broker is new enough, it also requests the internal topics of
-// the key types. That saves a request later if the broker turns out to be up to date.
+// askFirst gets the list of brokers from any broker. If the broker is new enough, askFirst also requests the internal
+// topics of the key types. That saves a request later if the broker turns out to be up to date.
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
