@@ -60,10 +60,10 @@ func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// hold keeps u, a reference to the result of a shared read, until the call ends. The first argument is a key that
-// identifies what was read. Any earlier reference under that key is dropped. The result is false if c is nil or has ended,
-// and the caller must then drop u itself.
-func (c *call) hold(read any, u use) bool {
+// hold keeps u, a reference to the result of a shared read, until the call ends. The key identifies what was read, and
+// any earlier reference under that key is dropped. If c is nil or has ended, hold returns false, and the caller must drop
+// u itself.
+func (c *call) hold(key any, u use) bool {
 	if c == nil {
 		return false
 	}
@@ -72,10 +72,10 @@ func (c *call) hold(read any, u use) bool {
 	if c.held == nil {
 		return false
 	}
-	if previous, ok := c.held[read]; ok {
+	if previous, ok := c.held[key]; ok {
 		previous.leave()
 	}
-	c.held[read] = u
+	c.held[key] = u
 	return true
 }
 
@@ -113,8 +113,8 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 	}
 
 	// If no other call holds memory, add what this call already holds, so that the error reports its total need.
-	// Otherwise that total would mislead: concurrent calls change the order of this call's reads, and so how much it
-	// holds at once.
+	// With concurrent calls that total would mislead, because they change the order of this call's reads, and that order
+	// decides how much memory this call holds at once.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

@@ -16,9 +16,9 @@ import (
 type Shared[ID comparable, T any] struct {
 	memory *Memory
 	// bypass is a second Shared, which keeps list calls (see [ForList]) from delaying other calls, such as ok-to-stop.
-	// Only a few large results per ID may be in use, and if one broker hangs, a list call holds the other brokers'
-	// results until it times out. So while a list call holds a large result for an ID, other calls read that ID through the
-	// second Shared.
+	// A list call that is waiting for a hung broker keeps holding the results from the other brokers, and only a few
+	// large results per ID may be in use. So while a list call holds a large result for an ID, other kinds of calls read
+	// that ID through the second Shared.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -68,7 +68,7 @@ const (
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
 	// keepFor is the longest time for which a finished result stays available. A call may ask for the result late,
-	// because it had to read something else first. It can still use the result if it began before the read started.
+	// because it had to read something else first. A call that began before the read started can still use the result.
 	keepFor = 5 * time.Second
 
 	// maxLargeResults is how many results larger than largeResult may be in use for one ID. If memory is tight, the limit
@@ -80,7 +80,7 @@ const (
 )
 
 // A Reader sends the requests of a shared read. Several calls may be waiting for the result, so ctx doesn't belong to any
-// of them. The responses are charged to the account a.
+// of them. The responses are charged to the given Account.
 type Reader[T any] func(ctx context.Context, a *Account) (T, error)
 
 type noLingerKey struct{}
