@@ -50,4 +50,4 @@ package service
 //   - If requests keep getting lost, their keys become suspects and are sent in smaller and smaller batches, to find
 //     the key that breaks the requests (finder_isolate.go).
 //   - A call with 200 or more groups or transactional ids first sends a sample, if possible. If the brokers have no
-//     authorizer, each other key gets the result of a sampled key in the same partition (finder_by_partition.go).
+//     authorizer, the remaining keys get the result of a sampled key in their partition (finder_by_partition.go).

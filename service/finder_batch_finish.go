@@ -59,9 +59,9 @@ func (b *batch) reportFound() {
 	}
 }
 
-// settle delivers the remaining results, queues the retries, and starts the next batch if keys are waiting. brokers is
+// settle delivers the remaining results, queues the retries, and starts the next batch if keys are waiting. brokerCount is
 // the number of brokers that the pool knows.
-func (b *batch) settle(brokers int) {
+func (b *batch) settle(brokerCount int) {
 	p := b.p
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
@@ -70,14 +70,14 @@ func (b *batch) settle(brokers int) {
 		b.hedge.Stop()
 	}
 	b.updateSuspicions()
-	b.deliver(brokers)
+	b.deliver(brokerCount)
 
 	p.batches--
 	p.inFlight -= len(b.lookups)
 	if b.hedged {
 		p.hedged-- // no retry, because hedgeIfDue has already queued the keys again
 	} else {
-		b.retry(brokers)
+		b.retry(brokerCount)
 	}
 	if b.hasSuspects() {
 		p.isolating = false
@@ -89,15 +89,15 @@ func (b *batch) settle(brokers int) {
 }
 
 // deliver passes the batch's new results, b.results[b.delivered:], to the waiting calls. If a key will be retried, its
-// error is only provisional: a call returns that error only if the call runs out of time. brokers is the number of known
-// brokers. The caller holds Finder.mu.
-func (b *batch) deliver(brokers int) {
+// error is only provisional: a call returns that error only if the call runs out of time. brokerCount is the number of
+// known brokers. The caller holds Finder.mu.
+func (b *batch) deliver(brokerCount int) {
 	for ; b.delivered < len(b.results); b.delivered++ {
 		i := b.delivered
 		l := b.lookups[i]
 		r := b.results[i]
 		switch {
-		case b.decide(i, brokers) == final:
+		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
 		case !b.hedged || r.Err.Kafka: // if the key was sent again, don't overwrite its error with a connection error
 			l.noteError(r)

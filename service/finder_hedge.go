@@ -24,9 +24,9 @@ import "time"
 const (
 	minHedge = 250 * time.Millisecond
 	maxHedge = time.Second
-	// minExchange is the minimum timeout of a batch, even if its calls have less time left, because the pool must close a
-	// connection whose request times out. There are two exceptions: a shorter RequestTimeout, and a batch of suspects
-	// (see [pending.isolate]).
+	// minExchange is the minimum timeout of an ordinary batch, even if its calls have less time left. A timeout makes the
+	// pool close the connection, so very short timeouts would waste healthy connections. If RequestTimeout is shorter than
+	// minExchange, RequestTimeout applies.
 	minExchange = time.Second
 )
 
@@ -53,13 +53,13 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft returns the least and the most time that any of the waiting calls has left. The argument limit stands in for
-// the time left of a call without a deadline.
-func timeLeft(lookups []*lookup, now time.Time, limit time.Duration) (shortest, longest time.Duration) {
-	shortest = limit
+// timeLeft returns the least and the most time that any of the waiting calls has left. A call without a deadline counts as
+// having requestTimeout left. The first result never exceeds requestTimeout.
+func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
+	shortest = requestTimeout
 	for _, l := range lookups {
 		for _, s := range l.slots {
-			left := limit
+			left := requestTimeout
 			if deadline := s.call.deadline; !deadline.IsZero() {
 				left = deadline.Sub(now)
 			}

@@ -38,14 +38,14 @@ type suspicion struct {
 	atMost int       // the maximum number of keys in the lookup's next batch; 0 means no limit
 }
 
-// countLoss records a lost request. keys is the number of keys that the request carried.
-func (s *suspicion) countLoss(keys int, now time.Time) {
+// countLoss records a lost request. keyCount is the number of keys that the request carried.
+func (s *suspicion) countLoss(keyCount int, now time.Time) {
 	if s.lost == 0 {
 		s.since = now
 	}
 	s.lost++
 	if s.lost >= suspectAfter {
-		s.atMost = (keys + splitFactor - 1) / splitFactor
+		s.atMost = (keyCount + splitFactor - 1) / splitFactor
 	}
 }
 
@@ -67,9 +67,9 @@ func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
 
-// timeoutFor returns how long a batch of these suspects waits for a response. It allows more time if, after one of these
-// keys first lost a request, any batch was slow but did not time out. The cause may then be a slow broker and not a bad
-// key. In that case, a short timeout would close a working connection and make the pool avoid a healthy broker.
+// timeoutFor returns the timeout for a batch of suspects (keys whose requests keep getting no valid response). It allows
+// more time if any batch was slow, without timing out, while one of these keys was failing. The cause may then be a slow
+// broker and not a bad key. A short timeout would close a working connection and make the pool avoid a healthy broker.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -169,8 +169,8 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 }
 
 // blame adds "this happens only for this key" to the error of a lost request, if its key is evidently the cause. Three
-// things must all be true: the key was alone in the request, several of its requests in a row were lost, and brokers have
-// answered other lookups in the meantime.
+// things must all be true: the key was alone in the request, several requests in a row for that key were lost, and brokers
+// have answered other lookups in the meantime.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)

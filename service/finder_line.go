@@ -99,8 +99,8 @@ func (n *line) first() *lookup {
 }
 
 // take removes and returns up to limit lookups from the queue n.turn, and then switches n.turn to the other queue. It
-// stops early once the keys add up to maxBatchBytes. It skips a lookup whose key was already sent to this broker, or that
-// needs a smaller batch because its requests keep getting lost (see suspicion.atMost).
+// stops early once the keys add up to maxBatchBytes. It skips a lookup if its key was already sent to the given broker. It
+// also skips a lookup whose limit on the batch size (suspicion.atMost) would be exceeded.
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil
@@ -135,12 +135,12 @@ func (n *line) take(limit int, broker string) []*lookup {
 	return taken
 }
 
-// replaceFront replaces queue[:count] with the entries of the slice kept. It works in place, because copying a queue of
+// replaceFront replaces queue[:count] with the entries of newFront. It works in place, because copying a queue of
 // 100,000 keys would cost more than sending the batch.
-func replaceFront(queue []*lookup, count int, kept []*lookup) []*lookup {
+func replaceFront(queue []*lookup, count int, newFront []*lookup) []*lookup {
 	clear(queue[:count]) // the array must not keep these lookups in memory
-	queue = queue[count-len(kept):]
-	copy(queue, kept)
+	queue = queue[count-len(newFront):]
+	copy(queue, newFront)
 	return queue
 }
 

@@ -215,8 +215,8 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 // keysToSpread returns how many keys [pending.capacity] divides among the connections. The caller holds Finder.mu.
 //
 // Normally it counts both the queued keys and the keys in flight, which gives batches of equal size and few round trips.
-// If this broker is slower than the others, or if round trips are very fast, it counts only the queued keys. The batches
-// then shrink as the queue drains, so a slow broker can't hold up many of the last keys.
+// If the lease's broker is slower than the others, or if round trips are very fast, it counts only the queued keys. The
+// batches then shrink as the queue drains, so a slow broker can't hold up many of the last keys.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 	if lease.Latency() < fastLink || lease.IsSlower() {

@@ -57,7 +57,7 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	}
 
 	results := make([]Result, len(keys))
-	// misplaced maps each key whose row is out of order or missing to its position in keys. It is built from our keys,
+	// If a key's row is out of order or missing, the map below holds that key's index. The map is built from our keys,
 	// not from the broker's rows, so an oversized response can't make it grow.
 	var misplaced map[string]int
 	for i, key := range keys {

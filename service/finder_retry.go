@@ -115,9 +115,9 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 }
 
 // again returns a copy of the lookup for another batch, with the calls that are still waiting. The copy avoids the broker
-// at addr, in addition to the brokers that l avoids. If no known broker would be left, the copy avoids only addr. The
-// argument brokers is the number of known brokers.
-func (l *lookup) again(addr string, brokers int) *lookup {
+// at addr, in addition to the brokers that l avoids. If no known broker would be left, the copy avoids only addr.
+// brokerCount is the number of known brokers.
+func (l *lookup) again(addr string, brokerCount int) *lookup {
 	next := *l
 	next.slots = nil
 	next.departures = 0
@@ -127,7 +127,7 @@ func (l *lookup) again(addr string, brokers int) *lookup {
 	}
 	if addr != "" {
 		next.tried = withAddr(l.tried, addr)
-		if len(next.tried) >= brokers {
+		if len(next.tried) >= brokerCount {
 			next.tried = []string{addr}
 		}
 	}

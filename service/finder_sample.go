@@ -67,22 +67,22 @@ func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 }
 
 // proves reports whether the confirmed keys are enough evidence that the brokers assign keys to partitions as coordsvc
-// does. confirmed holds the indexes of the keys whose coordinator is the expected one, the leader of their partition.
+// does. confirmedKeys holds the indexes of the keys whose coordinator is the expected one, the leader of their partition.
 //
 // If the brokers assigned keys differently, a key could still get the expected broker by chance. The probability of that
 // is the fraction of the partitions that this broker leads. The product of these probabilities must not exceed maxChance.
-func (s *sample) proves(confirmed []int) bool {
+func (s *sample) proves(confirmedKeys []int) bool {
 	led := map[int32]int{}
 	for i := range s.topic {
 		led[s.topic[i].Leader]++
 	}
 	chance := 1.0
-	for _, at := range confirmed {
+	for _, at := range confirmedKeys {
 		chance *= float64(led[s.leader(at)]) / float64(len(s.topic))
 	}
 	return chance <= maxChance
 }
 
-// leader returns the expected coordinator of a key, which is the leader of its partition. key is an index into the call's
-// keys.
-func (s *sample) leader(key int) int32 { return s.topic[s.partitions[key]].Leader }
+// leader returns the expected coordinator of a key, which is the leader of its partition. keyIndex is an index into the
+// call's keys.
+func (s *sample) leader(keyIndex int) int32 { return s.topic[s.partitions[keyIndex]].Leader }

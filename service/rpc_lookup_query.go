@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is the address of a broker that returned one of the results although it is cut off from the
 	// controllers. If it is not empty, the response gets a warning.
 	//
-	// replaceIfStale sets this field while deciding whether to repeat the lookup. A separate, later check could find a
-	// newly cut-off broker, and would then warn although the lookup was never repeated.
+	// replaceIfStale sets this field while deciding whether to repeat the lookup. The warning doesn't check the brokers
+	// again, because a broker that was cut off in between would cause a warning without a repeated lookup.
 	staleSource string
 }
 
@@ -35,22 +35,22 @@ type lookupRequest interface {
 	GetReadOnly() bool
 }
 
-// newQuery validates a request. field is the name of the request field that holds the keys. The error is a gRPC status
+// newQuery validates a request. fieldName is the name of the request field that holds the keys. The error is a gRPC status
 // that lists the invalid fields.
 //
 // The Finder sends the keys of many callers in one request, so a key that Kafka can't accept must never reach the
 // Finder.
-func (s *CoordinatorService) newQuery(ctx context.Context, req lookupRequest, field string, keys []string) (*query, error) {
+func (s *CoordinatorService) newQuery(ctx context.Context, req lookupRequest, fieldName string, keys []string) (*query, error) {
 	var bad violations
 	keyType, knownType := bad.checkKeyType(req.GetKeyType())
 	bad.checkTimeout(req.GetTimeout())
 	switch {
 	case len(keys) == 0:
-		bad.add(field, "has no key; name at least one")
+		bad.add(fieldName, "has no key; name at least one")
 	case len(keys) > s.limits.MaxKeys:
-		bad.add(field, fmt.Sprintf("%d keys exceed the limit of %d per call (lookup.max-keys); split the call", len(keys), s.limits.MaxKeys))
+		bad.add(fieldName, fmt.Sprintf("%d keys exceed the limit of %d per call (lookup.max-keys); split the call", len(keys), s.limits.MaxKeys))
 	case knownType:
-		bad.checkKeys(keyType, field, keys)
+		bad.checkKeys(keyType, fieldName, keys)
 	}
 	if err := bad.status(); err != nil {
 		return nil, err

@@ -110,17 +110,17 @@ func tooManyWaiting(most int) error {
 	return errorStatus(e, wholeMessage(e), map[string]string{"cause": "WAITING_KEYS", "setting": setting, "limit": strconv.Itoa(most)})
 }
 
-// errorStatus returns the gRPC status for e, with the given message. The last argument holds extra metadata for the
-// status's ErrorInfo. Entries with an empty value are left out.
-func errorStatus(e *LookupError, message string, more map[string]string) error {
+// errorStatus returns the gRPC status for e, with the given message. It adds the entries of extraMetadata to the status's
+// ErrorInfo, except those with an empty value.
+func errorStatus(e *LookupError, message string, extraMetadata map[string]string) error {
 	metadata := map[string]string{"retriable": strconv.FormatBool(e.Retriable)}
 	if e.Kafka {
 		metadata["kafka_code"] = strconv.Itoa(int(e.Code))
 	}
-	if e.Reason == ReasonOverloaded { // by default, blame a lack of free connections; more["cause"] overrides this
+	if e.Reason == ReasonOverloaded { // by default, blame a lack of free connections; extraMetadata can override this
 		metadata["cause"] = "CONNECTIONS"
 	}
-	for name, value := range more {
+	for name, value := range extraMetadata {
 		if value != "" {
 			metadata[name] = value
 		}
