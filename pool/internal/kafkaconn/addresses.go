@@ -13,8 +13,8 @@ import (
 // A host name may resolve to several addresses, and some of them may drop packets or lead to a broker that hangs. So
 // the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
-// nextAddressAfter is the minimum time that the Dialer waits for an address before it also tries the next one. To allow
-// for a slow link, the Dialer adds twice the duration of its last successful dial and negotiation.
+// nextAddressAfter is the minimum time that the Dialer waits for a slow address before it tries the next address too. To
+// allow for a slow link, the Dialer adds twice the duration of its last successful dial and negotiation.
 const nextAddressAfter = 250 * time.Millisecond
 
 // resolve looks up the host to dial, and returns its IP addresses as host:port. The list begins with d.preferred, which

@@ -6,7 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Admit decides whether a connection may read a large response into resp. The argument bytes is the response's size.
+// Admit decides whether a connection may read a large response into resp, given the response's size in bytes.
 // Admit may block until memory is free, and refuses by returning an error. Otherwise it returns a function that the
 // connection calls once the raw bytes are no longer needed, even if reading or decoding has failed.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)

@@ -29,8 +29,8 @@ type exchange struct {
 	encodeErr error // why a request could not be encoded; the responses to earlier requests are still read
 }
 
-// Exchange sends the requests in version v and decodes the responses into resps, in order. The argument window limits how
-// many requests are in flight. The responses in resps[:done] are valid, even if there is an error.
+// Exchange sends the requests in version v and decodes the responses into resps, in order. The window is the maximum
+// number of requests in flight. The responses in resps[:done] are valid, even if there is an error.
 //
 // An I/O or protocol error breaks the connection, but an error in encoding a request does not. In that case Exchange
 // reads the responses to the earlier requests, and sends neither the bad request nor any later one.
@@ -205,7 +205,7 @@ const (
 	maxSingleLookup = 128 << 10 // FindCoordinator before v4, which returns two strings of up to 32,767 bytes
 	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on may return this plus batchFactor times the request size
 	batchFactor     = 128       // high, because a short key may get a long host name or error message
-	maxOther        = 2 << 20   // other small responses: this (200 bytes for each of 10,000 keys) plus twice the request size
+	maxOther        = 2 << 20   // other small responses may have this size (10,000 keys of 200 bytes) plus twice the request size
 	maxAllTopics    = 8 << 20   // Metadata for all topics; enough for 150,000 partitions with three replicas
 	maxSlow         = 32 << 20  // while Conn.Slow is set (but see isList); enough for Metadata with 600,000 partitions
 	maxAdmitted     = 1 << 30   // replaces maxSlow if the context has an Admit function, which limits the memory itself

@@ -52,8 +52,9 @@ type Session struct {
 
 // A conversation is the client's side of one authentication with a SASL mechanism.
 type conversation interface {
-	// next returns the response to the broker's challenge. The challenge is nil in the first round. The result done is
-	// true if there is nothing more to send, and the broker has proved its own identity if the mechanism requires that.
+	// next returns the response to the broker's challenge. The challenge is nil in the first round. The second result is
+	// true once the conversation is complete. By then the broker has proved its own identity, if the mechanism requires
+	// that.
 	next(challenge []byte) (response []byte, done bool, err error)
 }
 

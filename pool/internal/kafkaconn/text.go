@@ -27,10 +27,9 @@ func asPrintable(err error) error {
 	return err
 }
 
-// printable truncates a text, and escapes any characters that cannot be printed. The second argument is how many bytes of
-// the text to keep.
-func printable(text string, shown int) string {
-	text = clip(text, shown)
+// printable truncates a text after maxBytes, and escapes any characters that cannot be printed.
+func printable(text string, maxBytes int) string {
+	text = clip(text, maxBytes)
 	if !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return text
 	}

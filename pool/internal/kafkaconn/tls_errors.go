@@ -162,15 +162,15 @@ func sentByBroker(err error) []*x509.Certificate {
 	return verification.UnverifiedCertificates
 }
 
-// explainValidity diagnoses a certificate that has expired or is not valid yet, and says where to replace it. The
-// argument chain holds the certificates that the broker sent. The broker's own certificate and the intermediate CAs in
-// that chain must be replaced on the broker, and any other CA in kafka.tls.ca-file.
-func explainValidity(cert *x509.Certificate, chain []*x509.Certificate) diagnosis {
+// explainValidity diagnoses a certificate that has expired or is not valid yet, and says where to replace it. brokerChain
+// holds the certificates that the broker sent. The broker's own certificate and the intermediate CAs in that chain must be
+// replaced on the broker, and any other CA in kafka.tls.ca-file.
+func explainValidity(cert *x509.Certificate, brokerChain []*x509.Certificate) diagnosis {
 	owner, advice := "the broker's certificate", "renew it on the broker"
-	if len(chain) > 0 && !cert.Equal(chain[0]) {
+	if len(brokerChain) > 0 && !cert.Equal(brokerChain[0]) {
 		owner = fmt.Sprintf("the CA certificate %q, which the broker's certificate depends on,", Excerpt(cert.Subject.String()))
 		advice = "replace it in kafka.tls.ca-file"
-		if selfSigned := bytes.Equal(cert.RawIssuer, cert.RawSubject); !selfSigned && slices.ContainsFunc(chain, cert.Equal) {
+		if selfSigned := bytes.Equal(cert.RawIssuer, cert.RawSubject); !selfSigned && slices.ContainsFunc(brokerChain, cert.Equal) {
 			advice = "replace it in the broker's keystore"
 		}
 	}
@@ -232,8 +232,8 @@ func certificateNames(cert *x509.Certificate) string {
 }
 
 // isAlert reports whether err is a TLS alert from the broker, or an error about bytes that are not valid TLS. It checks
-// Op, because package tls does not export these error types. In TLS 1.3 the broker checks the client certificate after
-// the handshake, so its alert arrives in place of the first response.
+// net.OpError.Op, because package tls does not export these error types. In TLS 1.3 the broker checks the client
+// certificate after the handshake, so its alert arrives in place of the first response.
 func isAlert(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error")

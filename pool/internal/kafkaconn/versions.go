@@ -47,11 +47,11 @@ var assumedVersions = Versions{
 // many.
 const maxAPIs = 1000
 
-// newVersions builds the Versions from an ApiVersions response. The second argument is the version of that response.
-func newVersions(list *kafkawire.APIVersionsResponse, answered kafkawire.Version) *Versions {
-	v := &Versions{APIs: slices.Clone(list.APIs[:min(len(list.APIs), maxAPIs)]), APIVersions: answered}
+// newVersions builds the Versions from an ApiVersions response, which has the given version.
+func newVersions(list *kafkawire.APIVersionsResponse, responseVersion kafkawire.Version) *Versions {
+	v := &Versions{APIs: slices.Clone(list.APIs[:min(len(list.APIs), maxAPIs)]), APIVersions: responseVersion}
 	if _, ok := list.Range(kafkawire.APIKeyAPIVersions); !ok {
-		v.APIs = append(v.APIs, kafkawire.APIVersionRange{Key: kafkawire.APIKeyAPIVersions, Min: answered, Max: answered})
+		v.APIs = append(v.APIs, kafkawire.APIVersionRange{Key: kafkawire.APIKeyAPIVersions, Min: responseVersion, Max: responseVersion})
 	}
 	slices.SortStableFunc(v.APIs, func(a, b kafkawire.APIVersionRange) int { return int(a.Key) - int(b.Key) })
 	v.FindCoordinator = v.Common(kafkawire.APIKeyFindCoordinator)
