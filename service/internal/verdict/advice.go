@@ -77,9 +77,9 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	return s.reasonFor(t, t.String()+" "+predicate, distinct(t.noListener))
 }
 
-// reasonFor returns a reason with the given message, and picks the advice that suits the partitions counted in t. The
-// argument leaders lists the brokers that would have to lead these partitions, but lack the listener that coordsvc uses.
-func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
+// reasonFor returns a reason with the given message, and picks the advice that suits the partitions counted in t.
+// hiddenLeaders lists the brokers that would have to lead these partitions, but lack the listener that coordsvc uses.
+func (s *Stop) reasonFor(t *tally, message string, hiddenLeaders []int32) *Reason {
 	switch {
 	case t.obstacle == tooFewReplicas && s.whole: // adding replicas may need new brokers, so also offer a lower minimum
 		c := t.choice()
@@ -87,10 +87,10 @@ func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 		return c.reason(message)
 	case t.obstacle > noListener:
 		return t.choice().reason(message)
-	case leaders != nil:
-		return &Reason{Message: message, Brokers: leaders,
-			cause:  english.Brokers(leaders) + english.Form(len(leaders), " is", " are") + " missing a listener",
-			Advice: partitions.ListenerAdvice(leaders)}
+	case hiddenLeaders != nil:
+		return &Reason{Message: message, Brokers: hiddenLeaders,
+			cause:  english.Brokers(hiddenLeaders) + english.Form(len(hiddenLeaders), " is", " are") + " missing a listener",
+			Advice: partitions.ListenerAdvice(hiddenLeaders)}
 	case t.failedDisk:
 		return s.repairDisks(message)
 	default:

@@ -170,8 +170,8 @@ func (s *Stop) damageClauses() (list []string) {
 	return list
 }
 
-// onlyHost returns words such as "broker 2" or "one of brokers 2 and 3". Each of these brokers holds the only replica of an
-// offline partition.
+// onlyHost names the brokers that hold the only replica of an offline partition, in words such as "broker 2" or "one of
+// brokers 2 and 3".
 func (f *failures) onlyHost() string {
 	return english.Form(len(f.onlyReplica.awaited), "broker ", "one of brokers ") + english.And(distinct(f.onlyReplica.awaited))
 }
@@ -185,11 +185,11 @@ var coordinatorWords = map[kafkawire.KeyType]struct{ users, withoutLeader, witho
 }
 
 // coordinatorClauses describes the failing partitions of an internal topic in terms of their clients, such as groups that
-// can't commit. The argument when is " already " or " ", and goes before the verb.
-func (f *failures) coordinatorClauses(topic *inspect.Topic, when string) (list []string) {
+// can't commit. The adverb goes before the verb of each clause, and is either " already " or a single space.
+func (f *failures) coordinatorClauses(topic *inspect.Topic, adverb string) (list []string) {
 	words := coordinatorWords[topic.KeyType]
 	subject := func(count int) string {
-		return fmt.Sprintf("the %s in %d of %s of %s%s", words.users, count, english.Count(len(topic.Partitions), "partition"), topic.Name, when)
+		return fmt.Sprintf("the %s in %d of %s of %s%s", words.users, count, english.Count(len(topic.Partitions), "partition"), topic.Name, adverb)
 	}
 
 	if count := f.leaderless.partitions + f.onlyReplica.partitions; count > 0 {

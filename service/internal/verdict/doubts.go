@@ -35,15 +35,15 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether the verdict needs topic configs that could not be read. The argument why gives the cause.
-// ok-to-stop needs the configs whenever a broker stops. is-whole needs them only if [inspect.Facts.HealthNeedsConfigs] is
-// true, and the cause is not a missing permission, a lack of time or a ZooKeeper outage.
-func (s *Stop) needsConfigs(why inspect.Cause) bool {
+// needsConfigs reports whether the verdict needs topic configs that could not be read for the given cause. ok-to-stop needs
+// the configs whenever a broker stops. is-whole needs them only if a request failed and [inspect.Facts.HealthNeedsConfigs]
+// is true. A missing permission, running out of time and a ZooKeeper outage don't count as failures here.
+func (s *Stop) needsConfigs(cause inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil
 	}
 
-	return why.Failed && !why.OutOfTime() && !why.ZooKeeper && s.facts.HealthNeedsConfigs()
+	return cause.Failed && !cause.OutOfTime() && !cause.ZooKeeper && s.facts.HealthNeedsConfigs()
 }
 
 // unreadDoubts returns a [doubt] for each needed fact that a broker did not return. If several brokers failed to return

@@ -38,9 +38,9 @@ func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	return stopped
 }
 
-// goOnWithout returns the advice to proceed with --ignore-broker, or "" if that flag would not help. The argument who
-// names the brokers in the sentence, such as "broker 3" or "them".
-func (r *Report) goOnWithout(who string) string {
+// goOnWithout returns the advice to proceed with --ignore-broker, or "" if that flag would not help. brokerText is how the
+// advice refers to the brokers, such as "broker 3" or "them".
+func (r *Report) goOnWithout(brokerText string) string {
 	if r.ignorable == nil {
 		return ""
 	}
@@ -53,7 +53,7 @@ func (r *Report) goOnWithout(who string) string {
 		state = "stay under-replicated, and some writes will keep failing"
 	}
 
-	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), who, state)
+	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), brokerText, state)
 }
 
 // awaitsLeader reports whether is-whole must report p as leaderless. The result is false for ok-to-stop. It is also false

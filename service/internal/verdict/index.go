@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A position locates a partition of a user topic. Its fields are an index into Facts.UserTopics, and the argument for
-// [inspect.UserTopic.At].
+// A position locates a partition of a user topic. It holds the topic's index in Facts.UserTopics, and the partition's index
+// for [inspect.UserTopic.At].
 type position struct{ topic, partition int32 }
 
 // IndexByBroker indexes the partitions of user topics by broker, which speeds up later calls of [Judge.Stop] for a single
@@ -74,8 +74,8 @@ func (j *Judge) addIfResilient(topic *inspect.UserTopic) bool {
 	return true
 }
 
-// isResilient reports whether all replicas of a partition are working and in sync, with at least one more than
-// min.insync.replicas requires.
+// isResilient reports whether all replicas of a partition are working and in sync, and their number is greater than
+// min.insync.replicas.
 func (j *Judge) isResilient(p *partitions.Partition, minInSync int32) bool {
 	for _, node := range p.Replicas {
 		if !slices.Contains(p.InSync, node) || !j.runs(node) || j.failingBrokers.Has(node) {
@@ -88,10 +88,10 @@ func (j *Judge) isResilient(p *partitions.Partition, minInSync int32) bool {
 }
 
 // count adds one partition of the topic to the totals. The calls for one topic must be consecutive, or the topic is
-// counted twice. The argument brokers is the size of the cluster.
-func (s *resilientTopics) count(topic *inspect.UserTopic, brokers int) {
+// counted twice. clusterSize is the number of brokers.
+func (s *resilientTopics) count(topic *inspect.UserTopic, clusterSize int) {
 	if s.reliesOn == nil {
-		s.reliesOn = make([]bool, brokers)
+		s.reliesOn = make([]bool, clusterSize)
 	}
 	if s.last != topic {
 		s.last = topic

@@ -66,7 +66,7 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 	for _, topic := range facts.Topics {
 		own = append(own, topic.Name)
 	}
-	if facts.TopicsNotSeen != (inspect.Cause{}) { // the topics could not be listed, so assume that this one exists
+	if facts.TopicsNotSeen != (inspect.Cause{}) { // the topics could not be listed, so assume that remoteLogMetadata exists
 		own = append(own, remoteLogMetadata)
 	}
 

@@ -30,8 +30,8 @@ type nameSet uint64
 const maxMatcherNames = 64
 
 // A matcher compares a pattern with up to maxMatcherNames topic names at once, using bit operations. Matching the names
-// one by one would be too slow. A call may have 256 patterns, and one such as *aaab* takes len(pattern) * len(name) steps
-// for each name.
+// one by one would be too slow. A call may have 256 patterns, and a pattern such as *aaab* takes len(pattern) * len(name)
+// steps for each name.
 type matcher struct {
 	// having['x'][n] are the names with an x at position n. having['?'][n] are those with any character there.
 	having [utf8.RuneSelf][]nameSet

@@ -212,8 +212,8 @@ func (r Reason) urgency() int {
 }
 
 // action returns the operator's next step. The step normally comes from the lead reason, which is the one in the headline.
-// If waiting would resolve the lead reason but not another one, the step comes from that other reason. However, a lead
-// reason that blames brokers that are down always keeps its step.
+// If waiting would resolve the lead reason, the first reason that waiting won't resolve supplies the step instead, if there
+// is one. However, the lead reason always supplies the step if it blames brokers that are down.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {

@@ -7,7 +7,7 @@ import (
 )
 
 // markGapsInSummary sets InSummary on each gap (a fact that coordsvc could not check) for which the summary already says
-// what to do. The summary shows only one action, so only the reasons with that action count.
+// what to do. The summary shows only one action, so reasons with a different action are skipped.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
 		if reason.covers == nil || reason.action != r.Summary().Action {

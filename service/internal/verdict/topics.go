@@ -61,7 +61,7 @@ type tally struct {
 	failedDisk   bool
 }
 
-// String returns `3 partitions of topic "orders"`.
+// String returns words such as `3 partitions of topic "orders"`.
 func (t *tally) String() string {
 	return english.Count(t.partitions, "partition") + " of " + t.topics.String()
 }

@@ -101,7 +101,7 @@ func (r *Reason) complete(from rule, s *Stop) {
 	r.Name, r.Verdict = from.name, from.verdict
 	r.isFault = r.isFault || r.Verdict != Unknown
 	r.action = cmp.Or(r.action, r.Advice)
-	if !r.stopsTooMany() { // if too many nodes would stop, the word "together" in the headline is cause enough
+	if !r.stopsTooMany() { // if too many nodes would stop, the word "together" in the headline already says so
 		r.cause = cmp.Or(r.cause, r.Message)
 	}
 	if r.effects == nil {
