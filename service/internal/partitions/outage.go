@@ -83,7 +83,7 @@ func (e *Evidence) Outage(ignored []int32) Outage {
 }
 
 // Advice returns the steps that end the outage, in the order in which to take them. It returns "" if o.Down and o.Silent
-// are empty, and the controller quorum or ZooKeeper is up. All commands use this text, so that their advice agrees.
+// are empty, unless the controller quorum or ZooKeeper is down. All commands use this text, so that their advice agrees.
 //
 // Restoring the quorum or ZooKeeper comes first, because a broker can't start without it. Restarting an unresponsive
 // broker comes last, because the cluster may be unable to spare that broker while other nodes are down.
@@ -107,8 +107,8 @@ func (o Outage) Advice() string {
 }
 
 // CoversAll reports whether the text from Advice also says what to do about controllers that are down, and about brokers
-// that are cut off from the controllers. Those steps must come before any restart of an unresponsive broker, so the text
-// has them only if there is such a broker and the cluster can elect leaders.
+// that are cut off from the controllers. That is the case if o.Silent is not empty and the cluster can elect leaders. The
+// text may then advise restarting an unresponsive broker, which is safe only after the other nodes are back.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to

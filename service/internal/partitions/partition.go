@@ -85,8 +85,8 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
 		// This error code means that the leader lacks our listener, but Kafka 2.0 to 2.6 also returns it for a dead
-		// leader. Those brokers use Metadata versions below 10. For such versions, trust the code only if an in-sync
-		// replica is online.
+		// leader. Those Kafka versions don't support Metadata v10. So below v10, trust the code only if an in-sync replica
+		// is online.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
