@@ -24,8 +24,8 @@ import (
 //	/readyz  200 while the instance can answer calls, else 503. With ?cluster=NAME, only
 //	         that Kafka cluster counts. Without the parameter, one ready cluster is enough.
 //
-// The last argument maps the paths of additional pages, such as /metrics, to their handlers (see adminPages).
-func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more map[string]http.HandlerFunc) http.Handler {
+// extraPages maps the paths of additional pages, such as /metrics, to their handlers (see adminPages).
+func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, extraPages map[string]http.HandlerFunc) http.Handler {
 	pages := map[string]http.HandlerFunc{
 		"/livez": func(w http.ResponseWriter, _ *http.Request) {
 			writeJSON(w, http.StatusOK, []byte(`{"status":"live"}`+"\n"))
@@ -57,7 +57,7 @@ func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more 
 	}
 
 	health := slices.Collect(maps.Keys(pages))
-	maps.Copy(pages, more)
+	maps.Copy(pages, extraPages)
 	paths := strings.Join(slices.Sorted(maps.Keys(pages)), ", ")
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -152,9 +152,9 @@ const maxDeniedKeys = 50
 const issuerRetry = time.Second
 
 // refusalStatus converts an *auth.RefusalError to a gRPC status. The status identifies each denied key by its position in
-// the request, such as keys[3], because the keys themselves might not fit into a gRPC trailer. The second argument formats
-// a key's index in that way.
-func refusalStatus(err error, field func(i int) string) error {
+// the request, such as keys[3], because the keys themselves might not fit into a gRPC trailer. formatIndex turns a key's
+// index into that text.
+func refusalStatus(err error, formatIndex func(i int) string) error {
 	var refused *auth.RefusalError
 	if !errors.As(err, &refused) {
 		return err
@@ -174,7 +174,7 @@ func refusalStatus(err error, field func(i int) string) error {
 	}
 	if len(refused.Denied) > 0 {
 		info.Metadata["denied"] = strconv.Itoa(len(refused.Denied))
-		details = append(details, deniedKeys(refused.Denied, field))
+		details = append(details, deniedKeys(refused.Denied, formatIndex))
 	}
 
 	s, detailsErr := status.New(code, refused.Message).WithDetails(details...)

@@ -31,9 +31,8 @@ func newRequestFields(request proto.Message, path map[string]string) *requestFie
 }
 
 // find returns the field with this name, in either spelling: keyType or key_type. A field that the URL's path has set
-// counts as unknown. The parameter "where" is for the error message, and says where the name appeared, such as "query
-// parameter".
-func (f *requestFields) find(where, name string) (protoreflect.FieldDescriptor, error) {
+// counts as unknown. nameSource tells the error message where the name appeared, such as "query parameter".
+func (f *requestFields) find(nameSource, name string) (protoreflect.FieldDescriptor, error) {
 	fields := f.request.ProtoReflect().Descriptor().Fields()
 	var names []string
 	for i := range fields.Len() {
@@ -52,7 +51,7 @@ func (f *requestFields) find(where, name string) (protoreflect.FieldDescriptor, 
 	} else if len(names) == 0 {
 		hint = "this request takes none"
 	}
-	return nil, refuseField("UNKNOWN_FIELD", clip(name), "unknown %s %q: %s", where, clip(name), hint)
+	return nil, refuseField("UNKNOWN_FIELD", clip(name), "unknown %s %q: %s", nameSource, clip(name), hint)
 }
 
 // add records one value of field, given as text as in a URL query. It accepts the same spellings as coordsvc's settings
@@ -131,7 +130,7 @@ func (f *requestFields) fill() error {
 	return nil
 }
 
-// dropLeadingZeros removes the leading zeros from each number, so that 02 becomes 2, because the gateway rejects them.
+// dropLeadingZeros removes the leading zeros from each number, so that 02 becomes 2, because the gateway rejects 02.
 // Scripts send such numbers when they take a broker id from a host name.
 func dropLeadingZeros(numbers []string) {
 	for i, text := range numbers {

@@ -44,7 +44,7 @@ var handshakeCauses = []struct{ text, cause string }{
 	{"sent an HTTP request to an HTTPS server", "the client does not use TLS"},
 }
 
-// failed logs a client's failed handshake. text is the error message from crypto/tls.
+// failed logs a client's failed handshake, given the error message from crypto/tls.
 func (l *handshakeLog) failed(protocol, peer, text string) {
 	level, cause := slog.LevelDebug, l.explain(text)
 	if cause != "" && l.isDue(cause) {

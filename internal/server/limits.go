@@ -84,8 +84,8 @@ const (
 // The flow control windows are static, because dynamic windows would let a client send up to 16 MiB per stream before we
 // read it. Static windows don't slow down long messages, because reading a message opens the window.
 //
-// Connections have a maximum age, so that clients behind a load balancer find new instances. The grace period is longer
-// than any call, so no call is lost.
+// Connections have a maximum age, so that clients behind a load balancer find new instances. When a connection reaches
+// that age, its calls get more than MaxTimeout to finish, so none is lost.
 func grpcLimits(cfg Config) []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxRecvMsgSize(maxOtherMessageBytes),
@@ -173,8 +173,8 @@ type unreadRequest interface {
 }
 
 // admission returns the interceptor that enforces the limit on calls in flight. It first takes a permit, which counts the
-// call against that limit, and only then reads the request. So a refused call costs no more than its headers. Health
-// checks and streams need no permit, and are limited per connection instead.
+// call against that limit, and only then reads the request. So if the limit is reached, a call is refused after only its
+// headers have been read. Health checks and streams need no permit, and are limited per connection instead.
 func admission(l *limiter) step {
 	return step{
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -284,9 +284,9 @@ func (l *limiter) reserveKeys(n int, memory *reservation) error {
 }
 
 // tooManyKeys returns the error for a call with more than maxKeys keys. The service checks the same limit, and returns the
-// same error. The parameter "given" is the number of keys as text, such as "12000" or "more than 10000".
-func (l *limiter) tooManyKeys(given string) error {
-	description := fmt.Sprintf("%s keys exceed the limit of %d per call (%s); split the call", given, l.maxKeys, LimitKeys)
+// same error. keyCount is the number of keys as text, such as "12000" or "more than 10000".
+func (l *limiter) tooManyKeys(keyCount string) error {
+	description := fmt.Sprintf("%s keys exceed the limit of %d per call (%s); split the call", keyCount, l.maxKeys, LimitKeys)
 	return limitError(codes.InvalidArgument, "INVALID_ARGUMENT", LimitKeys, int64(l.maxKeys), "keys: "+description,
 		&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: "keys", Description: description}}})
 }

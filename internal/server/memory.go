@@ -110,10 +110,10 @@ func (r *reservation) take(n int64) error {
 }
 
 // full returns the OVERLOADED error for a call that doesn't fit into the memory limit, or into a part of that limit. The
-// second argument starts the error message, and says which memory is used up.
-func (r *reservation) full(cause, what string) error {
+// error message starts with the given problem, which says which memory is used up.
+func (r *reservation) full(cause, problem string) error {
 	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
-		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", what, r.of.max, LimitMemory, r.orFewerKeys()))
+		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", problem, r.of.max, LimitMemory, r.orFewerKeys()))
 }
 
 func (r *reservation) orFewerKeys() string {

@@ -372,8 +372,8 @@ func (h *restHandler) writeError(ctx context.Context, _ *runtime.ServeMux, _ run
 	h.discardBody(call)
 }
 
-// netHTTPDiscardBytes is the most that net/http reads and discards of a body that the handler has left unread. If the body
-// is longer, net/http closes the connection.
+// netHTTPDiscardBytes is the maximum number of bytes that net/http discards if the handler leaves a body unread. If the
+// body is longer, net/http closes the connection.
 const netHTTPDiscardBytes = 256 << 10
 
 // hasLongBody reports whether the client may be sending a body that is longer than net/http would discard by itself. It is

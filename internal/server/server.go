@@ -237,7 +237,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		ConnContext:       recordConnectTime,
 		ReadHeaderTimeout: cfg.headerTimeout,
 		// ReadTimeout and WriteTimeout start when the request arrives, so they must include the time for the call itself.
-		// That is true even of ReadTimeout, because net/http cancels the call when it expires.
+		// That is true even of ReadTimeout, because net/http cancels the call when that timeout expires.
 		ReadTimeout:                  readBodyTimeout + cfg.MaxTimeout,
 		WriteTimeout:                 readBodyTimeout + cfg.MaxTimeout + writeSlack,
 		IdleTimeout:                  cfg.HTTPIdleTimeout,

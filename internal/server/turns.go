@@ -56,8 +56,8 @@ func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeou
 		return err
 	}
 
-	// Reading the request has reserved memory for each key's result. Free that memory, because a waiting call has no
-	// results yet. It is reserved again, as part of memoryOf, when the call runs.
+	// The admission interceptor has reserved memory for each key's result. Free that memory, because a waiting call has no
+	// results yet. The estimate from memoryOf includes the results, and is reserved when the call runs.
 	if find, ok := req.(*coordsvcv1.FindCoordinatorsRequest); ok {
 		i.memory.shrink(max(0, i.memory.taken-memoryPerKey*int64(len(find.GetKeys()))))
 	}
