@@ -25,8 +25,8 @@ func commonPrefix(keys []string) string {
 }
 
 // grantFor returns the advice and the kafka-acls.sh commands for keys that Kafka doesn't let coordsvc describe
-// (NOT_ALLOWED). The API supplies a command for each key. If there are more than maxNamedKeys commands, grantFor replaces
-// them with one command for the keys' common prefix if it can, and otherwise keeps only the first few.
+// (NOT_ALLOWED). The API usually supplies a command for each key. If there are more than maxNamedKeys commands, grantFor
+// replaces them with one command for the keys' common prefix if it can, and otherwise keeps only the first few.
 func (p *page) grantFor(kind *keyKind, results []*result) (advice, command string) {
 	var keys, commands []string
 	for _, r := range results {

@@ -43,8 +43,8 @@ func assetVersion(name string) string {
 
 // serveAsset serves a file from assets. It asks for no credentials, because the sign-in page needs these files too.
 func serveAsset(w http.ResponseWriter, r *http.Request, name string) {
-	// The parameter v is a hash of the file that the page expects. Allow caching only if this instance has that same file,
-	// because during a rolling update the page may have come from another coordsvc version.
+	// The URL parameter "v" is a hash of the file that the page expects. Allow caching only if this instance has that same
+	// file, because during a rolling update the page may have come from another coordsvc version.
 	if r.URL.Query().Get("v") == assetVersion(name) {
 		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
 	}

@@ -153,7 +153,7 @@ func (t *brokerTable) droppedBrokers(rows []*brokerRow, all partitions) notice {
 }
 
 // retired returns a notice about the brokers that have left the cluster in the last 24 hours and have no replicas. The
-// notice is not a warning, because the brokers may have been removed on purpose, which Kafka doesn't report.
+// notice is not a warning, because coordsvc can't tell whether the brokers failed or were removed on purpose.
 func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 	var nodes []int32
 	for _, b := range known.GetDeparted() {

@@ -217,8 +217,8 @@ func (s *explainScreen) describe(p *page, a *answer, d *coordsvcv1.KeyDescriptio
 	a.Explained.MoreMembers = max(0, int(d.GetMemberCount())-len(d.GetMembers()))
 }
 
-// groupFacts returns the rows that show a group's assignor and topics. Kafka clients choose those names, so they are
-// untrusted. shortName limits their length, and labels their invisible characters.
+// groupFacts returns the rows that show a group's assignor and topics. Those names are untrusted, because Kafka clients
+// choose them. So groupFacts shortens long names, and shows invisible characters as labels.
 func groupFacts(d *coordsvcv1.KeyDescription) (facts []fact) {
 	if d.GetAssignor() != "" {
 		facts = append(facts, fact{"Assignor", link{Text: shortName(d.GetAssignor()).String()}})

@@ -147,24 +147,24 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 }
 
 // requestAccess fills in the answer for a lookup that the access policy denied, and suggests a policy rule that would
-// allow the lookup. The first slice holds all requested keys, and n is how many were denied. The second slice holds the
-// denied keys that the error lists, which may be only the first few.
-func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n int) {
-	what := fmt.Sprintf("%d of %s", n, kind.count(len(keys)))
-	if n == len(keys) {
+// allow the lookup. allKeys holds the requested keys, and n is how many were denied. namedKeys holds the denied keys that
+// the error lists, which may be only the first few.
+func (p *page) requestAccess(a *answer, kind *keyKind, allKeys, namedKeys []string, n int) {
+	what := fmt.Sprintf("%d of %s", n, kind.count(len(allKeys)))
+	if n == len(allKeys) {
 		what = english.Form(n, "this "+kind.Noun, "these "+kind.Noun+"s")
 	}
-	if n > len(named) {
-		named = keys
+	if n > len(namedKeys) {
+		namedKeys = allKeys
 	}
-	if len(named) > maxNamedKeys {
-		named = []string{commonPrefix(named)}
+	if len(namedKeys) > maxNamedKeys {
+		namedKeys = []string{commonPrefix(namedKeys)}
 	}
 
 	a.Tone, a.Headline = locked, headlineWithName("", p.Caller, " is not allowed to look up "+what+p.In())
 	a.Cause, a.SignIn = "No rule in the coordsvc policy grants this access.", p.Tokens
-	a.Fix = &fix{Title: "Request access", Text: "Send this rule to whoever runs coordsvc:", Command: p.policyRule(kind, named)}
-	if slices.Contains(named, "") {
+	a.Fix = &fix{Title: "Request access", Text: "Send this rule to whoever runs coordsvc:", Command: p.policyRule(kind, namedKeys)}
+	if slices.Contains(namedKeys, "") {
 		a.Fix.Text = "This rule allows all " + kind.Noun + "s. Narrow its prefixes, and send it to whoever runs coordsvc:"
 	}
 	for i := range a.Refused {

@@ -93,14 +93,14 @@ func (f *keyForm) summary() string {
 // keys in one argument, and Linux accepts at most 128 KiB per argument.
 const maxCommandBytes = 100 << 10
 
-// lookUp calls FindCoordinators for the form's keys, with Explain set, and lets the callback build the answer from the
-// results. The given flags are added to the coordsvc command that the page offers for copying.
-func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.CoordinatorResult) *answer, flags ...string) *answer {
+// lookUp calls FindCoordinators for the form's keys, with Explain set, and passes the results to buildAnswer. The given
+// flags are added to the coordsvc command that the page offers for copying.
+func (f *keyForm) lookUp(ctx context.Context, p *page, buildAnswer func([]*coordsvcv1.CoordinatorResult) *answer, flags ...string) *answer {
 	resp, err := p.api.FindCoordinators(ctx, &f.req)
 	if err != nil {
 		return p.lookupFailure(err, f.Kind, f.Keys)
 	}
-	a := show(resp.GetResults())
+	a := buildAnswer(resp.GetResults())
 	if warning := resp.GetWarning(); warning != "" {
 		a.Notices = slices.Insert(a.Notices, 0, notice{Tone: bad, Lead: "These results may be wrong.", Text: sentence(warning)})
 	}

@@ -167,8 +167,8 @@ func (p *page) write(a *answer) {
 	p.render("answer", a)
 }
 
-// render writes one half of the page: "top" is the top bar and the form, and "answer" is the result. The second argument
-// is nil if the top is sent before the result is ready.
+// render writes one half of the page: "top" is the top bar and the form, and "answer" is the result. The *answer is nil if
+// the top is sent before the result is ready.
 func (p *page) render(half string, a *answer) {
 	data := struct {
 		Page   *page

@@ -55,12 +55,11 @@ type request interface {
 	GetTimeout() *durationpb.Duration
 }
 
-// fill sets the fields of req from the page's parameters, as the REST API would. It skips the parameters named in the
-// remaining arguments, which the screen reads itself. If req then has a timeout, that becomes the page's timeout, up to
-// p.MaxTimeout.
-func (p *page) fill(req request, except ...string) error {
+// fill sets the fields of req from the page's parameters, as the REST API would. It skips ownParams, which are the
+// parameters that the screen reads itself. If req then has a timeout, that becomes the page's timeout, up to p.MaxTimeout.
+func (p *page) fill(req request, ownParams ...string) error {
 	params := maps.Clone(p.params)
-	for _, name := range except {
+	for _, name := range ownParams {
 		params.Del(name)
 	}
 	if err := p.api.ReadQuery(params.Encode(), req); err != nil {
@@ -81,8 +80,8 @@ func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.Ca
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))
 }
 
-// verdictTimeout returns the timeout for a request that is sent with withExtraSecond. That is the timeout from the URL if
-// req has one, and otherwise the time until ctx's deadline.
+// verdictTimeout returns the timeout for a request whose context comes from withExtraSecond. That is the timeout from the
+// URL if req has one, and otherwise the time until ctx's deadline.
 func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
 	if given := req.GetTimeout(); given != nil {
 		return given

@@ -61,8 +61,8 @@ func (s *startScreen) answer(ctx context.Context, original *page) (*answer, erro
 }
 
 // withBrokers returns a copy of the page with the current brokers. If ListBrokers fails or takes longer than slowAfter,
-// the copy is unchanged. Other pages list the brokers before they send any HTML. The start page lists them only now, because
-// ListBrokers can be slow when Kafka is unhealthy, and would delay the form.
+// the copy is unchanged. Other pages list the brokers before they send any HTML. The start page calls withBrokers later
+// instead, so that a slow ListBrokers call can't delay its form.
 func (p *page) withBrokers() *page {
 	ctx, cancel := context.WithTimeout(p.r.Context(), slowAfter)
 	defer cancel()

@@ -42,8 +42,8 @@ const (
 	// already listed all groups for the counts, and would have to list them a second time.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
-	// The overview shows no example groups in a cluster with more than maxSampled groups, because the brokers would have
-	// to list all groups a third time.
+	// The overview shows no example groups in a cluster with more than maxSampled groups, because the brokers must list
+	// all their groups even for a few examples.
 	maxSampled  = 5_000
 	shownSample = 5
 )
@@ -108,10 +108,10 @@ func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsRespo
 	return resp, resp.GetGaps()
 }
 
-// brokerTiles returns a tile for each broker, including those that are down. The first argument is nil if the groups could
-// not be counted.
-func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coordsvcv1.IsWholeResponse) (tiles []brokerTile) {
-	all := partitions(counts.GetPartitions())
+// brokerTiles returns a tile for each broker, including those that are down. groupCounts is nil if the groups could not be
+// counted.
+func (p *page) brokerTiles(groupCounts *coordsvcv1.ListPartitionsResponse, whole *coordsvcv1.IsWholeResponse) (tiles []brokerTile) {
+	all := partitions(groupCounts.GetPartitions())
 	var missing []int32
 	for _, b := range whole.GetBrokerHealth() {
 		missing = append(missing, b.GetNodeId())

@@ -172,9 +172,9 @@ func nameNodes(resp *coordsvcv1.OkToStopResponse) string {
 	return nameBrokers(resp.GetNodeIds())
 }
 
-// showVerdict adds the verdict, such as SAFE, and its summary to the answer. The last argument is a command line for the
-// user to copy, which waits until the verdict is SAFE.
-func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
+// showVerdict adds the verdict, such as SAFE, and its summary to the answer. waitCommand is a command line that waits
+// until the verdict is SAFE. The page may offer it for copying.
+func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, waitCommand string) {
 	a.Cause = sentence(resp.GetSummary().GetCause())
 	a.addSummary(resp)
 
@@ -184,7 +184,7 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 		a.Fix = &fix{
 			Title:   "If you go ahead, check again right before you stop",
 			Text:    "The cluster can change at any time. In a script, use this command, which waits up to 10 minutes and exits with 0 once it is safe to stop:",
-			Command: wait,
+			Command: waitCommand,
 		}
 		if len(resp.GetNotChecked()) > 0 {
 			a.Tone, a.Headline = warn, plainHeadline(" to stop "+nameNodes(resp)+", as far as coordsvc can tell")
@@ -198,7 +198,7 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	}
 
 	if a.Fix != nil && resp.GetWaitingHelps() {
-		a.Fix.offerToWait(wait, "it has been safe to stop "+nameNodes(resp))
+		a.Fix.offerToWait(waitCommand, "it has been safe to stop "+nameNodes(resp))
 	}
 }
 

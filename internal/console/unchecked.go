@@ -24,7 +24,7 @@ func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 
 // unchecked builds the "Could not check" line from gaps, which are the facts that coordsvc could not check. It returns nil
 // if there is nothing to show. Gaps with the same cause share one entry. All gaps caused by missing topic ACLs also share
-// one, if kafka-acls.sh can grant those ACLs.
+// one entry, if kafka-acls.sh can grant those ACLs.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap *coordsvcv1.Gap) bool {
 		// Drop a gap that the response's summary already mentions, because the page shows that summary. Keep the gap if an
@@ -74,9 +74,9 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	return u
 }
 
-// needsAttention reports whether a check that coordsvc could not make deserves a warning icon. Checks of the kinds SERVING
-// and PARTITION_COUNT get one only if an ACL is missing, because they are impossible on many healthy clusters. If a real
-// problem prevents those checks, the page reports that problem separately.
+// needsAttention reports whether a check that coordsvc could not make deserves a warning icon. The SERVING and
+// PARTITION_COUNT checks are impossible on many healthy clusters, so they get the icon only if an ACL is missing. If a
+// real problem prevents those checks, the page reports that problem separately.
 func needsAttention(gap *coordsvcv1.Gap) bool {
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil

@@ -81,7 +81,7 @@ func (a *answer) addSummary(resp verdictResponse) {
 			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 		}
 		// Say what the "ignore" options excluded. This is needed only if the response lists problems, because otherwise
-		// its summary already says so.
+		// its summary already mentions what was excluded.
 		if ignored := resp.GetIgnored().GetSummary(); ignored != "" {
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
 		}
