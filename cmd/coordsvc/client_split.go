@@ -56,16 +56,16 @@ func (s *splitter) next(keys []string) []string {
 	return keys
 }
 
-// lowerLimit lowers maxKeys if err says that the call was too large, and reports whether the caller should retry. The last
-// argument is the number of keys in that call.
-func (s *splitter) lowerLimit(err error, sent int) bool {
+// lowerLimit lowers maxKeys if err says that the call was too large, and reports whether the caller should retry. sentKeys
+// is the number of keys in that call.
+func (s *splitter) lowerLimit(err error, sentKeys int) bool {
 	info := errorInfo(err)
 	limit, _ := strconv.Atoi(info.GetMetadata()["limit"])
 	switch {
-	case info.GetMetadata()["setting"] == "lookup.max-keys" && 0 < limit && limit < sent:
+	case info.GetMetadata()["setting"] == "lookup.max-keys" && 0 < limit && limit < sentKeys:
 		s.maxKeys = limit
-	case info.GetReason() == remote.ReasonTooLarge && sent > 1:
-		s.maxKeys = sent / 2
+	case info.GetReason() == remote.ReasonTooLarge && sentKeys > 1:
+		s.maxKeys = sentKeys / 2
 	default:
 		return false
 	}

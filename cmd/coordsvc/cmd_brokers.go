@@ -89,8 +89,7 @@ func listBrokers(ctx context.Context, api client, timeout time.Duration) (*coord
 }
 
 // mayLackBrokers reports whether the list of brokers may be incomplete, because the response has a gap (something that
-// coordsvc could not check). A gap that a missing ACL caused doesn't count: the command prints it, but neither retries nor
-// fails.
+// coordsvc could not check). Gaps due to missing ACLs don't count: the command prints them, but neither retries nor fails.
 func mayLackBrokers(list *coordsvcv1.ListBrokersResponse) bool {
 	return slices.ContainsFunc(list.GetGaps(), func(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl() == nil })
 }

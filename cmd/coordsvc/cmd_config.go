@@ -68,10 +68,10 @@ func (c *configCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// showTerminal implements --terminal, which shows the settings that commands such as lookup use, instead of those of
-// serve. It prints three groups: the settings that serve doesn't have, such as the service URL; the "lookup" settings; and
-// the "kafka" settings of the selected cluster. The last two groups omit default values, and the last is omitted if the
-// commands use a service.
+// showTerminal implements --terminal, which shows the settings that commands such as lookup use, instead of those of serve.
+// It prints three sets: the settings that serve doesn't have, such as the service URL; the "lookup" settings; and the
+// "kafka" settings of the selected cluster. The last two sets omit default values, and the "kafka" settings are left out if
+// the commands use a service.
 func (c *configCmd) showTerminal(inv *invocation) error {
 	c.terminal, c.listens = true, false
 	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)

@@ -27,8 +27,8 @@ type bulkLookup struct {
 	printer       printer
 	flush         func() error
 	progress      *progress
-	// printEveryKey makes the lookup print an error result for each key if its first call fails as a whole, such as when
-	// no broker is reachable.
+	// printEveryKey makes the lookup print an error result for each key if the first call fails as a whole, such as when no
+	// broker is reachable.
 	printEveryKey bool
 	warn          func(string) // may be nil
 }

@@ -145,12 +145,12 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 	return (c.Broker == nil || slices.ContainsFunc(c.Broker, leads)) && (!c.Problems || !healthy)
 }
 
-// printPartitions prints the table of partitions, followed by their problems. If the argument fold is true and some
-// partition is failing, one line with a count replaces the rows of partitions that are only under-replicated. This keeps
-// the failing partitions on the screen.
-func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition, fold bool) error {
+// printPartitions prints the table of partitions, followed by their problems. If foldRows is true and some partition is
+// failing, one line with a count replaces the rows of partitions that are only under-replicated. This keeps the failing
+// partitions on the screen.
+func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition, foldRows bool) error {
 	rows := list
-	if fold && slices.ContainsFunc(list, isFailing) {
+	if foldRows && slices.ContainsFunc(list, isFailing) {
 		rows = slices.DeleteFunc(slices.Clone(list), isOnlyUnderReplicated)
 	}
 

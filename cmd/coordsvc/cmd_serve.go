@@ -39,8 +39,9 @@ func (c *serveCmd) Run(inv *invocation) error {
 	return app.Serve(inv.ctx, loaded, thisBuild().Build, inv.network, log.Logger)
 }
 
-// serviceLog returns the log for a command that runs the service. It also redirects inv.err to that log. Otherwise,
-// printing the command's final error could block forever if nothing is reading standard error.
+// serviceLog returns the log for a command that runs the service. It also redirects inv.err to that log, which drops lines
+// instead of blocking. Otherwise, printing the command's final error could block forever if nothing is reading standard
+// error.
 func (inv *invocation) serviceLog(settings config.Log) (*app.ServiceLog, error) {
 	log, err := app.NewServiceLog(inv.ctx, inv.err, settings)
 	if err != nil {

@@ -107,10 +107,10 @@ type watched struct {
 // watchEvery is the time between two lookups.
 const watchEvery = time.Second
 
-// run looks up the keys repeatedly, and prints their changes. If the given duration is not 0, it returns nil once all keys
-// have kept their coordinators for that long. It returns an error if ctx ends, or if a call fails with an error that is
-// not retriable.
-func (w *watcher) run(ctx context.Context, stable time.Duration) error {
+// run looks up the keys repeatedly, and prints their changes. If stableFor is not 0, it returns nil once all keys have kept
+// their coordinators for that long. It returns an error if ctx ends, or if a call fails with an error that is not
+// retriable.
+func (w *watcher) run(ctx context.Context, stableFor time.Duration) error {
 	var since time.Time // when a coordinator last changed, or a key last had no coordinator
 	out := bufio.NewWriter(w.out)
 
@@ -139,7 +139,7 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 		if !settled || since.IsZero() {
 			since = now
 		}
-		if stable > 0 && settled && now.Sub(since) >= stable {
+		if stableFor > 0 && settled && now.Sub(since) >= stableFor {
 			return nil
 		}
 
@@ -154,7 +154,7 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 // outOfTime decides how the command ends when the time of --wait is up, or after Ctrl-C. It returns nil if the last call
 // found a coordinator for every key and --until-stable was not given. Otherwise it returns an error that says what was
 // wrong.
-func (w *watcher) outOfTime(stable time.Duration) error {
+func (w *watcher) outOfTime(stableFor time.Duration) error {
 	switch {
 	case !w.called:
 		return failf(exitUnreachable, "--wait ended before the first response")
@@ -162,16 +162,16 @@ func (w *watcher) outOfTime(stable time.Duration) error {
 		return w.lastErr
 	case !w.allFound:
 		return failf(exitFailed, "a key had no coordinator when --wait ended")
-	case stable > 0:
-		return failf(exitFailed, "the coordinators had not been stable for %s when --wait ended", stable)
+	case stableFor > 0:
+		return failf(exitFailed, "the coordinators had not been stable for %s when --wait ended", stableFor)
 	default:
 		return nil
 	}
 }
 
 // show prints a key's result if its coordinator or error has changed, and then returns true. It also prints, but returns
-// false, if a warning has appeared or disappeared, or if a call has failed since the key was last printed. A result that
-// only says that coordsvc timed out or could not check the key is skipped, unless it is the key's first result.
+// false, if a warning has appeared or disappeared, or if a call has failed since the key was last printed. If coordsvc
+// timed out or could not check the key, the result is printed only if it is the key's first.
 func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// maxInputKeys limits the number of keys from standard input, and so the memory that they take.
+	// maxInputKeys limits the number of keys from standard input, to bound memory use. With more keys, the command fails.
 	maxInputKeys = 5_000_000
 	// maxLine limits the length of a line on standard input, in bytes. It is well above the longest valid key, which has
 	// 32,767 bytes.

@@ -28,8 +28,8 @@ func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
 	printGrants(w, gaps, once{})
 }
 
-// splitByACL separates the gaps that a missing ACL caused from the rest, so that callers can print them directly above
-// the commands that grant the ACLs.
+// splitByACL divides the gaps into those due to missing ACLs, and the rest. Callers can then print the first kind directly
+// above the commands that grant the ACLs.
 func splitByACL(gaps []*coordsvcv1.Gap) (denied, rest []*coordsvcv1.Gap) {
 	for _, gap := range gaps {
 		if gap.GetMissingAcl() != nil {

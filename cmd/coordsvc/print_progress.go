@@ -21,8 +21,8 @@ const (
 	// progressAfter is how long a lookup runs before the progress line appears.
 	progressAfter = 500 * time.Millisecond
 	progressEvery = 200 * time.Millisecond
-	// countedKeys is the smallest lookup, in keys, for which the progress line shows how many are done. Smaller lookups
-	// show only the elapsed time.
+	// countedKeys is how many keys a lookup must have for the progress line to show a count. Smaller lookups show only the
+	// elapsed time.
 	countedKeys = 100
 )
 
