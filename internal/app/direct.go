@@ -64,8 +64,8 @@ func FitTimeouts(loaded *config.Loaded) {
 	}
 }
 
-// ShortenRequests caps kafka.request-timeout at half of the command's timeout, unless the user has set it. ListBrokers
-// then has time to ask another broker if the first doesn't answer its Metadata request.
+// ShortenRequests caps kafka.request-timeout at half of the command's timeout, unless the user has set it. If one broker
+// doesn't answer a Metadata request, ListBrokers then still has time to ask another.
 func ShortenRequests(loaded *config.Loaded) {
 	if loaded.Origin("kafka.request-timeout").Source == config.SourceDefault {
 		loaded.Kafka.RequestTimeout = min(loaded.Kafka.RequestTimeout, loaded.Lookup.DefaultTimeout/2)

@@ -26,8 +26,8 @@ type instance struct {
 	logger  *slog.Logger
 }
 
-// newInstance creates an instance, which doesn't connect to Kafka until it is started. The argument monitor is nil for CLI
-// commands, which have no metrics or traces.
+// newInstance creates an instance, which doesn't connect to Kafka until it is started. CLI commands pass a nil *monitoring,
+// because they have no metrics or traces.
 func newInstance(loaded *config.Loaded, build Build, network Network, monitor *monitoring, logger *slog.Logger) (*instance, error) {
 	settings := &loaded.Settings
 	var settingNames func(string) string

@@ -20,8 +20,8 @@ const (
 // A pacedWriter batches log lines, because one system call per line would be a sixth of the cost of a small API call. It
 // writes the first line immediately, and then buffers further lines for logPace, or until they reach maxBuffered bytes.
 //
-// If a write blocks for logStuckAfter, the writer drops all lines until that write returns, and then logs their number.
-// Otherwise a log collector that has stopped reading would block every call, and keep the process from exiting.
+// If a write blocks for logStuckAfter, the writer drops all lines until that write returns, and then logs how many it
+// dropped. Otherwise a log collector that has stopped reading would block every call, and keep the process from exiting.
 type pacedWriter struct {
 	mu       sync.Mutex
 	w        io.Writer
@@ -107,8 +107,8 @@ func (p *pacedWriter) resumeAfter(written <-chan struct{}) {
 	p.write()
 }
 
-// endPause runs after new lines have been buffered for logPace (a pause). If there are buffered lines, it writes them and
-// starts another pause.
+// endPause runs at the end of a pause, which is a period of logPace in which lines are buffered. If the buffer has lines,
+// endPause writes them and starts another pause.
 func (p *pacedWriter) endPause() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

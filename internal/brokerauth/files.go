@@ -86,10 +86,10 @@ func tokenIn(setting, path string) secretFile {
 }
 
 // secret returns a function that returns the current secret in the file. If no file is configured, that function always
-// returns the string `fixed`.
-func (f secretFile) secret(kafka *config.Kafka, fixed string, logger *slog.Logger) (func() string, error) {
+// returns fixedSecret.
+func (f secretFile) secret(kafka *config.Kafka, fixedSecret string, logger *slog.Logger) (func() string, error) {
 	if f.Path == "" {
-		return func() string { return fixed }, nil
+		return func() string { return fixedSecret }, nil
 	}
 
 	inClient := f.Path == kafka.PropertiesFile

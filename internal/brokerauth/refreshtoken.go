@@ -12,9 +12,9 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens holds the refresh token that each grant used last. It is global because several grants may start from
-// the same token, and must then share its replacements. That happens because a command creates a separate grant for
-// each cluster, and for some clusters two.
+// refreshTokens holds the refresh token that each grant used last. It is global because several grants may start from the
+// same token, and must then share its replacements. That happens because a command creates a separate grant for each
+// cluster, and sometimes two grants for one cluster.
 var refreshTokens = struct {
 	sync.Mutex
 

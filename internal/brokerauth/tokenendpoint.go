@@ -29,7 +29,7 @@ import (
 const (
 	// fetchTimeout limits a fetch from the token endpoint, not counting the time that it waits for DNS.
 	fetchTimeout = 10 * time.Second
-	// refreshTimeout replaces fetchTimeout if the request uses a refresh token. It is longer because the response may
+	// refreshTimeout limits a fetch that uses a refresh token. It is longer than fetchTimeout because the response may
 	// contain the only refresh token that is still valid, which would be lost if we gave up.
 	refreshTimeout = time.Minute
 )

@@ -80,7 +80,7 @@ func readCache(path string, wanted principal) (*ticket, error) {
 }
 
 // parseCache parses a ticket cache in version 3 or 4 of MIT Kerberos's format. We don't use gokrb5's parser, because it
-// allocates as much memory as a length in a damaged file says, which can kill the process.
+// trusts the file's length fields. With a damaged file, it could allocate enough memory to kill the process.
 func parseCache(content []byte) (owner principal, tgt *ticket, err error) {
 	r := &cacheReader{rest: content}
 	version := r.uint16()

@@ -26,7 +26,7 @@ type Client struct {
 	tickets   tickets
 	backoff   outage.Backoff
 	dns       resolver
-	resolving dns.Watch // one Watch for all tickets, because each may be waiting for the same login's DNS queries
+	resolving dns.Watch // shared by all ticket fetches, because several may wait for the DNS queries of one login
 }
 
 // New returns a Client, after reading krb5.conf and the keytab. It doesn't contact a KDC, and the ticket cache need not

@@ -93,7 +93,7 @@ func refusesKey(err error) bool {
 	return hasCode(err, errorcode.KDC_ERR_PREAUTH_FAILED) || hasCode(err, errorcode.KRB_AP_ERR_BAD_INTEGRITY) || hasCode(err, wrongKey)
 }
 
-// explainLogin replaces the error of a login with advice if the keytab's principal or key is at fault.
+// explainLogin turns a login error into advice if the keytab's principal or key is at fault.
 func explainLogin(err error, k *keys) error {
 	switch {
 	case hasCode(err, errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN):

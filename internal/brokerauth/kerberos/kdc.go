@@ -27,8 +27,8 @@ const (
 	oneAtATime time.Duration = 0
 	// nextKDCAfter is how long one KDC may be silent before the next one gets the request too.
 	nextKDCAfter = 500 * time.Millisecond
-	// replicaAfter is like nextKDCAfter, but applies when the silent KDC is a primary. It is longer because the primary
-	// may be in a distant data center.
+	// replicaAfter is how long a primary KDC may be silent before the next KDC gets the request too. It is longer than
+	// nextKDCAfter because the primary may be in a distant data center.
 	replicaAfter = time.Second
 	// maxReply limits a KDC's reply over TCP, in bytes. Even the ticket of an account in many Active Directory groups
 	// is far smaller.
@@ -61,8 +61,7 @@ func (c *conf) kdcsOf(realm string, q *queries) *kdcList {
 }
 
 // kdcsForLogin is like kdcsOf, but puts the primary KDCs first, because a new key may not have reached the replica KDCs
-// yet. We don't try a replica first and then the primary, as kinit does, because a wrong key would then count as two
-// failed logins.
+// yet. kinit tries a replica first and then the primary, but in that order a wrong key counts as two failed logins.
 func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list := c.kdcsOf(realm, q)
 	list.primaries = c.primaryKDCs(realm)

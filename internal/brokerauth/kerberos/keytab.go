@@ -140,7 +140,7 @@ func (k *keys) withVersion(version uint32) *keys {
 	return other
 }
 
-// firstOf returns the key for the first encryption type in keyTypes that the keytab has a key for.
+// firstOf goes through the encryption types in keyTypes in order, and returns the first matching key.
 func (k *keys) firstOf(keyTypes []int32) (key types.EncryptionKey, found bool) {
 	for _, keyType := range keyTypes {
 		for _, e := range k.table.Entries {
@@ -173,9 +173,9 @@ func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 		k.owner, name, keytabSetting)
 }
 
-// types returns the encryption types to offer the KDC in a login. Those that the keytab has keys for come first,
-// because the KDC encrypts its reply with the first offered type that it has a key for. The other AES types follow,
-// because the KDC may use them for the session key.
+// types returns the encryption types to offer the KDC in a login. The types of the keytab's keys come first, because the
+// KDC encrypts its reply with the first type on the list for which the KDC has a key. The other AES types follow, because
+// the KDC may use them for the session key.
 func (k *keys) types() []int32 {
 	var own, others []int32
 	for _, t := range append(slices.Clone(aesTypes), etypeID.RC4_HMAC) {

@@ -11,9 +11,9 @@ import (
 // This file limits failed logins with an outdated keytab. Too many of them make the KDC lock the account, which also
 // locks out every other program that uses it.
 
-// refusalPause is how long coordsvc waits before it logs in again with a key that the KDC has refused. A typical KDC
-// locks the account after five failed logins, and resets that count after 30 minutes without a failure. The pause is
-// more than three times as long, so that such a gap occurs even if three instances of coordsvc share the account.
+// refusalPause is how long coordsvc waits before it logs in again with a key that the KDC has refused. A typical KDC locks
+// the account after five failed logins, and resets that count after 30 minutes without a failure. The pause is more than
+// three times as long, so that the count gets reset even if three instances of coordsvc share the account.
 const refusalPause = 2 * time.Hour
 
 // A loginHistory records whether the KDCs have refused a key, and when.

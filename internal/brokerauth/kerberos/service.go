@@ -20,7 +20,7 @@ const (
 	// trustPrefix begins the server name in a ticket-granting ticket. With a ticket for krbtgt/REALM, a client can ask
 	// the KDCs of REALM for other tickets.
 	trustPrefix = "krbtgt/"
-	// maxRealms limits how many realms we ask for one ticket, because KDCs may refer us to each other in a loop.
+	// maxRealms limits the number of realms that followReferrals tries, because KDCs may refer us to each other in a loop.
 	maxRealms = 10
 )
 
@@ -98,9 +98,9 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 	return newTicket(tgt.owner, &reply.KDCRepFields, asked), nil
 }
 
-// sign encodes a request for a new ticket, and adds an authenticator, which proves that we own the ticket-granting
-// ticket t. We build the authenticator ourselves, because gokrb5's has the realm that issued t instead of the client's
-// realm. The two differ, and the KDC refuses the request, once referrals reach a third realm.
+// sign encodes a request for a new ticket, and adds an authenticator, which proves that we own the ticket-granting ticket
+// t. We build the authenticator ourselves, because gokrb5's has the realm that issued t instead of the client's realm. Once
+// referrals reach a third realm, those two realms differ, and the KDC would refuse the request.
 func (t *ticket) sign(request messages.TGSReq) ([]byte, error) {
 	body, err := request.ReqBody.Marshal()
 	if err != nil {

@@ -80,11 +80,11 @@ type fetch struct {
 	err    error
 }
 
-// get returns an unexpired ticket, and calls the function request if it needs a new one. Concurrent callers share that
-// call, which continues after ctx has ended. If the cached ticket is due for a refresh but still valid, get returns it
-// at once, and the refresh runs in the background.
-func (t *tickets) get(ctx context.Context, id slotID, request func() (*ticket, error)) (*ticket, error) {
-	old, f := t.begin(id, request)
+// get returns an unexpired ticket, and calls requestTicket if it needs a new one. Concurrent callers share that call, which
+// continues after ctx has ended. If the cached ticket is due for a refresh but still valid, get returns it at once, and the
+// refresh runs in the background.
+func (t *tickets) get(ctx context.Context, id slotID, requestTicket func() (*ticket, error)) (*ticket, error) {
+	old, f := t.begin(id, requestTicket)
 	if old != nil {
 		return old, nil
 	}
@@ -98,7 +98,7 @@ func (t *tickets) get(ctx context.Context, id slotID, request func() (*ticket, e
 
 // begin returns the cached ticket if it is still valid, and the fetch in progress, if any. It starts a fetch if the
 // ticket is missing or due for a refresh.
-func (t *tickets) begin(id slotID, request func() (*ticket, error)) (*ticket, *fetch) {
+func (t *tickets) begin(id slotID, requestTicket func() (*ticket, error)) (*ticket, *fetch) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := t.slots[id]
@@ -112,15 +112,15 @@ func (t *tickets) begin(id slotID, request func() (*ticket, error)) (*ticket, *f
 	isDue := s.ticket == nil || expiry.HasPassed(s.ticket.refreshAt)
 	if isDue && s.fetch == nil {
 		s.fetch = &fetch{done: make(chan struct{})}
-		go t.run(id, s, s.fetch, request)
+		go t.run(id, s, s.fetch, requestTicket)
 	}
 	return s.ticket, s.fetch
 }
 
-func (t *tickets) run(id slotID, s *slot, f *fetch, request func() (*ticket, error)) {
+func (t *tickets) run(id slotID, s *slot, f *fetch, requestTicket func() (*ticket, error)) {
 	defer close(f.done)
 	f.err = withoutPanic(func() (err error) {
-		f.ticket, err = request()
+		f.ticket, err = requestTicket()
 		return err
 	})
 	t.mu.Lock()

@@ -50,9 +50,10 @@ type inputs struct {
 	files  [2]fileVersion
 }
 
-// config returns the AWS SDK's configuration, which all connections share. It includes the SDK's credential cache,
-// which renews credentials that expire. Access keys from a file never expire, so this method reloads the configuration
-// when the AWS config files change. The first non-empty region that is passed in becomes the SDK's default region.
+// config returns the AWS SDK's configuration, which all connections share. It includes the SDK's credential cache, which
+// renews credentials that expire. Access keys from a file never expire, so the cache would keep them forever. This method
+// therefore reloads the configuration when the AWS config files change. The first non-empty region that is passed in
+// becomes the SDK's default region.
 func (s *source) config(ctx context.Context, region string) (*aws.Config, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
