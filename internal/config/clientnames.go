@@ -17,9 +17,9 @@ type settingAt struct {
 	origin Origin
 }
 
-// sameInClient lists the settings that messages may call by the name of their Kafka client config, because exactly one
-// config corresponds to each. Settings that end in -file are treated the same way without being listed. kafka.tls.enabled
-// and kafka.sasl.mechanism are left out, because they also depend on security.protocol.
+// sameInClient lists settings that each correspond to exactly one Kafka client config, so a message can use that config's
+// name instead. Settings that end in -file are treated the same way without being listed. kafka.tls.enabled and
+// kafka.sasl.mechanism are left out, because they also depend on security.protocol.
 var sameInClient = []string{
 	brokersSetting, "kafka.tls.version", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify",
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,

@@ -120,8 +120,8 @@ func renamePaths(text string, rename func(path string) string) string {
 	return named.String() + text[done:]
 }
 
-// restOfAddress tells an address from a setting path, by matching the text after the apparent path. For example,
-// kafka.proxy.example:9092 begins like the setting kafka.proxy, but continues with ".example".
+// restOfAddress recognizes an address that begins like a setting path, by matching the text after the apparent path. For
+// example, kafka.proxy.example:9092 begins like the setting kafka.proxy, but continues with ".example".
 var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
 
 // OwnNames rewrites the setting paths in text for this cluster: kafka.tls.ca-file becomes clusters.NAME.tls.ca-file.

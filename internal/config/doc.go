@@ -30,8 +30,8 @@
 //  1. Add a field to Settings in settings.go.
 //  2. Add a row to the table in table.go, with a Limit for the allowed values (limit.go).
 //     Write the Doc with care: it is the text of --help, the man page, the documentation,
-//     the JSON schema and the Linux packages' settings file. The flag's help is its first
-//     sentence. Say there what the setting does.
+//     the JSON schema and the Linux packages' settings file. The Doc's first sentence is the
+//     flag's help, so it must say what the setting does.
 //     Every setting in the kafka section is also available to named clusters (clusters.go).
 //  3. If the setting needs or contradicts another one, add a rule to rules.go,
 //     rules_kafka.go or security.go. The error must name both settings.

@@ -30,8 +30,8 @@ const (
 	numberForm  = `([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][-+]?[0-9]+)? *%?`
 )
 
-// stringSchema returns a schema for strings that match the regular expression in the argument form. Like
-// [spelling.Plain], it allows spaces and one pair of quotes around the value.
+// stringSchema returns a schema for strings that match the given regular expression. Like [spelling.Plain], it allows
+// spaces and one pair of quotes around the value.
 func stringSchema(form string) object {
 	return object{
 		"pattern": `^\s*["']?\s*(` + form + `)\s*["']?\s*$`,

@@ -11,10 +11,11 @@ import (
 
 const jaasFile = "kafka.sasl.jaas-file"
 
-// addJAAS reads the JAAS file, if one is set, and adds its settings with the lowest precedence. The map argument holds
-// the values found so far, by setting path. client is the parsed properties file, or an empty File if there is none.
-func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []error {
-	named := given[jaasFile]
+// addJAAS reads the JAAS file, if one is set, and adds its settings with the lowest precedence. valuesByPath holds the
+// values found so far, and receives the new ones. The last argument is the parsed properties file, or an empty File if
+// there is none.
+func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfile.File) []error {
+	named := valuesByPath[jaasFile]
 	if named == nil {
 		return nil
 	}
@@ -27,10 +28,10 @@ func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []
 		return nil
 	}
 
-	if client.HasLoginModule {
+	if properties.HasLoginModule {
 		ignored := &Error{Setting: jaasFile, Origin: strongest.origin, Reason: "it has no effect, because " + propertiesFile + " has sasl.jaas.config"}
 		l.Warnings = append(l.Warnings, ignored.Error())
-		delete(given, jaasFile)
+		delete(valuesByPath, jaasFile)
 		return nil
 	}
 
@@ -43,19 +44,19 @@ func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []
 		return mistakes
 	}
 
-	overridden := overriddenIn(file, given)
-	// If the properties file sets security.protocol, that config decides whether to use SASL, so the JAAS file must not
-	// turn on GSSAPI. The file has a value for kafka.tls.enabled exactly if it sets security.protocol.
-	overridden["kafka.sasl.mechanism"] = client.Value("kafka.tls.enabled") != ""
+	overridden := overriddenIn(file, valuesByPath)
+	// If the properties file sets security.protocol, that config decides whether to use SASL, so the JAAS file must not turn
+	// on GSSAPI. The parsed properties file has a value for kafka.tls.enabled only in that case.
+	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)
-		inClient := client.Value(kerberosService)
+		inClient := properties.Value(kerberosService)
 		if setting.Path == kerberosService && inClient != "" && inClient != setting.Value {
 			return []error{&Error{Setting: "serviceName", Origin: origin, Reason: "it differs from sasl.kerberos.service.name in " + propertiesFile + "; remove one of them"}}
 		}
 		if !overridden[setting.Path] {
 			l.noteClientName(setting, origin, "the JAAS file")
-			given[setting.Path] = slices.Insert(given[setting.Path], 0, located{setting.Path, raw{text: setting.Value}, origin})
+			valuesByPath[setting.Path] = slices.Insert(valuesByPath[setting.Path], 0, located{setting.Path, raw{text: setting.Value}, origin})
 		}
 	}
 	return nil

@@ -169,21 +169,21 @@ type located struct {
 	origin Origin
 }
 
-// applyValues stores the value of the setting s. The second argument lists its values from the lowest precedence to the
-// highest, so the last valid one wins. applyValues validates the overridden values too, because they take effect as soon
-// as somebody removes the override.
-func (l *Loaded) applyValues(s *Setting, given []located) []error {
+// applyValues assigns the given values to the setting s. They are ordered from the lowest precedence to the highest, so
+// the last valid one wins. applyValues validates the overridden values too, because they take effect as soon as somebody
+// removes the override.
+func (l *Loaded) applyValues(s *Setting, values []located) []error {
 	var mistakes []error
 	if err := l.reset(s.Path); err != nil {
 		mistakes = append(mistakes, err)
 	}
-	for i, v := range given {
+	for i, v := range values {
 		if err := s.assign(&l.Settings, v.value); err != nil {
 			mistakes = append(mistakes, &Error{Setting: s.Path, Origin: v.origin, Reason: err.Error()})
 			continue
 		}
 		l.origins[s.Path] = v.origin
-		if i == len(given)-1 {
+		if i == len(values)-1 {
 			l.warnAboutValue(s, v)
 		}
 		l.hideSecret(s, v)

@@ -23,9 +23,9 @@ func PackagedFile() string {
 	return b.String()
 }
 
-// OpenGroups writes the parent keys, such as "kafka:" and "tls:", that a YAML file needs before its next setting. The
-// argument "wanted" lists the parent keys of that setting. The argument "open" lists those of the previous setting, which
-// are not repeated. OpenGroups returns "wanted", to be passed as "open" next time.
+// OpenGroups writes the parent keys, such as "kafka:" and "tls:", that a YAML file needs before its next setting. It
+// takes the parent keys of the previous setting and then those of the next one, and skips the keys that they share. It
+// returns the second list, to be passed as the first list next time.
 func OpenGroups(b *strings.Builder, open, wanted []string) []string {
 	same := 0
 	for same < min(len(open), len(wanted)) && open[same] == wanted[same] {

@@ -31,13 +31,13 @@ var relatedSettings = [][]string{
 	{"kafka.tls.key-file", "kafka.tls.cert-file"},
 }
 
-// addProperties reads the properties file and the JAAS file, and adds their settings with the lowest precedence. The map
-// argument holds the values found so far, by setting path. clusters are the named clusters, which may inherit the
+// addProperties reads the properties file and the JAAS file, and adds their settings with the lowest precedence.
+// valuesByPath holds the values found so far, and receives the new ones. The given named clusters may inherit the
 // properties file.
-func (l *Loaded) addProperties(given map[string][]located, clusters []namedCluster) []error {
-	named := given[propertiesFile]
+func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []namedCluster) []error {
+	named := valuesByPath[propertiesFile]
 	if named == nil {
-		return l.addJAAS(given, &clientfile.File{})
+		return l.addJAAS(valuesByPath, &clientfile.File{})
 	}
 	strongest := named[len(named)-1]
 	if find(l.table, propertiesFile).assign(&l.Settings, strongest.value) != nil {
@@ -52,7 +52,7 @@ func (l *Loaded) addProperties(given map[string][]located, clusters []namedClust
 	}
 	file, wrong := clientfile.Read(path, text)
 	if wrong == nil {
-		if l.Kafka.Variables = l.variablesFor(file, given, clusters); l.Kafka.Variables != nil {
+		if l.Kafka.Variables = l.variablesFor(file, valuesByPath, clusters); l.Kafka.Variables != nil {
 			file, wrong = clientfile.Read(path, text, l.Kafka.Variables...)
 		}
 	}
@@ -63,7 +63,7 @@ func (l *Loaded) addProperties(given map[string][]located, clusters []namedClust
 		l.Kafka.Properties = file
 	}
 
-	overridden := overriddenIn(file, given)
+	overridden := overriddenIn(file, valuesByPath)
 	for _, setting := range file.Settings {
 		if setting.Value == path && !isRegular(path) {
 			setting = l.inlineSecret(setting, file)
@@ -74,11 +74,11 @@ func (l *Loaded) addProperties(given map[string][]located, clusters []namedClust
 				weakest.origin.Name += " with " + setting.Variable
 			}
 			l.noteClientName(setting, weakest.origin, "the properties file")
-			given[setting.Path] = slices.Insert(given[setting.Path], 0, weakest)
+			valuesByPath[setting.Path] = slices.Insert(valuesByPath[setting.Path], 0, weakest)
 		}
 	}
 
-	return l.addJAAS(given, file)
+	return l.addJAAS(valuesByPath, file)
 }
 
 // reportClientFile adds the warnings about the Kafka client file at path to l.Warnings, and converts its mistakes to
@@ -97,11 +97,11 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 }
 
 // overriddenIn returns the paths of the settings to ignore in a Kafka client file, because a source with higher
-// precedence sets a related setting. The map argument holds the values from those sources.
-func overriddenIn(file *clientfile.File, given map[string][]located) map[string]bool {
+// precedence sets a related setting. valuesByPath holds the values from the sources with higher precedence.
+func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
-		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return given[path] != nil }) {
+		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return valuesByPath[path] != nil }) {
 			for _, path := range pair {
 				overridden[path] = true
 			}
@@ -111,7 +111,7 @@ func overriddenIn(file *clientfile.File, given map[string][]located) map[string]
 	// deliberately doesn't: the file's keytab must still apply, or the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
-			overridden[path] = overridden[path] || given[stronger] != nil
+			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
 		}
 	}
 	return overridden

@@ -161,14 +161,14 @@ func (l *Loaded) needs(broken brokenRule, path, other string) {
 	}
 }
 
-// requireOneOf reports a mistake unless exactly one of two settings, the last two arguments, is set. If neither is set,
-// the mistake is reported for the setting at path, and its message begins with the argument "what", as in "a token
-// endpoint needs X or Y".
-func (l *Loaded) requireOneOf(broken brokenRule, path, what, first, second string) {
-	switch one, other := l.isNonDefault(first), l.isNonDefault(second); {
+// requireOneOf reports a mistake unless exactly one of the settings at pathA and pathB is set. If neither is set, the
+// mistake is reported for the setting at path. Its message then begins with the given subject, as in "a token endpoint
+// needs X or Y".
+func (l *Loaded) requireOneOf(broken brokenRule, path, subject, pathA, pathB string) {
+	switch one, other := l.isNonDefault(pathA), l.isNonDefault(pathB); {
 	case one && other:
-		broken(second, "%s is also set (%s); set only one of them", first, l.origins[first])
+		broken(pathB, "%s is also set (%s); set only one of them", pathA, l.origins[pathA])
 	case !one && !other:
-		broken(path, "%s needs %s or %s", what, first, second)
+		broken(path, "%s needs %s or %s", subject, pathA, pathB)
 	}
 }

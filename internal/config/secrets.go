@@ -50,8 +50,8 @@ var plainName = regexp.MustCompile(`^[\pL\d_. -]*$`)
 // secret can become a key by accident: YAML reads password=SECRET as a single key, and it reads RET in {password:
 // SEC,RET} as a key without a value.
 //
-// A key with a value is safe to show if it looks like a name, or if it is close to a known key. A key without a value
-// must meet both conditions.
+// To be shown, a key with a value must look like a name or be close to a known key. A key without a value must meet both
+// conditions.
 func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	if len(key) > 64 || !plainName.MatchString(key) || redact.Needed(key) {
 		return true
@@ -71,8 +71,8 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 const keyNotShown = "the line has a key that is not a setting; it is not shown, because it may be a secret: write name: value, and put a secret in single quotes"
 
 // shownVariable returns the name of an unknown environment variable, for an error message. If the user forgot the "=",
-// the name includes the value, which may be a secret. So if it doesn't look like a name, shownVariable keeps only the
-// longest known variable name at its start, or just EnvPrefix.
+// the name includes the value, which may be a secret. So shownVariable shortens a suspicious name to the longest known
+// variable that it begins with, or else to EnvPrefix.
 func shownVariable(table []*Setting, name string) string {
 	if redact.IsName(name) && !strings.Contains(name, " ") {
 		return name

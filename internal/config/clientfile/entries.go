@@ -26,8 +26,8 @@ func option(name string) string { return optionPrefix + name }
 // find takes alternative names for one config, and returns the entry for the first name that has a value. It resolves
 // placeholders such as ${env:NAME} in the value, and records any mistake or warning about it.
 //
-// find marks the entry as used, so that it gets no warning about unused configs. It marks the alternatives too if they
-// have the same value.
+// find marks the entry as used, which prevents the warning about an unused config. Entries with an alternative name and
+// the same value are marked too.
 func (t *translator) find(names ...string) (entry, bool) {
 	i := slices.IndexFunc(names, t.has)
 	if i < 0 {

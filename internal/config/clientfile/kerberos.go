@@ -32,22 +32,22 @@ func (t *translator) kerberos() {
 	t.kinitCommand()
 }
 
-// kerberosModule translates the options of Krb5LoginModule. The argument module is the entry that contains the login
-// module. It supplies the line number for messages.
-func (t *translator) kerberosModule(module entry) {
+// kerberosModule translates the options of Krb5LoginModule. moduleEntry contains the login module, and supplies the line
+// number for messages.
+func (t *translator) kerberosModule(moduleEntry entry) {
 	t.setValue(kerberos+"principal", option("principal"))
 
 	// Sun's and IBM's Krb5LoginModule name their options differently. Below, Sun's name comes first, and IBM's follow.
 	useKeytab := t.isTrue(option("useKeyTab"), option("useDefaultKeytab")) || t.has(option("useKeytab"))
 	if useKeytab && !t.kerberosFile(keytabFile, option("keyTab"), option("useKeytab")) {
-		t.set(kerberos+"use-default-keytab", "true", module)
+		t.set(kerberos+"use-default-keytab", "true", moduleEntry)
 	}
 	useCache := t.isTrue(option("useTicketCache"), option("useDefaultCcache")) || t.has(option("useCcache"))
 	if useCache && !t.kerberosFile(ticketCacheFile, option("ticketCache"), option("useCcache")) {
-		t.set(kerberos+"use-ticket-cache", "true", module)
+		t.set(kerberos+"use-ticket-cache", "true", moduleEntry)
 	}
 	if !useKeytab && !useCache {
-		t.fail(module, "Krb5LoginModule would ask for a password, which coordsvc does not support; add useKeyTab=true and keyTab, or useTicketCache=true")
+		t.fail(moduleEntry, "Krb5LoginModule would ask for a password, which coordsvc does not support; add useKeyTab=true and keyTab, or useTicketCache=true")
 	}
 	t.warnWithout("keyTab", "useKeyTab")
 	t.warnWithout("ticketCache", "useTicketCache")
@@ -63,12 +63,12 @@ func (t *translator) isTrue(names ...string) bool {
 	return isTrue
 }
 
-// warnWithout warns if an option, such as keyTab, is set but unused. The second argument names the boolean option that
-// would turn it on, such as useKeyTab.
-func (t *translator) warnWithout(name, needed string) {
+// warnWithout warns if an option, such as keyTab, is set but unused. The warning says to set enablingOption, such as
+// useKeyTab, to true.
+func (t *translator) warnWithout(name, enablingOption string) {
 	if t.has(option(name)) && !t.used[option(name)] {
 		t.used[option(name)] = true
-		t.warn(t.entries[option(name)], "it has no effect without %s=true", needed)
+		t.warn(t.entries[option(name)], "it has no effect without %s=true", enablingOption)
 	}
 }
 

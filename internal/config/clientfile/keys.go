@@ -9,8 +9,8 @@ const (
 	forLibrdkafka
 )
 
-// keys lists well-known Kafka client configs, and which client accepts each. A file must contain one of them to count as
-// a client file. They also reveal whether the file was written for Java or for librdkafka.
+// keys lists well-known Kafka client configs, and which client accepts each. A file must contain at least one of these
+// configs to count as a client file. The configs also reveal whether the file was written for Java or for librdkafka.
 var keys = map[string]dialect{
 	"bootstrap.servers":    forBoth,
 	"metadata.broker.list": forLibrdkafka,

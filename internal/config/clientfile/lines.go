@@ -31,8 +31,9 @@ var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // parse returns the entries of a properties file by name. If a name is repeated, the last entry wins.
 //
-// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. parse applies Java's
-// rules to a line, unless only librdkafka knows the line's config or the whole file is for librdkafka.
+// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. parse follows
+// librdkafka if the whole file is for librdkafka, or if the line's config is specific to librdkafka. Otherwise it follows
+// Java.
 func parse(content []byte) (map[string]entry, error) {
 	text, err := decode(content)
 	if err != nil {
@@ -126,14 +127,14 @@ func continues(value string) bool {
 }
 
 // dropsBackslash reports whether Java would silently drop a backslash from text, as in C:\kafka. That happens before a
-// letter or a digit that begins no escape sequence. The second argument lists the characters that do begin one.
-func dropsBackslash(text, escapes string) bool {
+// letter or a digit that begins no escape sequence. escapeChars lists the characters that do begin one.
+func dropsBackslash(text, escapeChars string) bool {
 	for i := 0; i+1 < len(text); i++ {
 		if text[i] != '\\' {
 			continue
 		}
 		i++
-		if c := rune(text[i]); (unicode.IsLetter(c) || unicode.IsDigit(c)) && !strings.ContainsRune(escapes, c) {
+		if c := rune(text[i]); (unicode.IsLetter(c) || unicode.IsDigit(c)) && !strings.ContainsRune(escapeChars, c) {
 			return true
 		}
 	}

@@ -71,14 +71,13 @@ func (t *translator) tokenEndpoint() {
 	}
 }
 
-// orderedNames returns the alternative names of one config in order of precedence, for [translator.find]. The argument
-// strimzi is the name of Strimzi's option. It comes first if the file uses Strimzi's callback handler, and last
-// otherwise.
-func (t *translator) orderedNames(strimzi string, others ...string) []string {
+// orderedNames returns the alternative names of one config in order of precedence, for [translator.find]. strimziOption
+// comes first if the file uses Strimzi's callback handler, and last otherwise.
+func (t *translator) orderedNames(strimziOption string, others ...string) []string {
 	if t.isStrimzi() {
-		return append([]string{option(strimzi)}, others...)
+		return append([]string{option(strimziOption)}, others...)
 	}
-	return append(others, option(strimzi))
+	return append(others, option(strimziOption))
 }
 
 // secret fills the setting at path from one of Strimzi's token options, and reports whether it found a token.

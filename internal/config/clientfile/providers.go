@@ -40,7 +40,8 @@ var providers = map[string]func(files *referredFiles, path, key string) (string,
 	},
 }
 
-// maxReferences limits the number of ${...} placeholders in one value, because each may open a file.
+// maxReferences limits the number of ${...} placeholders in one value, because each may open a file. A value with more
+// placeholders is a mistake.
 const maxReferences = 1000
 
 // resolve replaces placeholders such as ${file:PATH:KEY} in an entry's value, as Kafka's config providers do. A
@@ -76,8 +77,8 @@ func (t *translator) resolve(e entry) entry {
 	return e
 }
 
-// referredValue returns the value of text, which is one ${...} placeholder in the entry e. If the provider is unsupported
-// or fails, referredValue records a mistake and returns false.
+// referredValue returns the value of one ${...} placeholder from the entry e. If the provider is unsupported or fails,
+// referredValue records a mistake and returns false.
 func (t *translator) referredValue(e entry, text string) (string, bool) {
 	parts := reference.FindStringSubmatch(text)
 	class := t.entries["config.providers."+parts[1]+".class"]

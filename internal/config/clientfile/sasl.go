@@ -82,9 +82,9 @@ func (t *translator) orSame(first, second string) []string {
 }
 
 // jaas parses sasl.jaas.config, adds the options of its login module to t.entries, and reports whether the file has that
-// config. The argument classes lists the accepted login modules. A class may have an extra prefix, because some programs
+// config. The login module must be one of allowedClasses. Its class name may have an extra prefix, because some programs
 // shade the Kafka client into their own package.
-func (t *translator) jaas(classes ...string) bool {
+func (t *translator) jaas(allowedClasses ...string) bool {
 	e, ok := t.find(jaasConfig)
 	if !ok {
 		return false
@@ -96,8 +96,8 @@ func (t *translator) jaas(classes ...string) bool {
 		t.fail(e, "%s; the value contains a no-break space (U+00A0), so replace it with a normal space", err)
 	case err != nil:
 		t.fail(e, "%s", err)
-	case !hasAnySuffix(found.class, classes):
-		t.fail(e, "the login module %s is not supported for this mechanism; use %s", found.class, strings.Join(classes, " or "))
+	case !hasAnySuffix(found.class, allowedClasses):
+		t.fail(e, "the login module %s is not supported for this mechanism; use %s", found.class, strings.Join(allowedClasses, " or "))
 	default:
 		t.addOptions(found, e.line)
 	}
@@ -115,12 +115,12 @@ func (t *translator) addOptions(found *login, line int) {
 	}
 }
 
-// refuseClasses records a mistake if one of the configs in names is set to a custom Java class, because coordsvc can't
-// run Java code. The first argument lists the classes whose behavior coordsvc implements itself. They may have an extra
-// package prefix.
-func (t *translator) refuseClasses(allowed []string, names ...string) {
-	for _, name := range names {
-		if e, ok := t.find(name); ok && !hasAnySuffix(e.value, allowed) {
+// refuseClasses records a mistake if a config in configNames is set to a custom Java class, because coordsvc can't run
+// Java code. allowedClasses lists the classes whose behavior coordsvc implements itself. In the file, their names may
+// have an extra package prefix.
+func (t *translator) refuseClasses(allowedClasses []string, configNames ...string) {
+	for _, name := range configNames {
+		if e, ok := t.find(name); ok && !hasAnySuffix(e.value, allowedClasses) {
 			t.fail(e, "the class %s is not supported; coordsvc cannot run Java code", shown(e.value))
 		}
 	}
