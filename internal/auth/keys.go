@@ -52,10 +52,10 @@ type keyTimes struct {
 var defaultKeyTimes = keyTimes{refresh: 5 * time.Minute, cooldown: 10 * time.Second, retry: time.Second, timeout: 5 * time.Second}
 
 const (
-	// maxWaiting limits how many calls may wait for a fetch of the keys. Those calls are not authenticated yet, so
-	// without a limit anybody could pile them up.
+	// maxWaiting limits how many calls may wait for a fetch of the keys. Further calls are refused. Waiting calls are not
+	// authenticated yet, so without a limit anybody could pile them up.
 	maxWaiting = 64
-	// maxDocument limits a response of the issuer, in bytes.
+	// maxDocument limits the size of a response from the issuer, in bytes. A larger response fails the fetch.
 	maxDocument = 1 << 20
 )
 

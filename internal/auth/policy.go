@@ -25,7 +25,7 @@ import (
 //	    topic-prefixes: ["payments-"]    # default: no topic
 type policy struct {
 	rules []rule
-	// hideOtherClusters hides a cluster from a caller unless some rule applies to both of them.
+	// hideOtherClusters lets a caller see only the clusters in which some rule applies to that caller.
 	hideOtherClusters bool
 }
 
@@ -239,9 +239,8 @@ func (r *policyReader) rule(node ast.Node) error {
 	return nil
 }
 
-// stringList returns a function that reads a non-empty YAML list of plain strings, and passes each string to the
-// callback.
-func stringList(name string, take func(string) error) func(ast.Node) error {
+// stringList returns a function that reads a non-empty YAML list of plain strings, and calls addEntry for each string.
+func stringList(name string, addEntry func(string) error) func(ast.Node) error {
 	return func(node ast.Node) error {
 		list, ok := node.(*ast.SequenceNode)
 		if !ok || len(list.Values) == 0 {
@@ -252,7 +251,7 @@ func stringList(name string, take func(string) error) func(ast.Node) error {
 			if !ok {
 				return mistakeAt(entry, "an entry of %s must be a plain string, without anchors or tags", name)
 			}
-			if err := take(text); err != nil {
+			if err := addEntry(text); err != nil {
 				return mistakeAt(entry, "%s", err)
 			}
 		}

@@ -153,8 +153,8 @@ func (c carrier) Keys() []string {
 	return names
 }
 
-// Call starts the span of a call, in the caller's trace if there is one, and returns a context with the span. If the call
-// is not sampled, the span does nothing. The caller must end the span.
+// Call starts the span of a call, in the client's trace if there is one, and returns a context with the span. If the call
+// is not sampled, the span does nothing. The span must be ended with [CallSpan.End].
 func (t *Tracing) Call(ctx context.Context, fullMethod, protocol, requestID string) (context.Context, CallSpan) {
 	if given := metadata.ValueFromIncomingContext(ctx, "traceparent"); len(given) > 0 {
 		md, _ := metadata.FromIncomingContext(ctx)
