@@ -29,7 +29,7 @@ const (
 )
 
 // remedyTexts holds the advice for each remedy, worded for one broker and for several. The texts that begin with "If" are
-// printed after a sentence such as "Start broker 3."
+// printed after the advice to start the broker.
 var remedyTexts = []struct {
 	remedy       Remedy
 	one, several string
