@@ -58,7 +58,8 @@ func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, as
 }
 
 // askShared is like askNode, but concurrent calls with the same id share one request and its response. A call doesn't share
-// a request that was sent before the given time, which is when that call started. Use askShared for large responses.
+// a request that was sent before the given time, which is usually when that call started. Use askShared for
+// large responses.
 func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
 	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
 	return value, cluster.NameQuota(err, pool.Want{Node: &node})
@@ -78,9 +79,10 @@ func each[E, R any](list []E, f func(E) R) []R {
 // askAny sends a request to one of the brokers in sources, or to any broker if sources is empty. Callers usually pass
 // [View.sources], the brokers whose metadata is up to date.
 //
-// If the request fails, askAny tries the next broker, because the first may be starting or stopping. If the request is
-// slow, a second broker gets it too, and the first success wins. If all attempts fail, askAny returns the error of a
-// failed attempt together with that attempt's value, which may hold details about the failure.
+// If the request fails and a retry may help, askAny tries the next broker, because the first may be starting or stopping.
+// If the request is slow and there is a second broker, that broker gets the request too, and the first success wins. If
+// all attempts fail, askAny returns the error of a failed attempt together with that attempt's value, which may hold
+// details about the failure.
 func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, ask request[T]) (T, error) {
 	requests := 1
 	if cluster.Known() > 1 && len(sources) != 1 {

@@ -51,7 +51,8 @@ type Description struct {
 	ShareState *Explanation
 
 	// The next two fields are set only if the call has at most MaxDetailed keys. The field consumed lists the topics that
-	// have a partition assigned to a member. The field subscription is nil unless the group is stable.
+	// have a partition assigned to a member, and is nil if the group has too many topics to list. The field subscription
+	// is nil unless the group is stable.
 	consumed     []kafkawire.GroupTopic
 	subscription *subscription
 }
@@ -166,7 +167,8 @@ var groupAPIs = []groupAPI{
 	}},
 }
 
-// describeGroups tries the API of each group type in turn. A group does not exist if none of the APIs finds it.
+// describeGroups tries the API of each group type in turn. If none of the APIs finds a group, the group is reported as
+// not existing. But if these APIs can miss a group on this broker's Kafka version, DescriptionNotSeen is set instead.
 func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, how detail) error {
 	if !speaks(lease, kafkawire.APIKeyDescribeGroups, 0) {
 		setNotSeen(all, tooOldForGroups)

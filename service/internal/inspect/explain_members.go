@@ -80,7 +80,7 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 // A rebalance waits for the members that must give up partitions, and judgeMembers marks them Awaited. Some Kafka versions
 // don't report which partitions a member must give up, so an old member epoch serves as the sign. But a member that only
 // gains partitions also keeps its old epoch until its next heartbeat. Therefore, members with fewer partitions than their
-// target assignment are marked only if no other member has an old epoch.
+// target assignment are marked only if they are the only members with an old epoch.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"

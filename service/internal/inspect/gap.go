@@ -6,7 +6,7 @@ type Gap struct {
 	// Fact names the fact, such as "groups of broker 2".
 	Fact  string
 	Cause Cause
-	// Topic and Brokers are set if the gap concerns only one internal topic, or only some brokers.
+	// If Topic or Brokers is set, the gap concerns only that internal topic, or only those brokers.
 	Topic   *Topic
 	Brokers []int32
 	// InSummary reports that the summary text of the call's response already mentions this gap, so a client need not show

@@ -37,8 +37,8 @@
 //     limit. Use askAny with f.sources() for a fact about the cluster, so that it comes from a broker that is up to
 //     date. Use askNode for a fact about one broker, and [each] for many brokers.
 //  3. Store the result in [Facts]. If the request fails, append a [Gap] with failed(err) to f.Gaps, after survey.Wait.
-//     Any such gap makes the verdict UNKNOWN. Use GapCluster as its kind, or add a kind to gap.go and describe it at
-//     Gap.kind in the .proto. There are two alternatives to f.Gaps. If the rules can do without the fact, store the
+//     Use GapCluster as its kind, or add a kind to gap.go and describe it at Gap.kind in the .proto. Either way, the gap
+//     rules out a SAFE verdict. There are two alternatives to f.Gaps. If the rules can do without the fact, store the
 //     failure in a field whose name ends in NotSeen. If every broker gets the request, pass each failure to
 //     [View.noteUnread]. To ignore a failure on purpose, always use [orZero].
 //  4. Judge the fact with a rule in package verdict.

@@ -22,8 +22,8 @@ type Count struct {
 	// Incomplete lists the brokers whose keys were not all counted, and Gaps says why.
 	Incomplete []int32
 	Gaps       []Gap
-	// Cut reports that a broker did not return its whole list: the request failed or timed out, or the broker is still
-	// loading. Cut stays false if ACLs merely hide keys, or if the broker doesn't support listing this type of key.
+	// Cut reports that a broker did not return its whole list, for example because the request failed or the broker is
+	// still loading. Cut stays false if ACLs merely hide keys, or if the broker doesn't support listing this type of key.
 	Cut bool
 
 	loading []int32
@@ -142,7 +142,7 @@ func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 }
 
 // HiddenKeys returns gaps for the keys of the topic that ACLs or an old Kafka version may hide from coordsvc. It returns
-// nil if no keys are hidden.
+// nil if it finds no sign of hidden keys, which doesn't prove that there are none.
 func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []Gap {
 	switch {
 	case topic.State == Missing, view.SeesAllGroups && topic.KeyType == kafkawire.KeyTypeGroup:
