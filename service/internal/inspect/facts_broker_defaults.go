@@ -107,7 +107,8 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 //
 // The result notSeen is set if a broker answers a Metadata request, but the request for the configs then fails. A broker
 // that was already slow earlier in the call, or that fails the Metadata request too, may simply be down. Its failure goes
-// to [Facts.Unread] instead, and package verdict decides whether that matters.
+// to [Facts.Unread] instead, and package verdict decides whether that matters. But if the request for the configs fails
+// with a [pool.OverdueError], notSeen is set even for a slow broker.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {

@@ -20,8 +20,8 @@ import (
 // a broker would make it hash the topic's keys to other partitions.
 type Resize struct {
 	Topic *Topic
-	// Changed reports that some broker returns coordinators that aren't the leaders of the keys' partitions, according to
-	// its own Metadata. That happens after the count has changed, but also behind a proxy that rewrites keys.
+	// Changed reports that some broker's coordinator lookups contradict the partition leaders in its own Metadata. That
+	// happens after the count has changed, but also behind a proxy that rewrites keys.
 	Changed bool
 	// NotSeen says why coordsvc could not check the partition count. It is set only if the check failed at every broker.
 	NotSeen Cause
@@ -177,9 +177,10 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether any of s.keys was found to have a coordinator that doesn't lead the key's partition. The caller
-// may pass several versions of the topic, read at different times. A key then counts only if its coordinator is the leader
-// in none of them. The result is false if no key got a coordinator, because the broker is then probably just starting.
+// disagrees reports whether the lookup of any of s.keys contradicts the topic's leaders. A lookup does so if it returned a
+// coordinator that doesn't lead the key's partition, or COORDINATOR_NOT_AVAILABLE although that partition has a leader.
+// The caller may pass several snapshots of the topic, read at different times. A lookup must then contradict all of them.
+// The result is false if no key got a coordinator, because the broker is then probably just starting.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false

@@ -113,9 +113,10 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic discards the survey's results for a topic whose partition count has changed, because they would be false
-// alarms. A broker uses the old count until it restarts. Until then, it may reject our test keys, which we chose with the
-// new count, and a transaction coordinator may report forever that it is loading a partition.
+// discardTopic clears the Responses of a topic whose partition count has changed. For the transaction topic, it also removes
+// that topic's entries from s.Loading. Both would be false alarms, because a broker uses the old count until it restarts.
+// Until then, it may reject our test keys, which we chose with the new count, and a transaction coordinator may report
+// forever that it is loading a partition.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {

@@ -188,7 +188,7 @@ func (i *Inspector) readFromKRaft(ctx context.Context, f *Facts, topics []string
 }
 
 // readFromZooKeeper is like readFromKRaft, but sends one request at a time, because each holds a broker's thread until
-// ZooKeeper has responded. As long as the responses are quick, each request names more topics than the one before.
+// ZooKeeper has responded. As long as the responses are quick, the requests grow, up to topicsPerRequest topics each.
 func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []string) error {
 	size := firstFromZooKeeper
 	for len(topics) > 0 {

@@ -30,7 +30,8 @@ type (
 
 // BeginCall returns the context for one API call. Kafka requests with this context have a lower priority than coordinator
 // lookups. Their responses count against the memory limit until the returned function is called. If a response does not
-// fit, the context is canceled and that function returns the error. The caller must then discard the call's result.
+// fit, the context is canceled and that function returns the error. The caller must then discard the call's result. An
+// [Optional] read that does not fit fails without canceling the call.
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
 	c := &call{Account: Account{memory: m}, held: map[any]use{}}
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
