@@ -82,8 +82,9 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the error code that resp has for the partition. It fails if that code doesn't show whether the broker
-// serves the partition. For example, COORDINATOR_NOT_AVAILABLE may only mean that a write timed out.
+// shareCode returns the error code that resp has for the partition. It fails unless that code shows whether the broker
+// serves the partition, or is CLUSTER_AUTHORIZATION_FAILED. For example, COORDINATOR_NOT_AVAILABLE is a failure, because it
+// may only mean that a write timed out.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {

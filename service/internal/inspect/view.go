@@ -23,8 +23,8 @@ type View struct {
 	ClusterID string
 	// Mixed is set if the bootstrap addresses lead to different clusters, so the view may describe the wrong cluster.
 	Mixed *AddressProblem
-	// Gaps are the facts that coordsvc could not check for this view. While there are any, coordsvc doesn't report that a
-	// broker is safe to stop.
+	// Gaps are the facts that coordsvc could not check for this view. A gap usually keeps coordsvc from reporting that a
+	// broker is safe to stop. Package verdict decides the exceptions, such as a topic that the caller ignores.
 	Gaps []Gap
 	// SeesAllGroups reports that no ACL hides a group from coordsvc.
 	SeesAllGroups bool
@@ -388,7 +388,8 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting fu
 	return nil
 }
 
-// reportHidden adds a gap for each topic that is Hidden, or whose min.insync.replicas is unknown.
+// reportHidden adds a gap for each Hidden topic, and for each Present topic whose min.insync.replicas is unknown. It skips
+// topics that are Hidden because checkMissing failed, since correctMissing reports those.
 func (view *View) reportHidden() {
 	for i := range view.Topics {
 		t := &view.Topics[i]

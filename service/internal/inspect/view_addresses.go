@@ -178,9 +178,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 }
 
 // dropDuplicateLists looks for two brokers that returned the same list of keys, which means that both addresses lead to
-// one broker. The broker that leads the first key's partition keeps the list. The other broker's list is emptied and
-// marked as incomplete. This catches the wrong addresses that checkList misses when coordsvc isn't authorized to describe
-// the keys.
+// one broker. One of the two lists is emptied and marked as incomplete. If either broker is known to lead the first key's
+// partition, that broker keeps its list. This catches the wrong addresses that checkList misses when coordsvc isn't
+// authorized to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

@@ -48,7 +48,7 @@ const (
 //     brokers that respond and appear in all lists count as up to date. They are called sources.
 //  3. It reads the view from one source, and the state of the quorum from another, in parallel. If the broker in step
 //     1 is a source, its response may already contain the view.
-//  4. If the quorum shows that a source is behind, it drops that source and reads the view again.
+//  4. If the quorum shows that a source is behind, it drops that source. If any source is left, it reads the view again.
 func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {
 	began := time.Now()
 	first, err := i.askFirst(ctx, plan.types)
@@ -91,9 +91,9 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned reads a view from a broker with up-to-date metadata, and passes the view to plan.complete. If the call's
-// first response came from such a broker, it reuses the view from that response. Any request that it shares with other
-// calls must have been sent after the given time.
+// readPlanned reads a view from a broker with up-to-date metadata, and passes the view to plan.complete. It reuses the
+// view from the call's first response if that view is still current (see rollCall.view). Any request that it shares with
+// other calls must have been sent after the given time.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -112,7 +112,7 @@ func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCa
 }
 
 // View returns the current state of the internal topics for the given key types, including their configs. It also checks
-// every broker and the controller quorum.
+// every broker, and usually the controller quorum (see [View.Quorum]).
 func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
 	return i.viewWithMoves(ctx, viewPlan{types: types, complete: i.completeView, askAll: true})
 }

@@ -105,8 +105,9 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 // quorum if the plan says quorumIfQuick.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the quorum, in at most half of the remaining time. If Kafka would deny the request, or the
-// cluster is Redpanda, it returns nil without asking. With quorumAlways, it asks even then.
+// quorumFor reads the state of the quorum, in at most half of the remaining time. It returns nil without asking if
+// first.view shows that Kafka would deny the request, or that the cluster is Redpanda. With quorumAlways, or if first.view
+// is nil, quorumFor always asks.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	// DescribeQuorum needs DESCRIBE on CLUSTER. SeesAllGroups tells us whether coordsvc has that permission.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)

@@ -178,8 +178,8 @@ func (r *rollCall) isUnanimous() bool {
 }
 
 // chooseSources decides which brokers have up-to-date metadata, and stores them in r.sources. These are the brokers that
-// responded and appear in the broker list of every reply. If the call's first response came from one of them,
-// chooseSources also sets r.view.
+// responded and appear in the broker list of every reply. If the call's first response came from one of them, and that
+// broker has returned the same broker list again, chooseSources also sets r.view.
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 	r.view = nil
