@@ -24,7 +24,7 @@ import (
 
 const (
 	// compareAgainAfter is how soon the pool compares the bootstrap addresses' clusters again, if the last comparison
-	// failed or showed different clusters. If it showed one cluster, the longer askAgainAfter applies.
+	// failed or showed different clusters. If it showed one cluster, the longer askAgainAfter normally applies.
 	compareAgainAfter = 10 * time.Second
 	compareTimeout    = 5 * time.Second
 	// comparePause is the pause between two reads of the topics, which gives a new topic time to reach all brokers.

@@ -35,8 +35,8 @@ const (
 	AdvertisedUnreachable AddressProblemKind = "ADVERTISED_UNREACHABLE"
 )
 
-// An AddressProblem describes an address that leads to the wrong broker, to the wrong cluster or nowhere. If
-// [Cluster.AcquireFor] fails for such a reason, its error has the kind [Unreachable] and wraps a *AddressProblem.
+// An AddressProblem describes an address that leads to the wrong broker, to the wrong cluster or nowhere. If the
+// [Want] has a node id, an error from [Cluster.AcquireFor] may wrap a *AddressProblem. Its kind is then [Unreachable].
 type AddressProblem struct { //nolint:errname // most callers get it as data
 	Kind AddressProblemKind
 	// Nodes lists the ids of the affected brokers, sorted. Nil means all brokers.

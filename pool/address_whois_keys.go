@@ -98,9 +98,9 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 // probeKeys finds out which of the keys the broker serves, and then asks the broker who coordinates them. The answer
 // should be the broker's own id.
 //
-// It tries 1 key, then 2, then 4 and so on, and stops once the answer is the expected id, or at any error code except
-// NOT_COORDINATOR. Starting small saves requests if the address is right. It also means that an ACL that denies all keys
-// causes only one line in the broker's log.
+// It tries 1 key, then 2, then 4 and so on, and stops once the answer is the expected id, or if a probe returns an error
+// code other than NOT_COORDINATOR. Starting small saves requests if the address is right. It also means that an ACL that
+// denies all keys causes only one line in the broker's log.
 func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32

@@ -165,7 +165,7 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 }
 
 // dialNow opens a connection that doesn't count toward MaxConnectionsPerBroker, even if the broker's dial backoff has not
-// ended. It records a failure in the broker's health.
+// ended. It records a failure in the broker's health, unless ctx has ended.
 func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	opened := c.clock.now()
 	cn, err := c.connect(ctx, b)

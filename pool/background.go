@@ -187,7 +187,7 @@ func (c *Cluster) wantsPings(b *broker, now int64) bool {
 
 // pingDue returns when the next ping to b is due.
 func (c *Cluster) pingDue(b *broker, now int64) int64 {
-	if !c.cfg.DiscoverBrokers && !c.Ready() { // without discovery, only a ping can make the cluster ready
+	if !c.cfg.DiscoverBrokers && !c.Ready() { // without discovery, there is no refresh to make the cluster ready
 		if b.pingedAt == 0 {
 			return now
 		}

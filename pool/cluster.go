@@ -44,7 +44,8 @@ func NewCluster(cfg Config) (*Cluster, error) {
 //   - Acquire prefers fast brokers with few connections in use. Latencies below a millisecond count as equal, and equally
 //     good brokers take turns. The table in health.go says when the pool avoids a broker.
 //   - If all connections are in use, Acquire waits, first come, first served (but see [Yielding]). It fails with the
-//     kind [Exhausted] after AcquireTimeout, or immediately if MaxWaiters callers are already waiting.
+//     kind [Exhausted] after AcquireTimeout, or immediately if MaxWaiters callers are already waiting. If the connected
+//     brokers have all stopped responding, the wait ends with the kind [Timeout] instead.
 //   - If no broker is connected, the pool dials the brokers. If all dials fail with the same kind of error, such as
 //     [NotKafka], Acquire fails with that kind, and otherwise with [Unreachable].
 //   - If no reachable broker supports the version, the error has kind [Unsupported]. But if a broker that is not
@@ -65,8 +66,9 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 //
 // If the [Want] names one broker, the caller can distinguish three errors:
 //
-//   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker. AcquireFor fetches Metadata before
-//     it reports a node id as unknown, so it finds a broker that has just joined, and works before Start.
+//   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker, or discovery is off and the broker
+//     has no bootstrap address. AcquireFor fetches Metadata before it reports a node id as unknown, so it finds a broker
+//     that has just joined, and works before Start.
 //   - KindOf(err) is [Unreachable] or a more specific kind such as [TLSFailed], without ErrUnknownBroker: the broker is
 //     down, or refuses connections. This includes a broker that Metadata has stopped listing, because the Cluster
 //     remembers it.

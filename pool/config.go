@@ -109,7 +109,8 @@ type Config struct {
 
 	// OneHandler keeps the pool from blocking more than one of the brokers' request handler threads while ZooKeeper is
 	// down. A request that waits for ZooKeeper blocks its thread even after its connection is lost. After such a loss, a
-	// pool with OneHandler sends no more requests that need ZooKeeper. A pool without it tries again after a pause.
+	// pool with OneHandler refuses requests that need ZooKeeper for as long as the lost request may be blocking a thread.
+	// A pool without OneHandler tries again after a pause.
 	OneHandler bool
 
 	// SettingNames rewrites error texts, so that a program can replace the names of coordsvc's settings, such as

@@ -14,6 +14,7 @@ import (
 // which may only have timed out in our own queue, or lost its connection at a proxy.
 type Contact struct {
 	// Worked reports whether the broker has ever accepted the pool's login, or answered a request other than ApiVersions.
+	// If the broker doesn't offer Metadata, a successful dial is enough.
 	Worked bool
 	// Silence is how long the broker has kept dials or requests waiting without any response. Requests that may be slow
 	// even on a healthy broker don't count. Any response resets Silence to 0.
@@ -29,7 +30,7 @@ type Contact struct {
 	// LastRefused is when a dial last found nothing listening at the broker's address. It is zero if that has never
 	// happened.
 	LastRefused time.Time
-	// DialError is the error of the last dial, or nil if that dial didn't fail.
+	// DialError is set if the last dial failed. It is that dial's error, unless a request has failed since.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
@@ -120,7 +121,8 @@ func (c *Cluster) whyLost(b *broker, now int64) string {
 	}
 }
 
-// LastAddr returns the last known address of a broker that Metadata no longer lists, or "".
+// LastAddr returns the last known address of a broker, or "". It is meant for a broker that Metadata no longer lists,
+// but it also returns the address of a discovered broker that is still listed.
 func (c *Cluster) LastAddr(node int32) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

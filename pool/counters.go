@@ -26,8 +26,8 @@ var closeReasonNames = [closeReasons]string{
 	closedBroken:   "broken",   // an exchange failed, or its caller canceled it
 	closedReset:    "reset",    // another connection to the broker was lost
 	closedStale:    "stale",    // the broker closed it while it was idle
-	closedIdle:     "idle",     // it was idle for MaxIdleTime
-	closedLifetime: "lifetime", // it lived for MaxLifetime
+	closedIdle:     "idle",     // it was idle for MaxIdleTime, or was opened only to check a certificate
+	closedLifetime: "lifetime", // it reached its maximum age, which is at most MaxLifetime
 	closedSession:  "session",  // the re-authentication failed or came too late, or [Lease.Retire] was called
 	closedRemoved:  "removed",  // the broker left the cluster
 	closedClosed:   "closed",   // the pool was closed

@@ -8,8 +8,8 @@ import (
 
 // A broker that is cut off from the controllers keeps answering from stale metadata, so it returns outdated coordinators.
 // Nothing in its own responses shows this, but the other brokers stop listing it. So the pool compares the broker lists
-// that its pings and Metadata refreshes return anyway. It uses a cut-off broker only if no other healthy broker is
-// connected.
+// that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
+// [Cluster.rank]).
 //
 // A bootstrap address can look cut off by mistake, if we fetched its list just before some broker left the cluster. To
 // clear that up, the pool keeps pinging the address until the lists agree again, or until a dial fails (see

@@ -12,7 +12,7 @@ import (
 // no *Error, and errors.Is(err, context.Canceled) holds instead. Its fields:
 //
 //	Kind        what went wrong
-//	Addr        the broker as host:port; empty if the error concerns several brokers
+//	Addr        the broker as host:port; often empty if Op is "acquire"
 //	Op          the operation that failed: "dial", "ApiVersions v3", "acquire"
 //	Have, Want  for Unsupported: the API versions that the broker offers, and the versions that the
 //	            caller can use; Have is {-1, -1} if the broker does not offer the API
@@ -34,7 +34,7 @@ const (
 	SASLFailed = kafkaconn.SASLFailed
 	// NotKafka means that the server does not speak Kafka's protocol.
 	NotKafka = kafkaconn.NotKafka
-	// Timeout means that there was no response within the request timeout or the caller's deadline.
+	// Timeout means that a broker did not respond in time, or that the caller's deadline has passed.
 	Timeout = kafkaconn.Timeout
 	// Unsupported means that the broker does not offer the API or the version.
 	Unsupported = kafkaconn.Unsupported

@@ -35,7 +35,8 @@ import (
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
 // "Lookups" in the table includes any other exchange on a caller's lease. But a closed connection doesn't count as a
-// failed lookup if the request was for an API that lookups don't need, because a proxy may be blocking that API.
+// failed lookup if the request was for an API that lookups don't need, because a proxy may be blocking that API. If a
+// request may be slow even on a healthy broker (see kinds.go), its failure counts only if the connection was lost.
 //
 // A series of times in the table is the backoff after the first, second and further consecutive failures, with up to 20%
 // jitter. If the request timeout is below one second, half of that timeout replaces the 0.5 s.
@@ -64,7 +65,7 @@ type health struct {
 	activity  *activity
 	lateAfter time.Duration
 
-	connected   bool // the last dial succeeded, and no connection was lost since
+	connected   bool // set by a successful dial; cleared by a lost connection, or by a failed dial while none is open
 	accepted    bool // the broker has responded to more than ApiVersions, or authenticated us
 	failedDials int  // consecutive failed dials
 	noDialUntil int64
