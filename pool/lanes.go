@@ -73,7 +73,8 @@ type oneHandlerKey struct{}
 // must not block more than one broker thread while ZooKeeper is down.
 //
 // If any request loses its connection while waiting for ZooKeeper, it may still be blocking a thread. The pool then
-// refuses this context's requests that need ZooKeeper, until another caller's request shows that ZooKeeper works.
+// refuses this context's requests that need ZooKeeper, until another caller's request shows that ZooKeeper works, or the
+// broker that got the lost request leaves the cluster.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

@@ -133,7 +133,7 @@ func (l *Lease) Await(_, _ context.Context) (done int, err error) {
 }
 
 // SilentFor returns how long the broker has kept requests waiting without responding on any connection. It returns 0 if
-// no request is waiting.
+// no request is waiting. Requests that are marked as slow in kinds.go don't count, and neither does throttle time.
 func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l.cluster.clock.now()) }
 
 // Latency returns the broker's average response time, or 0 if the pool has not measured it yet.

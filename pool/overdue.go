@@ -17,8 +17,9 @@ import (
 //  2. If the caller gives up before the response arrives, the request stays in the lane. Its connection leaves the pool
 //     and waits for the response without a time limit, and later callers get an [OverdueError]. The pool can't know
 //     whether a thread is blocked or the response was lost, so the error also says what to do about a lost response.
-//  3. If that connection is lost, the request may still be blocking its thread. So the lane pauses, which means that it
-//     refuses requests for a while, and each further loss makes the pause longer.
+//  3. If that connection is lost, the request may still be blocking its thread. So if the request was already slow (see
+//     slowAfter), the lane pauses, which means that it refuses requests for a while. Each further such loss makes the
+//     pause longer.
 //
 // All other requests simply end with their caller's deadline or RequestTimeout, and can be repeated at once.
 
@@ -30,9 +31,9 @@ const (
 	// also given up.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
-	// multiplies the pause by pauseFactor, until a request succeeds. The pause grows this fast because each retry can
-	// block another broker thread. Even a day-long outage then blocks fewer than the eight threads that a broker has by
-	// default.
+	// multiplies the pause by pauseFactor, until a response shows that the cause is gone. The pause grows this fast
+	// because each retry can block another broker thread. Even a day-long outage then blocks fewer than the eight threads
+	// that a broker has by default.
 	firstPause  = 30 * time.Second
 	pauseFactor = 4
 )
@@ -73,7 +74,7 @@ type lane struct {
 	timer     *time.Timer     // closes ln.overdue when the time is up
 	abandon   func()          // stops waiting for the response; nil unless the request's caller has given up
 
-	// These fields describe the connections that were lost during a request. A successful request clears them.
+	// These fields describe the connections that were lost during a request. [lane.clearLosses] ends their effect.
 	lostAt  time.Time        // when a connection was last lost before its response
 	lostAPI kafkawire.APIKey // the API of the request on that connection
 	pause   time.Duration    // the current backoff, set when a slow request loses its connection

@@ -12,8 +12,8 @@ const probeWindow = 32
 
 // Probe asks the broker whether it is serving as the coordinator of keys, which are group ids or transactional ids and
 // need not exist. It returns one code for each key: NONE if the broker serves the key, COORDINATOR_LOAD_IN_PROGRESS while
-// the broker is loading the key's partition, and NOT_COORDINATOR if the broker does not lead that partition. If Probe
-// fails, it also returns the codes that it had received by then.
+// the broker is loading the key's partition, and NOT_COORDINATOR if the broker does not lead that partition. Other
+// codes are possible too, such as an authorization error. If Probe fails, it also returns the codes received so far.
 func (l *Lease) Probe(ctx context.Context, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
 	if len(keys) == 0 {
 		return nil, nil

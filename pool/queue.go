@@ -45,8 +45,8 @@ type grant struct {
 
 // take returns an idle connection, or else adds the caller to the queue and returns its waiter. It fails if the queue is
 // full or the pool is closed. Callers that use [Yielding] have low priority, and wait behind all others. isRetry means
-// that the caller's previous connection turned out to be unusable, and puts the caller first among the waiters of the same
-// priority.
+// that the caller's previous connection turned out to be unusable. Such a caller joins even a full queue, ahead of the
+// waiters of the same priority.
 func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -462,9 +462,10 @@ func (c *Cluster) noBrokerError(want *Want) error {
 	return c.connections.NamedError(e)
 }
 
-// maySupport reports whether an unconnected broker might support version v of FindCoordinator. If the pool has never been
-// able to reach the broker, the version is unknown, so the result is true. The exception is an unreachable bootstrap
-// address that Metadata doesn't list, because it is probably not a broker of the cluster. The caller holds c.mu.
+// maySupport reports whether an unconnected broker might support version v of FindCoordinator. That is always true
+// during a dial. Otherwise, if the pool has never connected to the broker, the result is true only if the broker was
+// unreachable or timed out, and not after a TLS or SASL error, for example. Once brokers have been discovered, such an
+// address must also be listed in Metadata, or it is probably not a broker of the cluster. The caller holds c.mu.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true

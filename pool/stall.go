@@ -10,7 +10,8 @@ import (
 
 // A stall is a period in which a broker accepts connections, but answers no request on them. That happens when the
 // broker's request handler threads are stuck. The broker's network threads still handle TLS, the SASL login, and the
-// ApiVersions request that precedes the login. So a stall ends only with a response on a fully established connection.
+// ApiVersions request that precedes the login. So only a response on a fully established connection shows that the broker
+// works again.
 type stall struct {
 	since       int64 // when the pool opened the first connection that got no response
 	connections int   // how many connections have timed out since then

@@ -49,7 +49,7 @@ type Cluster struct {
 	rotation     int                 // round-robin counter: where the next search of brokers starts
 	idle         int                 // idle connections, of all brokers
 	dialing      int                 // dials in progress
-	slowDials    int                 // dials in progress that have taken longer than hedgeAfter
+	slowDials    int                 // dials in progress that count as slow, see hedgeAfter and hedgeSlowDNSAfter
 	throttled    int                 // connections that are held back because of a client quota
 	renewing     int                 // connections that are re-authenticating
 	renewalAt    int64               // when the next SASL session must be renewed, or 0
@@ -96,13 +96,13 @@ type discovery struct {
 	omitted   []string
 }
 
-// refreshPause is the minimum time between the starts of two Metadata refreshes, if a failure triggers the second one.
-// See [discovery.refreshSoon].
+// refreshPause limits how often [discovery.refreshSoon] can trigger a Metadata refresh. A refresh that has itself failed
+// may be retried sooner.
 const refreshPause = time.Second
 
-// refreshSoon schedules an early Metadata refresh after a failure, because brokers may have joined or left. The refresh
-// starts no sooner than refreshPause after the previous one. Otherwise a burst of failures would cause a burst of
-// refreshes, each of which may need a new connection.
+// refreshSoon schedules an early Metadata refresh after a failure, because brokers may have joined or left. It never moves
+// the refresh closer than refreshPause to the start of the previous one. Otherwise a burst of failures would cause a
+// burst of refreshes, each of which may need a new connection.
 func (d *discovery) refreshSoon(now int64) { d.due = min(d.due, max(now, d.begun+int64(refreshPause))) }
 
 // departure is what the pool last knew about a broker that Metadata no longer lists.

@@ -12,12 +12,14 @@ import (
 type BrokerState int
 
 const (
-	// BrokerUntried means that the pool has not tried to connect yet, or is trying for the first time. A working
-	// bootstrap address that the pool no longer uses has this state too.
+	// BrokerUntried means that the pool has no working connection to the broker, but no failure to report either.
+	// Usually the pool has not tried to connect yet, or is trying for the first time. A working bootstrap address that
+	// the pool no longer uses has this state too.
 	BrokerUntried BrokerState = iota + 1
 	// BrokerUp means that a connection is open, and the broker is healthy.
 	BrokerUp
-	// BrokerSuspect means that a connection is open, but the broker has recently failed or stopped responding.
+	// BrokerSuspect means that a connection is open, but the broker has recently failed or stopped responding, or its
+	// address leads to another broker.
 	BrokerSuspect
 	// BrokerDown means that the broker has had an error, and the pool has no working connection to it.
 	BrokerDown
@@ -63,14 +65,15 @@ type BrokerStatus struct {
 
 // ClusterStatus describes the cluster as a whole.
 type ClusterStatus struct {
-	// ID is Kafka's cluster id. It is empty before the first response, and for Kafka versions before 0.10.1.
+	// ID is Kafka's cluster id. It is empty while the pool doesn't know the id, as before the first Metadata response, or
+	// with Kafka versions before 0.10.1. The pool learns the id only if [Config.DiscoverBrokers] is set.
 	ID string
 	// Ready is the result of [Cluster.Ready].
 	Ready bool
-	// LastResponse is when a broker last responded; zero if none has.
+	// LastResponse is when a broker last responded on a fully established connection; zero if none has.
 	LastResponse time.Time
-	// LastError is the newest error of any broker, or nil if there has been none. It stays set after the broker
-	// recovers.
+	// LastError is the newest error of any broker that the pool still has, or nil if there is none. It stays set after
+	// the broker recovers.
 	LastError *BrokerError
 }
 

@@ -21,7 +21,7 @@ const (
 	// visitEvery is how often the pool checks the bootstrap addresses, before jitter.
 	visitEvery = 20 * time.Second
 	// visitsToConfirm is how many visits to an address must fail in a row before the pool concludes that the
-	// address is down, or leads to another cluster.
+	// address is down, or leads to another cluster. A refused login needs no confirmation.
 	visitsToConfirm = 2
 )
 

@@ -27,7 +27,8 @@ type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decode
 //   - They wait behind all other callers, and are counted separately from them. Up to MaxWaiters of them may wait, plus
 //     another MaxWaiters for every 100 brokers.
 //   - One of them can lose its connection, with an error of kind [Exhausted]. That happens if an ordinary caller has
-//     waited for half a second, while low-priority callers and the pool itself hold all connections to a broker.
+//     waited for half a second (or AcquireTimeout, if that is shorter), while low-priority callers and the pool itself
+//     hold all connections to a broker.
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
