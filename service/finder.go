@@ -68,7 +68,7 @@ func NewFinder(cluster *pool.Cluster, cfg FinderConfig) *Finder {
 // Find looks up the keys, and returns one result for each of them, in the same order and including duplicates.
 //
 // Find retries a retriable error until ctx reaches its deadline. The keys that were found by then keep their
-// coordinators. Every other key gets its last error, or DEADLINE_EXCEEDED if it had none.
+// coordinators. Every other key gets an error from one of its attempts, or DEADLINE_EXCEEDED.
 //
 // The returned error concerns the whole call. It is [ErrTooManyWaiting], [ErrFinderClosed] or [context.Canceled], or it
 // wraps [kafkawire.ErrKeyType] or [kafkawire.ErrKeyTooLong]. All other errors are in the results.

@@ -13,7 +13,7 @@ type FinderConfig struct {
 	// PipelineWindow is the maximum number of requests in flight on one connection to a broker that takes one key per
 	// request (v0 to v3). The default is 32.
 	PipelineWindow int
-	// RequestTimeout is how long the Finder waits for a broker to answer one batch of keys. The default is 10s.
+	// RequestTimeout is the longest that the Finder waits for a broker to answer one batch of keys. The default is 10s.
 	RequestTimeout time.Duration
 	// MaxWaitingKeys is the maximum number of keys that all calls together may be waiting for. [Finder.Find] refuses a
 	// call that would exceed it. The default is 1,000,000.

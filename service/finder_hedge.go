@@ -12,12 +12,13 @@ import "time"
 //
 //   - If there is another broker, and the batch's broker has been silent on all connections: after half of the shortest
 //     time left, but after at least 0.25 s and at most 1 s.
-//   - In any case: after half of the longest time left, but after at least 1 s.
+//   - In any case: after half of the longest time left, but after at least 1 s, and never later than RequestTimeout.
 //
-// The first request stays in flight until the last call's deadline, within the limits of minExchange and RequestTimeout.
+// The first request stays in flight until the latest deadline of the waiting calls, but for at least minExchange, and
+// never longer than RequestTimeout.
 //
 // Take a call with a timeout of 5 s. Its keys go to another broker after 1 s if their broker is silent, and after 2.5 s
-// if it is only slow. At 5 s, a key without a final result gets its last error, or DEADLINE_EXCEEDED.
+// if it is only slow. At 5 s, a key without a final result gets an error from an earlier attempt, or DEADLINE_EXCEEDED.
 //
 // A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is never hedged.
 

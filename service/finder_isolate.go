@@ -182,7 +182,7 @@ func (b *batch) blame(lost []*lookup) {
 }
 
 // adapt updates the timeout and the delay for the next batch of suspects, after the batch b has finished. loss is the
-// error of b's request if that request got no valid response, and nil otherwise.
+// error of b's request if a bad key could have caused that error (see breaksRequests), and nil otherwise.
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

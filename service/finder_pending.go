@@ -115,7 +115,7 @@ func (p *pending) addAgain(l *lookup) {
 }
 
 // addLater queues retries after a pause. A call that asks for one of these keys during the pause gets its own lookup, and
-// so doesn't have to wait.
+// so doesn't have to wait. But if the key is a suspect, the call may have to wait for the retry (see [pending.isolate]).
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)

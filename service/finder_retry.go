@@ -13,7 +13,7 @@ import (
 //	error                                               what the Finder does
 //	--------------------------------------------------  --------------------------------------------------
 //	none, SHUTTING_DOWN, or INTERNAL                    deliver the result
-//	no connection: the pool has tried every broker      retry later if retriable, otherwise deliver it
+//	the pool could not provide a connection             retry later if retriable, otherwise deliver it
 //	retriable, such as COORDINATOR_NOT_AVAILABLE        retry until the call's deadline
 //	not retriable, but another key may have kept the    retry
 //	  request from getting a valid response

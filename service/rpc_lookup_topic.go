@@ -12,8 +12,8 @@ import (
 // topic, such as __consumer_offsets. A read-only lookup must not cause that, and no lookup should be sent while that
 // creation is stuck.
 //
-// guardInternalTopic returns nil if the lookup may go ahead. Otherwise it returns a failed result for each key, and the
-// caller must not send the lookup.
+// guardInternalTopic returns nil if the lookup may go ahead. Otherwise it returns a failed result for each key, or a
+// gRPC status as the error, and the caller must not send the lookup.
 func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) ([]Result, error) {
 	switch {
 	case q.readOnly:
