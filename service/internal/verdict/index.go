@@ -42,7 +42,8 @@ type resilientTopics struct {
 }
 
 // addIfResilient checks whether every partition of a topic can lose any single broker without harm. If so, it adds the
-// topic to the totals in j.resilient, and returns true. Otherwise the rules must check the topic partition by partition.
+// topic to the totals in j.resilient, and returns true. It always returns false for an ignored topic, and for a topic whose
+// min.insync.replicas is not known.
 func (j *Judge) addIfResilient(topic *inspect.UserTopic) bool {
 	if topic.MinInSync == 0 || j.ignored[topic.Name] {
 		return false

@@ -78,8 +78,8 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 		if given[everyTopic] {
 			j.ignore(topic.Name, everyTopic)
 		}
-		// Patterns match only the names that the caller may see. Otherwise a caller could use them to guess a hidden name
-		// letter by letter.
+		// Patterns other than "*" match only the names that the caller may see. Otherwise a caller could use them to guess
+		// a hidden name letter by letter.
 		if j.maySee(topic.Name) {
 			visible = append(visible, topic.Name)
 		}

@@ -57,7 +57,8 @@ func (s *Stop) lostMajority() *Reason {
 }
 
 // noMajority returns a reason if the up-to-date voters that keep running would not be a majority. This applies even if no
-// voter stops, because Kafka can't move any leader without a majority.
+// voter stops, because Kafka can't move any leader without a majority. With --ignore-quorum, only
+// [Stop.lostMajority] is checked.
 func noMajority(s *Stop) *Reason {
 	if s.IgnoreQuorum {
 		return s.lostMajority()

@@ -89,7 +89,7 @@ type Reason struct {
 
 	// The remaining fields are used to build the [Summary]. They hold a short clause for the headline (cause), the
 	// operator's next step (action), and clauses that describe the harm (effects). The action defaults to Advice, and the
-	// other two default to Message.
+	// other two default to Message. However, the cause has no default if too many nodes would stop.
 	cause, action string
 	effects       []string
 	toStart       []int32 // the brokers that are down, if this reason blames them

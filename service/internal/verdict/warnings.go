@@ -102,8 +102,8 @@ var failureWords = []struct {
 	{partitions.CannotCommit, "cannot commit"},
 }
 
-// oneReplicaWarnings returns a single warning about all internal partitions that have only one replica, or nil if there
-// are none.
+// oneReplicaWarnings returns a single warning about the internal partitions that have only one replica, or nil if there
+// are none. It skips ignored topics, and doesn't warn if the cluster has only one broker.
 func (s *Stop) oneReplicaWarnings() []string {
 	var t tally
 	for i := range s.Partitions {
