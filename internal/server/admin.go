@@ -21,8 +21,9 @@ import (
 //
 //	/livez   200 while the process runs, even if Kafka is down. Otherwise a broker
 //	         outage would get healthy instances killed.
-//	/readyz  200 while the instance can answer calls, else 503. With ?cluster=NAME, only
-//	         that Kafka cluster counts. Without the parameter, one ready cluster is enough.
+//	/readyz  200 while the instance can answer calls and isn't stopping, else 503. With
+//	         ?cluster=NAME, only that Kafka cluster counts. Without the parameter, one ready
+//	         cluster is enough.
 //
 // extraPages maps the paths of additional pages, such as /metrics, to their handlers (see adminPages).
 func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, extraPages map[string]http.HandlerFunc) http.Handler {

@@ -23,7 +23,7 @@ import (
 )
 
 // authenticate returns the interceptor that refuses callers without valid credentials, before their request is read. gRPC
-// health needs no credentials, just like the probes on the admin port.
+// health skips this check, but if TLS.ClientCAFile is set, the TLS handshake still requires a client certificate.
 func authenticate(a *access) step {
 	check := func(ctx context.Context, method string) error {
 		if isHealthMethod(method) {
@@ -151,9 +151,9 @@ const maxDeniedKeys = 50
 // issuerRetry is how long a client should wait before it retries, if the OIDC issuer does not respond.
 const issuerRetry = time.Second
 
-// refusalStatus converts an *auth.RefusalError to a gRPC status. The status identifies each denied key by its position in
-// the request, such as keys[3], because the keys themselves might not fit into a gRPC trailer. formatIndex turns a key's
-// index into that text.
+// refusalStatus converts an *auth.RefusalError to a gRPC status. The status identifies up to maxDeniedKeys denied keys by
+// their positions in the request, such as keys[3], because the keys themselves might not fit into a gRPC trailer.
+// formatIndex turns a key's index into that text.
 func refusalStatus(err error, formatIndex func(i int) string) error {
 	var refused *auth.RefusalError
 	if !errors.As(err, &refused) {

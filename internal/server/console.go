@@ -39,8 +39,9 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Each byte of a request for a console page counts pageFactor times against the memory limit and the message size limit. A
-// page costs more than an API call, because its HTML contains several escaped copies of each key.
+// Each byte of a request for a console page counts pageFactor times against the memory limit. Each byte of its body also
+// counts that many times against the message size limit. A page costs more than an API call, because its HTML contains
+// several escaped copies of each key.
 const pageFactor = 4
 
 // reservePage reserves the memory for one of the API calls that a console page makes.

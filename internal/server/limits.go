@@ -283,8 +283,8 @@ func (l *limiter) reserveKeys(n int, memory *reservation) error {
 	return memory.take(memoryPerKey * int64(n))
 }
 
-// tooManyKeys returns the error for a call with more than maxKeys keys. The service checks the same limit, and returns the
-// same error. keyCount is the number of keys as text, such as "12000" or "more than 10000".
+// tooManyKeys returns the error for a call with more than maxKeys keys. The service checks the same limit, and uses the
+// same wording. keyCount is the number of keys as text, such as "12000" or "more than 10000".
 func (l *limiter) tooManyKeys(keyCount string) error {
 	description := fmt.Sprintf("%s keys exceed the limit of %d per call (%s); split the call", keyCount, l.maxKeys, LimitKeys)
 	return limitError(codes.InvalidArgument, "INVALID_ARGUMENT", LimitKeys, int64(l.maxKeys), "keys: "+description,

@@ -30,7 +30,7 @@ type Config struct {
 	// Listen is the function that opens the gRPC, REST and admin ports. Nil means net.Listen.
 	Listen func(network, address string) (net.Listener, error)
 
-	// MaxTimeout limits the deadline of every call. A call without a deadline gets the service's default timeout.
+	// MaxTimeout limits the deadline of every unary call. A call without a deadline gets the service's default timeout.
 	MaxTimeout time.Duration
 
 	// MaxMessageBytes limits a request on both ports: a gRPC message or a REST body. The
@@ -74,7 +74,7 @@ type Config struct {
 	ReloadInterval time.Duration
 
 	// Reflection turns on gRPC reflection for authenticated callers. Docs turns on the API documentation on the REST port,
-	// which needs no authentication.
+	// which needs no token.
 	Reflection, Docs bool
 
 	// Console turns on the web pages for operators on the REST port. DefaultTimeout applies to calls that set no timeout,

@@ -149,7 +149,8 @@ func (s *shares) admitLookup(p *permit, cluster string) error {
 	return nil
 }
 
-// timeoutOf returns the timeout of a call, computed in the same way as in the service.
+// timeoutOf returns the timeout of a call. It follows the service's rules, except that it leaves no safety margin before
+// the caller's deadline.
 func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
 	timeout, most := s.defaultTimeout, s.limits.maxTimeout
 	if ends, ok := ctx.Deadline(); ok {
