@@ -58,7 +58,7 @@ type broker struct {
 	inUse            int
 	yielding         []*conn // the connections held by low-priority callers (see [Yielding]), oldest first
 	dialing          int
-	slowDials        int   // dials in progress that have taken longer than hedgeAfter
+	slowDials        int   // dials that are taking so long that the pool also dials another broker
 	epoch            int64 // raised by [Cluster.reset]; connections of an older epoch are not reused
 	newest           *conn // the latest connection, which may be closed; nil before the first
 	pinging          bool
