@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// ruleMeanings has a row of docs/findings.md for each rule of the package verdict.
+// ruleMeanings holds the description that docs/findings.md gives for each rule in package verdict.
 var ruleMeanings = map[string]string{
 	"NO_BROKER_REMAINS":    "No broker would remain. `ok-to-stop` returns an error in this case.",
 	"RECORDS_LOST":         "A topic would lose acknowledged records in an unclean leader election.",
@@ -52,7 +52,7 @@ var ruleMeanings = map[string]string{
 	"LOADING":              "A coordinator is still loading its partitions.",
 }
 
-func TestFindingsDocs(t *testing.T) {
+func TestFindingsDocsAreUpToDate(t *testing.T) {
 	const path = "../docs/findings.md"
 	page := readText(t, "testdata/findings.md")
 	for marker, rows := range map[string]string{"findings": findingRows(t), "rules": ruleRows(t), "addresses": addressRows(t), "health": healthRows(t)} {
@@ -64,11 +64,10 @@ func TestFindingsDocs(t *testing.T) {
 	if *update {
 		require.NoError(t, os.WriteFile(path, []byte(page), 0o644))
 	}
-	require.Equal(t, page, readText(t, path), "docs/findings.md is not what the code says: run make generate")
+	require.Equal(t, page, readText(t, path), "docs/findings.md is out of date: run make generate")
 }
 
-// The manual must grant each IAM action that advice can name.
-func TestDocsHaveEveryIAMAction(t *testing.T) {
+func TestDocsListEveryIAMActionThatErrorsMention(t *testing.T) {
 	actions := regexp.MustCompile(`"kafka-cluster:(\w+)"`).FindAllStringSubmatch(readText(t, "internal/inspect/acl.go"), -1)
 	require.NotEmpty(t, actions)
 	for _, action := range actions {
@@ -84,7 +83,8 @@ func readText(t *testing.T, path string) string {
 	return string(text)
 }
 
-// findingRows takes the meanings from the contract, which must have the findings of the code in their order.
+// findingRows returns a Markdown table row for each inspect.Finding, with its description from coordinators.proto. It
+// fails the test unless that file lists the same findings as the Go code, in the same order.
 func findingRows(t *testing.T) string {
 	t.Helper()
 	var findings []string
@@ -118,10 +118,11 @@ func healthRows(t *testing.T) string {
 	return rows
 }
 
-// listedName matches an entry of a list in a comment of the contract, with its continued lines.
+// listedName matches one item of a bulleted list in a comment of coordinators.proto, including its continuation lines.
 var listedName = regexp.MustCompile("//  - `(\\w+)`: (.*(?:\n *//    .*)*)")
 
-// contractRows returns the names that the comments in a message list, and a row for each.
+// contractRows reads the bulleted lists in the comments of a message in coordinators.proto. It returns the listed names,
+// and a Markdown table row for each name.
 func contractRows(t *testing.T, message string) (names []string, rows string) {
 	t.Helper()
 	_, body, _ := strings.Cut(readText(t, "../api/proto/coordsvc/v1/coordinators.proto"), "\nmessage "+message+" {")
@@ -135,7 +136,8 @@ func contractRows(t *testing.T, message string) (names []string, rows string) {
 	return names, b.String()
 }
 
-// ruleRows reads the lists of rules from the source, because the package verdict does not export them.
+// ruleRows returns a Markdown table row for each rule in package verdict. It parses the source, because the package
+// doesn't export its rules.
 func ruleRows(t *testing.T) string {
 	t.Helper()
 	verdicts := map[string]string{"NotSafe": "NOT_SAFE", "Unknown": "UNKNOWN", "Wait": "WAIT"}
@@ -145,6 +147,7 @@ func ruleRows(t *testing.T) string {
 	for _, spec := range specs {
 		values[spec.Names[0].Name] = spec.Values[0]
 	}
+
 	var names []string
 	rows := map[string]string{}
 	for _, spec := range specs {
@@ -155,6 +158,7 @@ func ruleRows(t *testing.T) string {
 			name, verdict := stringOf(t, fields[0]), verdicts[fmt.Sprint(fields[1])]
 			require.NotEmpty(t, verdict, name)
 			names = append(names, name)
+
 			onlyIn := commands[spec.Names[0].Name]
 			if name == "NO_BROKER_REMAINS" {
 				onlyIn = "`GET /v1/partitions`"
@@ -169,11 +173,12 @@ func ruleRows(t *testing.T) string {
 			rows[verdict] += row(onlyIn)
 		}
 	}
+
 	require.Equal(t, slices.Compact(slices.Sorted(slices.Values(names))), slices.Sorted(maps.Keys(ruleMeanings)), "ruleMeanings needs one entry for each rule")
 	return rows["NOT_SAFE"] + rows["UNKNOWN"] + rows["WAIT"]
 }
 
-// rulesIn returns the fields of each element of a []rule in a declaration.
+// rulesIn finds the []rule literals in a declaration, and returns the field values of each rule.
 func rulesIn(spec *ast.ValueSpec) (rules [][]ast.Expr) {
 	for node := range ast.Preorder(spec) {
 		list, ok := node.(*ast.CompositeLit)
@@ -189,7 +194,7 @@ func rulesIn(spec *ast.ValueSpec) (rules [][]ast.Expr) {
 	return rules
 }
 
-// declarations returns the constants and variables of a package that have a value, without those of its tests.
+// declarations parses the non-test files in a directory, and returns the const and var declarations that have a value.
 func declarations(t *testing.T, dir string) (specs []*ast.ValueSpec) {
 	t.Helper()
 	paths, err := filepath.Glob(dir + "/*.go")

@@ -16,7 +16,7 @@ import (
 
 var update = flag.Bool("update", false, "write the generated documents")
 
-func TestDocs(t *testing.T) {
+func TestErrorDocsAreUpToDate(t *testing.T) {
 	const path = "../docs/errors.md"
 	want := errorDocs(t)
 	if *update {
@@ -24,11 +24,11 @@ func TestDocs(t *testing.T) {
 	}
 	have, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.Equal(t, want, string(have), "docs/errors.md is not what the error contract says: run make generate")
+	require.Equal(t, want, string(have), "docs/errors.md is out of date: run make generate")
 }
 
-// errorDocs returns the text of docs/errors.md: testdata/errors.md with the table of the
-// error contract, and with the contract's texts in the section of each reason.
+// errorDocs generates the text of docs/errors.md from the template testdata/errors.md. It inserts the table of all error
+// reasons, and adds a description and a fix to the section of each reason.
 func errorDocs(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("testdata/errors.md")
@@ -38,6 +38,7 @@ func errorDocs(t *testing.T) string {
 		require.Equal(t, 1, strings.Count(page, after), "testdata/errors.md needs one %q", strings.TrimSpace(after))
 		page = strings.Replace(page, after, strings.TrimSuffix(after, tableOfReasons)+added, 1)
 	}
+
 	var table strings.Builder
 	for _, c := range Contracts() {
 		number := ""
@@ -50,10 +51,11 @@ func errorDocs(t *testing.T) string {
 	other := ContractOfCode(kafkawire.ErrUnknownTopicOrPartition)
 	fmt.Fprintf(&table, "| any other Kafka error: its Kafka name, or `KAFKA_<code>` | the code | as in Kafka | %s | %d |\n", code.Code(other.GRPC), other.HTTP)
 	insert(tableOfReasons, table.String())
+
 	return strings.Replace(page, "\n\n", "\n\n<!-- Generated from service/reasons.go and service/testdata/errors.md by \"make generate\". Do not edit. -->\n\n", 1)
 }
 
-// tableOfReasons is the line of testdata/errors.md that the table replaces.
+// tableOfReasons is the placeholder in testdata/errors.md that errorDocs replaces with the table of error reasons.
 const tableOfReasons = "<!-- reasons -->\n"
 
 func sentence(s string) string {

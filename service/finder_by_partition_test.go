@@ -18,7 +18,7 @@ import (
 
 const partitionCount = 50
 
-// partitionOf is the rule of Apache Kafka for ASCII keys.
+// partitionOf returns the partition that Apache Kafka assigns to an ASCII key.
 func partitionOf(key string, count int32) int32 {
 	var h int32
 	for _, c := range []byte(key) {
@@ -27,7 +27,8 @@ func partitionOf(key string, count int32) int32 {
 	return max(h, -h) % count
 }
 
-// leaderOf returns the leader of a partition. Broker 0 leads nearly all, as after a rolling restart.
+// leaderOf returns the index of the stub broker that leads a partition. The first broker leads nearly all partitions, as
+// can happen after a rolling restart.
 func leaderOf(partition int32) int32 {
 	if partition < 45 {
 		return 0
@@ -35,8 +36,9 @@ func leaderOf(partition int32) int32 {
 	return 1 + partition%2
 }
 
-// A partitioned cluster has three brokers that lead the partitions of the internal topics in turn.
-type partitioned struct {
+// A partitionedCluster has three brokers, and internal topics with 50 partitions each. As in Kafka, the coordinator of a
+// key is the leader of the key's partition.
+type partitionedCluster struct {
 	*rig
 
 	authorizer kafkawire.ErrorCode // what DescribeAcls returns
@@ -44,13 +46,13 @@ type partitioned struct {
 	partition  func(key string) int32
 }
 
-// inPartitions runs a test on such a cluster, and returns the debug log of the Finder.
-func inPartitions(t *testing.T, release string, test func(*partitioned)) string {
+// withPartitionedCluster runs a test on a partitionedCluster, and returns the Finder's debug log.
+func withPartitionedCluster(t *testing.T, release string, test func(*partitionedCluster)) string {
 	t.Helper()
-	p := &partitioned{authorizer: kafkawire.ErrSecurityDisabled, partition: func(key string) int32 { return partitionOf(key, partitionCount) }}
+	p := &partitionedCluster{authorizer: kafkawire.ErrSecurityDisabled, partition: func(key string) int32 { return partitionOf(key, partitionCount) }}
 	var log strings.Builder
 	logger := slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	inSim(t, 3, release, service.FinderConfig{Logger: logger}, func(r *rig) {
+	inSimulation(t, 3, release, service.FinderConfig{Logger: logger}, func(r *rig) {
 		p.rig = r
 		test(p)
 	}, func(r *rig, _ *pool.Config) {
@@ -61,20 +63,20 @@ func inPartitions(t *testing.T, release string, test func(*partitioned)) string 
 			s.On(kafkawire.APIKeyDescribeACLs, func(r *kafkatest.Request) {
 				r.Reply(&kafkawire.DescribeACLsResponse{ErrorCode: p.authorizer})
 			})
-			s.On(kafkawire.APIKeyMetadata, metadata)
+			s.On(kafkawire.APIKeyMetadata, replyWithInternalTopics)
 		}
 	})
 	return log.String()
 }
 
-func (p *partitioned) coordinator(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
+func (p *partitionedCluster) coordinator(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
 	if key == p.denied && p.authorizer != kafkawire.ErrSecurityDisabled {
 		return kafkatest.NoCoordinator(kafkawire.ErrGroupAuthorizationFailed)
 	}
 	return kafkatest.CoordinatorAt(p.stubs[leaderOf(p.partition(key))].Broker())
 }
 
-func metadata(r *kafkatest.Request) {
+func replyWithInternalTopics(r *kafkatest.Request) {
 	var asked kafkawire.MetadataRequest
 	resp := r.DefaultAnswer().(*kafkawire.MetadataResponse)
 	if asked.Decode(r.Body, r.Version) == nil && (asked.AllTopics || len(asked.Topics) > 0) {
@@ -88,13 +90,14 @@ func metadata(r *kafkatest.Request) {
 	r.Reply(resp)
 }
 
-// look finds many keys, and returns how many were sent to brokers.
-func (p *partitioned) look(t kafkawire.KeyType, keys []string) (sent int) {
+// findAndCountSent looks up the keys, checks each result, and returns how many keys the Finder sent to brokers.
+func (p *partitionedCluster) findAndCountSent(t kafkawire.KeyType, keys []string) (sent int) {
 	p.t.Helper()
-	p.forget()
+	p.forgetRequests()
 	results, err := p.tryFind(5*time.Second, t, keys...)
 	require.NoError(p.t, err)
 	require.Len(p.t, results, len(keys))
+
 	for i := range results {
 		require.Equal(p.t, keys[i], results[i].Key)
 		want := p.coordinator(t, keys[i])
@@ -107,6 +110,7 @@ func (p *partitioned) look(t kafkawire.KeyType, keys []string) (sent int) {
 		require.Equal(p.t, want.NodeID, results[i].Coordinator.NodeID, keys[i])
 		require.NotEmpty(p.t, results[i].AnsweredBy)
 	}
+
 	for _, request := range p.lookups() {
 		sent += len(request)
 	}
@@ -121,45 +125,47 @@ func manyKeys(n int) []string {
 	return keys
 }
 
-func TestManyKeysNeedFewRequests(t *testing.T) {
+func TestLargeCallSendsOnlyAFewKeysPerPartition(t *testing.T) {
 	for _, release := range []string{"4.4.0", "2.4.1", "1.1.1"} {
 		t.Run(release, func(t *testing.T) {
-			inPartitions(t, release, func(p *partitioned) {
+			withPartitionedCluster(t, release, func(p *partitionedCluster) {
 				for _, keyType := range []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction} {
-					require.LessOrEqual(t, p.look(keyType, manyKeys(10_000)), 2*partitionCount)
+					require.LessOrEqual(t, p.findAndCountSent(keyType, manyKeys(10_000)), 2*partitionCount)
 				}
-				require.Equal(t, 100, p.look(kafkawire.KeyTypeGroup, manyKeys(100)), "few keys are all sent")
+				require.Equal(t, 100, p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(100)), "a small call sends all of its keys")
 				duplicates := slices.Concat(manyKeys(300), manyKeys(300))
-				require.LessOrEqual(t, p.look(kafkawire.KeyTypeGroup, duplicates), 2*partitionCount)
+				require.LessOrEqual(t, p.findAndCountSent(kafkawire.KeyTypeGroup, duplicates), 2*partitionCount)
 				one := slices.DeleteFunc(manyKeys(20_000), func(key string) bool { return p.partition(key) != 43 })
 				require.Greater(t, len(one), 200)
-				require.Equal(t, len(one), p.look(kafkawire.KeyTypeGroup, one), "keys of one partition prove nothing")
+				require.Equal(t, len(one), p.findAndCountSent(kafkawire.KeyTypeGroup, one), "all keys are sent if they share one partition, because a sample can't confirm the hash function then")
 			})
 		})
 	}
 }
 
-// An authorizer may refuse one key of a partition and allow the others.
-func TestACLsNeedEveryKey(t *testing.T) {
-	inPartitions(t, "4.4.0", func(p *partitioned) {
+// An authorizer may deny one key and allow other keys of the same partition, so one key's result doesn't apply to the
+// others.
+func TestLargeCallSendsEveryKeyIfBrokersHaveAnAuthorizer(t *testing.T) {
+	withPartitionedCluster(t, "4.4.0", func(p *partitionedCluster) {
 		p.authorizer, p.denied = kafkawire.ErrClusterAuthorizationFailed, "group-777"
-		require.Equal(t, 1000, p.look(kafkawire.KeyTypeGroup, manyKeys(1000)))
-		require.Equal(t, 1000, p.look(kafkawire.KeyTypeGroup, manyKeys(1000)))
+		require.Equal(t, 1000, p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(1000)))
+		require.Equal(t, 1000, p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(1000)))
 	})
 }
 
-// Brokers may assign keys to partitions in another way than Metadata lets us believe.
-func TestOtherPartitionsNeedEveryKey(t *testing.T) {
+// The brokers may use another hash function than Apache Kafka, or another partition count than Metadata reports. The
+// Finder then can't derive one key's coordinator from another key's.
+func TestLargeCallSendsEveryKeyIfBrokersPartitionKeysDifferently(t *testing.T) {
 	for name, partition := range map[string]func(string) int32{
-		"another hash":        func(key string) int32 { return int32(len(key)+int(key[len(key)-1])) % partitionCount },
-		"an old count":        func(key string) int32 { return partitionOf(key, partitionCount-1) },
-		"twice as many":       func(key string) int32 { return partitionOf(key, 2*partitionCount) },
-		"a count that is low": func(key string) int32 { return partitionOf(key, 7) },
+		"another hash function":    func(key string) int32 { return int32(len(key)+int(key[len(key)-1])) % partitionCount },
+		"one partition fewer":      func(key string) int32 { return partitionOf(key, partitionCount-1) },
+		"twice as many partitions": func(key string) int32 { return partitionOf(key, 2*partitionCount) },
+		"far fewer partitions":     func(key string) int32 { return partitionOf(key, 7) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			log := inPartitions(t, "4.4.0", func(p *partitioned) {
+			log := withPartitionedCluster(t, "4.4.0", func(p *partitionedCluster) {
 				p.partition = partition
-				require.Equal(t, 1000, p.look(kafkawire.KeyTypeGroup, manyKeys(1000)))
+				require.Equal(t, 1000, p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(1000)))
 			})
 			require.Contains(t, log, "the brokers assign keys to partitions by other rules")
 			require.Regexp(t, `keys=1000 sent=\d+ remaining=\d+`, log)
@@ -167,17 +173,18 @@ func TestOtherPartitionsNeedEveryKey(t *testing.T) {
 	}
 }
 
-// If a broker leaves a key without a response, only this key fails.
-func TestSilentKeyOfASample(t *testing.T) {
-	inPartitions(t, "4.4.0", func(p *partitioned) {
+// A large call first sends a sample of its keys. If brokers never respond for one of the sampled keys, only that key
+// fails.
+func TestUnansweredSampleKeyDoesNotFailTheRestOfALargeCall(t *testing.T) {
+	withPartitionedCluster(t, "4.4.0", func(p *partitionedCluster) {
 		keys := manyKeys(1000)
-		p.on(func(r *kafkatest.Request) {
+		p.onLookup(func(r *kafkatest.Request) {
 			if !slices.Contains(r.Keys, keys[0]) {
 				kafkatest.Default(r)
 			}
 		})
 		results := p.find(5*time.Second, keys...)
 		require.NotNil(t, results[0].Err)
-		p.found(results[1:])
+		p.requireFound(results[1:])
 	})
 }

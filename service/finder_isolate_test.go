@@ -15,36 +15,40 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// badKeys are what brokers do that cannot stand a key.
-var badKeys = []struct {
+// badKeyReactions lists what a broker may do with a request that contains a bad key: close the connection, or never
+// respond.
+var badKeyReactions = []struct {
 	name    string
 	handler kafkatest.Handler
 	reason  service.Reason
-	cost    time.Duration // for the keys that are asked for with it
+	cost    time.Duration // the longest delay for other keys in the same request
 }{
 	{"close", kafkatest.Hangup, service.ReasonBrokerUnreachable, 500 * time.Millisecond},
 	{"silent", kafkatest.Silent, service.ReasonDeadlineExceeded, 4 * time.Second},
 }
 
-// A key that brokers cannot stand fails alone, and holds up the others for moments.
-func TestKeyThatBrokersCannotStand(t *testing.T) {
+// Brokers don't answer any request that contains the key "poison". Only that key fails, and other calls are delayed for a
+// limited time.
+func TestKeyThatBreaksRequestsDoesNotFailConcurrentCalls(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"2.8.2", "4.4.0"} {
-		for _, bad := range badKeys {
+		for _, bad := range badKeyReactions {
 			t.Run(release+", "+bad.name, func(t *testing.T) {
-				inSim(t, 3, release, service.FinderConfig{}, func(r *rig) {
-					r.on(kafkatest.After(time.Millisecond, kafkatest.At("poison", bad.handler)))
+				inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
+					r.onLookup(kafkatest.After(time.Millisecond, kafkatest.At("poison", bad.handler)))
+
 					var callers sync.WaitGroup
 					callers.Go(func() {
 						result := r.find(5*time.Second, "poison")[0]
 						require.Equal(t, bad.reason, result.Err.Reason)
 						require.Contains(t, result.Err.Detail, "only for this key")
 					})
+
 					for i := range 64 {
 						callers.Go(func() {
 							for begin := time.Now(); time.Since(begin) < 3*time.Second; time.Sleep(20 * time.Millisecond) {
 								asked := time.Now()
-								r.found(r.find(5*time.Second, fmt.Sprint("group", i)))
+								r.requireFound(r.find(5*time.Second, fmt.Sprint("group", i)))
 								require.Less(t, time.Since(asked), bad.cost)
 							}
 						})
@@ -56,20 +60,23 @@ func TestKeyThatBrokersCannotStand(t *testing.T) {
 	}
 }
 
-// Several such keys in one call cost the others nothing but time.
-func TestKeysThatBrokersCannotStand(t *testing.T) {
-	for _, bad := range badKeys {
+func TestKeysThatBreakRequestsDoNotFailOtherKeysOfTheCall(t *testing.T) {
+	for _, bad := range badKeyReactions {
 		for _, c := range []struct{ keys, bad int }{{64, 1}, {64, 3}, {64, 8}, {5000, 2}} {
-			if c.bad == 8 && bad.name == "silent" { // one in each part that they are divided into first: there is no time for all
+			// The Finder first splits the keys into 8 batches. If each batch has a key that times out, the call is too
+			// short to isolate all of them.
+			if c.bad == 8 && bad.name == "silent" {
 				continue
 			}
+
 			t.Run(fmt.Sprintf("%s, %d of %d", bad.name, c.bad, c.keys), func(t *testing.T) {
-				inSim(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
-					r.on(kafkatest.After(time.Millisecond, kafkatest.At("poison", bad.handler)))
+				inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
+					r.onLookup(kafkatest.After(time.Millisecond, kafkatest.At("poison", bad.handler)))
 					keys := keysOf(c.keys, "group")
 					for i := range c.bad {
 						keys[8*i] = fmt.Sprint("poison", i)
 					}
+
 					for i, result := range r.find(5*time.Second, keys...) {
 						require.Equal(t, strings.HasPrefix(keys[i], "poison"), result.Err != nil, keys[i])
 					}
@@ -79,11 +86,13 @@ func TestKeysThatBrokersCannotStand(t *testing.T) {
 	}
 }
 
-// Callers who repeat a key that brokers cannot stand do not have the brokers taken for down.
-func TestKeyThatBrokersCannotStandAskedOverAndOver(t *testing.T) {
+// Each lookup of the key "poison" makes a broker close the connection. The pool must not conclude that the brokers are
+// down.
+func TestRepeatedLookupsOfABadKeyDoNotStallOtherCalls(t *testing.T) {
 	t.Parallel()
-	inSim(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
-		r.on(kafkatest.After(time.Millisecond, kafkatest.At("poison", kafkatest.Hangup)))
+	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
+		r.onLookup(kafkatest.After(time.Millisecond, kafkatest.At("poison", kafkatest.Hangup)))
+
 		var callers sync.WaitGroup
 		until := time.Now().Add(3 * time.Second)
 		callers.Go(func() {
@@ -91,11 +100,12 @@ func TestKeyThatBrokersCannotStandAskedOverAndOver(t *testing.T) {
 				callers.Go(func() { r.find(2*time.Second, "poison") })
 			}
 		})
+
 		for i := range 64 {
 			callers.Go(func() {
 				for ; time.Now().Before(until); time.Sleep(5 * time.Millisecond) {
 					asked := time.Now()
-					r.found(r.find(10*time.Second, fmt.Sprint("group", i)))
+					r.requireFound(r.find(10*time.Second, fmt.Sprint("group", i)))
 					require.Less(t, time.Since(asked), 500*time.Millisecond)
 				}
 			})
@@ -104,19 +114,23 @@ func TestKeyThatBrokersCannotStandAskedOverAndOver(t *testing.T) {
 	})
 }
 
-// Calls have a thousand keys each that brokers cannot stand: the others' keys are found all the same.
-func TestCallsOfBadKeysBesideOthers(t *testing.T) {
+// Two calls each have 1,000 keys that make brokers close the connection. The lookups of other callers must still succeed.
+func TestCallsWithManyBadKeysDoNotFailOtherCalls(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
-			inSim(t, 3, release, service.FinderConfig{}, func(r *rig) {
-				r.found(r.find(time.Second, "warm")) // brokers that have never answered are dialled less and less often
-				r.on(kafkatest.After(time.Millisecond, kafkatest.At("poison", kafkatest.Hangup)))
+			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
+				// Start with a successful lookup, because the pool backs off from dialing brokers that have never
+				// answered.
+				r.requireFound(r.find(time.Second, "warm"))
+				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.At("poison", kafkatest.Hangup)))
+
 				var callers sync.WaitGroup
 				until := time.Now().Add(5 * time.Second)
 				for range 2 {
 					callers.Go(func() { r.find(5*time.Second, keysOf(1000, "poison")...) })
 				}
+
 				var lost atomic.Int64
 				for i := range 64 {
 					callers.Go(func() {
@@ -129,17 +143,19 @@ func TestCallsOfBadKeysBesideOthers(t *testing.T) {
 					})
 				}
 				callers.Wait()
+
 				require.Zero(r.t, lost.Load())
 			})
 		})
 	}
 }
 
-// Keys have lost two connections, and then one broker hangs: not all of them wait for it.
-func TestSuspectsDoNotWaitForABrokerThatHangs(t *testing.T) {
-	inSim(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
+// After two closed connections, the Finder suspects a bad key and retries the keys in small batches, one batch at a time.
+// If one of these batches gets no response, it must not hold up the others for long.
+func TestHungRequestDoesNotStallTheSearchForABadKey(t *testing.T) {
+	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var seen atomic.Int64
-		r.on(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
+		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
 			switch seen.Add(1) {
 			case 1, 2:
 				kafkatest.Hangup(q)
@@ -150,15 +166,16 @@ func TestSuspectsDoNotWaitForABrokerThatHangs(t *testing.T) {
 			}
 		}))
 		asked := time.Now()
-		r.found(r.find(30*time.Second, keysOf(100, "group")...))
+		r.requireFound(r.find(30*time.Second, keysOf(100, "group")...))
 		require.Less(r.t, time.Since(asked), 3*time.Second)
 	})
 }
 
-// Keys have lost a connection or two, and then nobody is a Kafka broker any more: all are told so, and at once.
-func TestSuspectsAreToldWhatIsFinal(t *testing.T) {
-	inSim(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
-		r.on(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
+// The brokers close their connections, and then answer new connections with HTTP. All keys must fail with
+// NOT_A_KAFKA_BROKER long before the deadline, even if the Finder has begun to search for a bad key.
+func TestAllKeysFailPromptlyIfReconnectsFindNoKafkaBroker(t *testing.T) {
+	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
+		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
 			for _, s := range r.stubs {
 				s.On(kafkawire.APIKeyAPIVersions, kafkatest.After(time.Millisecond, kafkatest.Raw([]byte("HTTP/1.1 400 Bad Request\r\n\r\n"))))
 			}
@@ -172,16 +189,16 @@ func TestSuspectsAreToldWhatIsFinal(t *testing.T) {
 	})
 }
 
-// Keys have lost two connections, and then brokers are slow: it is no fault of theirs. All are found, also where the
-// first was answered quickly.
-func TestSuspectsOfSlowBrokers(t *testing.T) {
+// After two closed connections, the Finder suspects a bad key and retries with a short timeout. The brokers are merely
+// slow, so all keys must be found, even if one quick response has come first.
+func TestKeysAreFoundOnSlowBrokersAfterTwoLostConnections(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, takes := range []time.Duration{300 * time.Millisecond, 1500 * time.Millisecond} {
 			for _, quick := range []int64{0, 1} {
 				t.Run(fmt.Sprintf("%s, %v, %d quick", release, takes, quick), func(t *testing.T) {
-					inSim(t, 3, release, service.FinderConfig{}, func(r *rig) {
+					inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
 						var seen atomic.Int64
-						r.on(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
+						r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
 							switch n := seen.Add(1); {
 							case n <= 2:
 								kafkatest.Hangup(q)
@@ -191,7 +208,8 @@ func TestSuspectsOfSlowBrokers(t *testing.T) {
 								kafkatest.After(takes, kafkatest.Default)(q)
 							}
 						}))
-						r.found(r.find(30*time.Second, keysOf(20, "group")...))
+
+						r.requireFound(r.find(30*time.Second, keysOf(20, "group")...))
 					})
 				})
 			}
@@ -199,30 +217,31 @@ func TestSuspectsOfSlowBrokers(t *testing.T) {
 	}
 }
 
-// Slow brokers make a key a suspect, because the Finder hedges twice. Then the first broker responds after all, so the
-// next call for the key must not wait behind the suspects.
-func TestLateResponseClearsASuspect(t *testing.T) {
+// The brokers are so slow that the Finder resends the key twice, and then suspects it of breaking requests. The first
+// broker responds after all, so the next call for the key must run without delay.
+func TestKeyIsNoLongerTreatedAsBadAfterALateResponse(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
-			inSim(t, 3, release, service.FinderConfig{}, func(r *rig) {
-				r.on(kafkatest.At("key", kafkatest.After(2100*time.Millisecond, kafkatest.Default)))
-				r.found(r.find(5*time.Second, "key", "other"))
-				r.on(nil)
+			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
+				r.onLookup(kafkatest.At("key", kafkatest.After(2100*time.Millisecond, kafkatest.Default)))
+				r.requireFound(r.find(5*time.Second, "key", "other"))
+				r.onLookup(nil)
 				asked := time.Now()
-				r.found(r.find(5*time.Second, "key", "other"))
-				require.Less(r.t, time.Since(asked), 10*peek)
+				r.requireFound(r.find(5*time.Second, "key", "other"))
+				require.Less(r.t, time.Since(asked), 10*connCheckTime)
 			})
 		})
 	}
 }
 
-// The first broker needs 1.5 s to send nonsense, and the second one stays silent. The key is then a suspect, but the
-// Finder knows that brokers are slow, so it must not give up on the next request after 0.25 s.
-func TestSuspectWaitsAsLongAsBrokersHaveNeeded(t *testing.T) {
+// The first broker takes 1.5 s to send an invalid response, and the second broker doesn't respond. The Finder now suspects
+// a bad key, which normally means a timeout of 0.25 s. But it has seen that brokers are slow, so it must wait longer for
+// the third response.
+func TestTimeoutForASuspectedBadKeyAllowsForSlowBrokers(t *testing.T) {
 	const takes = 1500 * time.Millisecond
-	inSim(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
+	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var seen atomic.Int64
-		r.on(func(q *kafkatest.Request) {
+		r.onLookup(func(q *kafkatest.Request) {
 			switch seen.Add(1) {
 			case 1:
 				kafkatest.After(takes, kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n")))(q)
@@ -232,21 +251,22 @@ func TestSuspectWaitsAsLongAsBrokersHaveNeeded(t *testing.T) {
 				kafkatest.After(takes, kafkatest.Default)(q)
 			}
 		})
-		r.found(r.find(5*time.Second, "key"))
+		r.requireFound(r.find(5*time.Second, "key"))
 		require.Len(r.t, r.lookups(), 3)
 	})
 }
 
-// A key for which nonsense comes does not have the others taken for asked of no Kafka broker, also where there is one broker.
-func TestKeyThatNonsenseComesFor(t *testing.T) {
+// Every request with the key "poison" gets an HTTP response. Only that key may fail with NOT_A_KAFKA_BROKER, even if the
+// cluster has just one broker.
+func TestNonKafkaResponseFailsOnlyTheKeyThatCausesIt(t *testing.T) {
 	nonsense := kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n"))
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, brokers := range []int{1, 3} {
 			t.Run(fmt.Sprint(release, ", ", brokers), func(t *testing.T) {
-				inSim(t, brokers, release, service.FinderConfig{}, func(r *rig) {
-					r.on(kafkatest.After(time.Millisecond, kafkatest.At("poison", nonsense)))
+				inSimulation(t, brokers, release, service.FinderConfig{}, func(r *rig) {
+					r.onLookup(kafkatest.After(time.Millisecond, kafkatest.At("poison", nonsense)))
 					results := r.find(5*time.Second, append(keysOf(64, "group"), "poison")...)
-					r.found(results[:64])
+					r.requireFound(results[:64])
 					require.Equal(t, service.ReasonNotAKafkaBroker, results[64].Err.Reason)
 				})
 			})

@@ -32,7 +32,7 @@ func (n *line) takeKeys(most int, broker string) []string {
 	return keys
 }
 
-func TestShortAndLongCallsTakeTurns(t *testing.T) {
+func TestBatchesAlternateBetweenSmallAndLargeCalls(t *testing.T) {
 	n := newLine(3, 4)
 	require.Equal(t, []string{"short-0", "short-1"}, n.takeKeys(2, ""))
 	require.Equal(t, []string{"long-0", "long-1"}, n.takeKeys(2, ""))
@@ -41,24 +41,24 @@ func TestShortAndLongCallsTakeTurns(t *testing.T) {
 	require.Empty(t, n.takeKeys(2, ""))
 }
 
-func TestKeyOfALongCallAdvancesWithAShortOne(t *testing.T) {
+func TestKeyOfALargeCallCanMoveToTheQueueForSmallCalls(t *testing.T) {
 	n := newLine(1, 4)
 	n.moveToShortQueue(n.keys["long-3"])
 	require.Equal(t, []string{"short-0", "long-3"}, n.takeKeys(10, ""))
-	require.Equal(t, []string{"long-0", "long-1", "long-2"}, n.takeKeys(10, ""), "once")
+	require.Equal(t, []string{"long-0", "long-1", "long-2"}, n.takeKeys(10, ""), "the moved key is not taken a second time")
 	require.Zero(t, n.queued)
 	require.Empty(t, n.keys)
 }
 
-func TestKeysAreLeftForAnotherBroker(t *testing.T) {
+func TestBatchSkipsKeysThatAlreadyTriedItsBroker(t *testing.T) {
 	n := newLine(3, 0)
 	n.keys["short-1"].tried = []string{"a:1"}
 	require.Equal(t, []string{"short-0", "short-2"}, n.takeKeys(10, "a:1"))
 	require.Equal(t, []string{"short-1"}, n.takeKeys(10, "b:1"))
 }
 
-// With 64 calls of 10,000 keys, a copy of the line for each batch once took 9 GB.
-func TestTakingDoesNotCopyTheLine(t *testing.T) {
+// Copying the queue for each batch would allocate 9 GB for 64 calls of 10,000 keys.
+func TestTakingABatchDoesNotCopyTheQueue(t *testing.T) {
 	const keys, most = 100_000, 500
 	n := newLine(0, keys)
 	n.keys["long-0"].tried = []string{"a:1"}
@@ -72,8 +72,8 @@ func TestTakingDoesNotCopyTheLine(t *testing.T) {
 	require.Equal(t, []string{"long-0"}, n.takeKeys(most, "b:1"))
 }
 
-// Suspects share a request with as many keys as the least of them may.
-func TestSuspectsShareWithFewKeys(t *testing.T) {
+// A key that is suspected of breaking requests has a limit on the size of its batch, in the field atMost.
+func TestBatchRespectsTheSmallestSizeLimitOfItsKeys(t *testing.T) {
 	n := newLine(6, 0)
 	for i, atMost := range []int{8, 3, 8, 1, 8, 8} {
 		n.keys[fmt.Sprint("short-", i)].atMost = atMost
@@ -83,17 +83,18 @@ func TestSuspectsShareWithFewKeys(t *testing.T) {
 	require.Equal(t, []string{"short-4", "short-5"}, n.takeKeys(10, ""))
 }
 
-func TestLongKeysEndABatch(t *testing.T) {
+func TestBatchEndsWhenItsKeysExceedTheByteLimit(t *testing.T) {
 	n := &line{keys: map[string]*lookup{}}
 	long := string(make([]byte, kafkawire.MaxKeyLength-1))
 	for i := range 20 {
 		n.enqueue(&lookup{key: long + string(rune('a'+i))})
 	}
-	require.Len(t, n.take(500, ""), 9, "256 KiB and the key that exceeds them")
+	require.Len(t, n.take(500, ""), 9, "a batch ends with the key that takes it past 256 KiB")
 }
 
-// grounded returns a Finder whose batches do not start.
-func grounded(t *testing.T) (*Finder, *pending) {
+// finderWithoutBatches returns a Finder that never starts a batch, so its keys stay queued. It also returns the Finder's
+// state for group lookups.
+func finderWithoutBatches(t *testing.T) (*Finder, *pending) {
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{"kafka-1.example:9092"}}) // dials nothing
 	require.NoError(t, err)
 	f := NewFinder(cluster, FinderConfig{})
@@ -102,23 +103,23 @@ func grounded(t *testing.T) (*Finder, *pending) {
 	return f, p
 }
 
-// While no batch gets a connection, the keys of calls that left must not fill the memory.
-func TestKeysOfCallsThatLeftAreForgotten(t *testing.T) {
-	f, p := grounded(t)
+// If no batch gets a connection for a long time, the keys of calls that have timed out must not pile up in memory.
+func TestKeysOfAbandonedCallsAreRemovedFromTheQueue(t *testing.T) {
+	f, p := finderWithoutBatches(t)
 	first, second := newCall(t.Context(), []string{"a", "b"}), newCall(t.Context(), []string{"b", "c"})
 	require.True(t, f.begin(p, first))
 	require.True(t, f.begin(p, second))
 	f.leave(p, first)
-	require.Len(t, p.fresh.keys, 2, "those of the second")
+	require.Len(t, p.fresh.keys, 2, "only the keys of the second call remain")
 	f.leave(p, second)
 	require.Empty(t, p.fresh.keys)
 	require.Empty(t, slices.Concat(p.fresh.queues[:]...))
 }
 
-// A million slots wait for one key, in calls that repeat it thousands of times, and leave.
-// The mutex is held for it, so it must take time in proportion.
-func TestManyCallsLeaveOneKey(t *testing.T) {
-	f, p := grounded(t)
+// 200 calls each repeat the same key 5,000 times, and then give up. The Finder holds its mutex while it removes a call, so
+// the time for that must be linear in the number of keys.
+func TestAbandoningManyCallsForTheSameKeyIsFast(t *testing.T) {
+	f, p := finderWithoutBatches(t)
 	calls := make([]*call, 200)
 	for i := range calls {
 		calls[i] = newCall(t.Context(), slices.Repeat([]string{"hot"}, 5_000))
@@ -129,16 +130,17 @@ func TestManyCallsLeaveOneKey(t *testing.T) {
 		results := f.leave(p, c)
 		require.Len(t, results, 5_000)
 		require.Equal(t, ReasonDeadlineExceeded, results[4_999].Err.Reason)
-		if took := time.Since(began); took > 10*time.Second { // it is 0.1 s, and was 4 s per call once
-			t.Fatalf("%v until %d of %d had left", took, i+1, len(calls))
+		if took := time.Since(began); took > 10*time.Second { // the loop normally takes 0.1 s; a quadratic one takes 4 s per call
+			t.Fatalf("it took %v to remove %d of %d calls", took, i+1, len(calls))
 		}
 	}
 	require.Empty(t, p.fresh.keys)
 }
 
-// A popular key keeps neither the calls that left nor their results.
-func TestCallsThatLeftAreForgotten(t *testing.T) {
-	f, p := grounded(t)
+// While one call keeps a key in the queue, other calls for that key come and go. They and their results must not stay in
+// memory.
+func TestQueuedKeyDoesNotRetainAbandonedCalls(t *testing.T) {
+	f, p := finderWithoutBatches(t)
 	stays := newCall(t.Context(), []string{"hot"})
 	require.True(t, f.begin(p, stays))
 	for i := range 1_000 {

@@ -33,35 +33,37 @@ import (
 // grace is how much later than the caller's timeout a failure may be reported.
 const grace = 250 * time.Millisecond
 
-// setting is where odd brokers are tried, and with which limits.
-type setting struct {
-	network                *kafkatest.Network // nil: sockets
+// An environment holds the network and the timeouts for a test of odd brokers, which are the slow, broken or hostile
+// brokers of kafkatest.OddBrokers.
+type environment struct {
+	network                *kafkatest.Network // nil means real sockets
 	dial, request, timeout time.Duration
-	warm                   time.Duration // before the first call
-	soon                   time.Duration // what an outcome may take that waits for nothing
+	warm                   time.Duration // how long to wait before the first call
+	promptLimit            time.Duration // the time limit for a call that needs no retry or timeout
 	meter                  *heapMeter    // nil unless the test measures memory
 }
 
-// exact reports whether outcomes and times can be foretold. On sockets, and on a
-// busy machine, any call may run into a timeout instead.
-func (s *setting) exact() bool { return s.network != nil }
+// isSimulated reports whether the test runs in simulated time, where results and durations are predictable. With real
+// sockets on a busy machine, any call may time out.
+func (s *environment) isSimulated() bool { return s.network != nil }
 
-// simulation is for use in a bubble, where no time passes but by waiting.
-func simulation() setting {
-	return setting{network: kafkatest.NewNetwork(), dial: time.Second, request: 2 * time.Second, timeout: 5 * time.Second, warm: time.Second, soon: grace}
+// simulation returns an environment with an in-memory network. Use it inside synctest.Test, which simulates time.
+func simulation() environment {
+	return environment{network: kafkatest.NewNetwork(), dial: time.Second, request: 2 * time.Second, timeout: 5 * time.Second, warm: time.Second, promptLimit: grace}
 }
 
-// sockets has timeouts short enough to go through the whole table.
-func sockets() setting {
-	return setting{dial: 300 * time.Millisecond, request: 400 * time.Millisecond, timeout: 1500 * time.Millisecond, warm: 50 * time.Millisecond}
+// sockets returns an environment with real sockets. Its timeouts are short, so that testing every odd broker doesn't take
+// long.
+func sockets() environment {
+	return environment{dial: 300 * time.Millisecond, request: 400 * time.Millisecond, timeout: 1500 * time.Millisecond, warm: 50 * time.Millisecond}
 }
 
-// unforeseen is what a busy machine may add to a caller's timeout.
-const unforeseen = slowdown * 5 * time.Second
+// busyMachineSlack is how far a call may overrun its timeout on a busy machine.
+const busyMachineSlack = slowdown * 5 * time.Second
 
-// oddRig is the whole service over an odd broker and some good ones.
+// An oddRig is a CoordinatorService whose cluster has one misbehaving ("odd") broker and any number of healthy brokers.
 type oddRig struct {
-	setting
+	environment
 
 	odd     *kafkatest.Stub
 	good    []*kafkatest.Stub
@@ -70,9 +72,9 @@ type oddRig struct {
 	service *service.CoordinatorService
 }
 
-func newOddRig(t testing.TB, s setting, broker *kafkatest.OddBroker, good int) *oddRig {
+func newOddRig(t testing.TB, s environment, broker *kafkatest.OddBroker, good int) *oddRig {
 	t.Helper()
-	r := &oddRig{setting: s}
+	r := &oddRig{environment: s}
 	r.odd = kafkatest.NewStub(t, kafkatest.StubConfig{Network: s.network, Node: 1, Release: broker.Release})
 	all := []*kafkatest.Stub{r.odd}
 	for i := range good {
@@ -113,11 +115,12 @@ func newOddRig(t testing.TB, s setting, broker *kafkatest.OddBroker, good int) *
 }
 
 func (r *oddRig) close() error {
-	// A connection stays in use while its response is being decoded, which the race detector slows down too.
-	ctx, cancel := context.WithTimeout(context.Background(), unforeseen)
+	// Closing can take long, because a connection stays in use while its response is being decoded, and the race detector
+	// slows decoding down.
+	ctx, cancel := context.WithTimeout(context.Background(), busyMachineSlack)
 	defer cancel()
-	if r.exact() {
-		defer time.Sleep(time.Second) // until the read of the quorum that ListBrokers began has ended
+	if r.isSimulated() {
+		defer time.Sleep(time.Second) // lets the DescribeQuorum request that ListBrokers started finish
 	}
 	return errors.Join(r.finder.Close(ctx), r.cluster.Close(ctx))
 }
@@ -129,6 +132,7 @@ func (r *oddRig) ask(keyType kafkawire.KeyType, keys []string) ([]kafkatest.Outc
 		KeyType: coordsvcv1.KeyType(keyType) + 1, Keys: keys, Timeout: durationpb.New(r.timeout),
 	})
 	took := time.Since(begin)
+
 	outcomes := make([]kafkatest.Outcome, len(keys))
 	if err != nil {
 		whole, err := outcomeOf(err)
@@ -137,9 +141,11 @@ func (r *oddRig) ask(keyType kafkawire.KeyType, keys []string) ([]kafkatest.Outc
 		}
 		return outcomes, took, err
 	}
+
 	if _, err := proto.Marshal(resp); err != nil {
-		return nil, took, fmt.Errorf("what the broker said cannot be passed on: %w", err)
+		return nil, took, fmt.Errorf("the gRPC response cannot be marshaled: %w", err)
 	}
+
 	for i, row := range resp.GetResults() {
 		if e := row.GetError(); e != nil {
 			outcomes[i] = kafkatest.Outcome{Reason: e.GetReason(), Code: kafkawire.ErrorCode(e.GetKafkaCode()), Retriable: e.GetRetriable()}
@@ -150,7 +156,7 @@ func (r *oddRig) ask(keyType kafkawire.KeyType, keys []string) ([]kafkatest.Outc
 	return outcomes, took, nil
 }
 
-// outcomeOf reads the failure of a whole call.
+// outcomeOf converts the gRPC status of a failed call into an Outcome.
 func outcomeOf(err error) (kafkatest.Outcome, error) {
 	for _, d := range status.Convert(err).Details() {
 		if info, ok := d.(*errdetails.ErrorInfo); ok {
@@ -161,29 +167,34 @@ func outcomeOf(err error) (kafkatest.Outcome, error) {
 	return kafkatest.Outcome{}, fmt.Errorf("a status without ErrorInfo: %w", err)
 }
 
-// tryAlone asks the odd broker twice with no other there.
-func tryAlone(t testing.TB, s setting, broker *kafkatest.OddBroker) error {
+// tryAlone makes two calls to a cluster whose only broker is the odd broker. It checks the results and the duration, and
+// in a simulation also the number of requests and connections.
+func tryAlone(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	begin := time.Now()
 	r := newOddRig(t, s, broker, 0)
+
 	var wrong []error
 	for call := range 2 {
 		if call > 0 {
 			time.Sleep(s.pause(broker))
 		}
+
 		r.odd.Forget()
 		dials := r.odd.Accepted()
 		keys := broker.LookupKeys()
 		got, took, err := r.ask(broker.KeyType, keys)
 		wrong = append(wrong, err)
+
 		for i := range got {
-			if want := broker.Of(keys[i]); !s.fits(got[i], want, took) {
+			if want := broker.Of(keys[i]); !s.accepts(got[i], want, took) {
 				wrong = append(wrong, fmt.Errorf("call %d, key %q: %+v, not %+v; %+v", call+1, keys[i], got[i], want, r.cluster.Brokers()[0].LastError))
 			}
 		}
 		if limit := r.limit(broker); took > limit {
 			wrong = append(wrong, fmt.Errorf("call %d took %s, more than %s", call+1, took, limit))
 		}
-		if !s.exact() {
+
+		if !s.isSimulated() {
 			continue
 		}
 		if asked := r.odd.Count(kafkawire.APIKeyFindCoordinator); broker.Asked > 0 && asked > broker.Asked {
@@ -193,30 +204,32 @@ func tryAlone(t testing.TB, s setting, broker *kafkatest.OddBroker) error {
 			wrong = append(wrong, fmt.Errorf("call %d took %d connections, more than %d", call+1, dials, broker.Dials))
 		}
 	}
-	if dials, most := r.odd.Accepted(), 20+8*int(time.Since(begin).Seconds()); s.exact() && dials > most {
-		wrong = append(wrong, fmt.Errorf("a storm: %d dials, more than %d", dials, most))
+
+	if dials, most := r.odd.Accepted(), 20+8*int(time.Since(begin).Seconds()); s.isSimulated() && dials > most {
+		wrong = append(wrong, fmt.Errorf("too many reconnects: %d dials, more than %d", dials, most))
 	}
-	return errors.Join(append(wrong, r.brokersCanBeListed(), r.close())...)
+	return errors.Join(append(wrong, r.checkListBrokers(), r.close())...)
 }
 
-// fits reports whether got is the expected result. On sockets, a busy machine can end a call between two
-// attempts, and the key then has its last error. A wrong success never fits.
-func (s *setting) fits(got, want kafkatest.Outcome, took time.Duration) bool {
+// accepts reports whether a key's outcome is acceptable. In a simulation, it must be the expected outcome. With real
+// sockets, a retriable or late error is accepted too, because a call on a busy machine can time out between two attempts.
+// An unexpected success is never accepted.
+func (s *environment) accepts(got, want kafkatest.Outcome, took time.Duration) bool {
 	late := took > s.timeout/2 && got != kafkatest.Outcome{}
-	return got == want || !s.exact() && (got.Retriable || late)
+	return got == want || !s.isSimulated() && (got.Retriable || late)
 }
 
-// pause is the time between two calls, as far as there is any.
-func (s *setting) pause(broker *kafkatest.OddBroker) time.Duration {
-	if s.exact() {
+// pause returns how long to wait between two calls. With real sockets, the wait is at most 300 ms.
+func (s *environment) pause(broker *kafkatest.OddBroker) time.Duration {
+	if s.isSimulated() {
 		return broker.Pause
 	}
 	return min(broker.Pause, 300*time.Millisecond)
 }
 
 func (r *oddRig) limit(broker *kafkatest.OddBroker) time.Duration {
-	if !r.exact() {
-		return r.timeout + unforeseen
+	if !r.isSimulated() {
+		return r.timeout + busyMachineSlack
 	}
 	for _, key := range broker.LookupKeys() {
 		if broker.Of(key).Retriable {
@@ -226,13 +239,14 @@ func (r *oddRig) limit(broker *kafkatest.OddBroker) time.Duration {
 	if broker.Slow {
 		return r.timeout
 	}
-	return r.soon
+	return r.promptLimit
 }
 
-// tryBeside asks nine times with two good brokers there. Only what the odd broker
-// says of a key itself may count; what it is must keep nobody from the others.
-func tryBeside(t testing.TB, s setting, broker *kafkatest.OddBroker) error {
+// tryWithHealthyBrokers makes nine calls to a cluster with the odd broker and two healthy brokers. A key may fail only if
+// the odd broker returns a final error for that key. After any other fault, the healthy brokers must answer.
+func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	r := newOddRig(t, s, broker, 2)
+
 	var wrong []error
 	var longest, total time.Duration
 	failed := false
@@ -245,23 +259,25 @@ func tryBeside(t testing.TB, s setting, broker *kafkatest.OddBroker) error {
 				continue
 			}
 			failed = true
-			if want := broker.Of(keys[i]); s.exact() && (got[i] != want || !want.Final()) {
-				wrong = append(wrong, fmt.Errorf("call %d, key %q: %+v although good brokers are there", call+1, keys[i], got[i]))
+			if want := broker.Of(keys[i]); s.isSimulated() && (got[i] != want || !want.Final()) {
+				wrong = append(wrong, fmt.Errorf("call %d, key %q: %+v although healthy brokers are available", call+1, keys[i], got[i]))
 			}
 		}
 		longest, total = max(longest, took), total+took
 	}
-	if longest > r.timeout+unforeseen {
+
+	if longest > r.timeout+busyMachineSlack {
 		wrong = append(wrong, fmt.Errorf("a call took %s", longest))
 	}
-	if s.exact() {
-		wrong = append(wrong, r.avoided(longest, total, failed))
+	if s.isSimulated() {
+		wrong = append(wrong, r.checkOddBrokerAvoided(longest, total, failed))
 	}
-	return errors.Join(append(wrong, r.brokersCanBeListed(), r.close())...)
+	return errors.Join(append(wrong, r.checkListBrokers(), r.close())...)
 }
 
-// avoided checks that the odd broker cost the calls little and the good ones served.
-func (r *oddRig) avoided(longest, total time.Duration, failed bool) error {
+// checkOddBrokerAvoided checks that the odd broker delayed the calls only briefly, and that the healthy brokers got
+// requests if any key failed.
+func (r *oddRig) checkOddBrokerAvoided(longest, total time.Duration, failed bool) error {
 	var wrong []error
 	if most := r.request + r.dial + grace; longest > most {
 		wrong = append(wrong, fmt.Errorf("a call took %s, more than %s", longest, most))
@@ -270,13 +286,13 @@ func (r *oddRig) avoided(longest, total time.Duration, failed bool) error {
 		wrong = append(wrong, fmt.Errorf("all calls together took %s, more than %s: the odd broker is not avoided", total, most))
 	}
 	if failed && len(r.good[0].Lookups())+len(r.good[1].Lookups()) == 0 {
-		wrong = append(wrong, errors.New("the good brokers were never asked"))
+		wrong = append(wrong, errors.New("the healthy brokers got no lookup"))
 	}
 	return errors.Join(wrong...)
 }
 
-// brokersCanBeListed checks that nothing a broker says spoils ListBrokers.
-func (r *oddRig) brokersCanBeListed() error {
+// checkListBrokers checks that ListBrokers returns a valid response, whatever the odd broker has sent.
+func (r *oddRig) checkListBrokers() error {
 	resp, err := r.service.ListBrokers(context.Background(), &coordsvcv1.ListBrokersRequest{})
 	if err != nil {
 		return err
@@ -287,11 +303,14 @@ func (r *oddRig) brokersCanBeListed() error {
 	return nil
 }
 
+// TestOddBrokerAlone checks the result of a lookup for each kind of misbehaving broker, when it is the only broker.
 func TestOddBrokerAlone(t *testing.T) { simulateOddBrokers(t, tryAlone) }
 
-func TestOddBrokerBesideGoodOnes(t *testing.T) { simulateOddBrokers(t, tryBeside) }
+func TestLookupsFallBackFromAMisbehavingBrokerToHealthyBrokers(t *testing.T) {
+	simulateOddBrokers(t, tryWithHealthyBrokers)
+}
 
-func simulateOddBrokers(t *testing.T, try func(testing.TB, setting, *kafkatest.OddBroker) error) {
+func simulateOddBrokers(t *testing.T, try func(testing.TB, environment, *kafkatest.OddBroker) error) {
 	for i, broker := range kafkatest.OddBrokers() {
 		t.Run(broker.Name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -301,27 +320,30 @@ func simulateOddBrokers(t *testing.T, try func(testing.TB, setting, *kafkatest.O
 	}
 }
 
-func TestOddBrokersHaveNames(t *testing.T) {
+func TestMisbehavingBrokerCasesHaveUniqueNames(t *testing.T) {
 	seen := make(map[string]bool)
 	for _, b := range kafkatest.OddBrokers() {
 		require.NotEmpty(t, b.Name)
-		require.False(t, seen[b.Name], "two are called %q", b.Name)
+		require.False(t, seen[b.Name], "two cases have the name %q", b.Name)
 		seen[b.Name] = true
 	}
 }
 
-// The same on real sockets, many at a time, and then nothing may be left.
+// TestOddBrokersOnSockets runs the cases of misbehaving brokers on real sockets, many in parallel, and then checks that no
+// file descriptor has leaked.
 func TestOddBrokersOnSockets(t *testing.T) {
-	kafkatest.NewStub(t, kafkatest.StubConfig{}).Down() // from here on the runtime keeps a descriptor of its own
-	before := descriptors(t)
-	t.Run("light", func(t *testing.T) { tryOnSockets(t, false, 64) })
-	// A deadline can't interrupt the decoding of a response, and the responses of hostile brokers have megabytes. Beside
-	// dozens of other brokers on a busy machine, the time of a call would measure its share of the CPU.
+	// The first socket makes the Go runtime open descriptors that it never closes, so open a socket before counting.
+	kafkatest.NewStub(t, kafkatest.StubConfig{}).Down()
+	before := countOpenFiles(t)
+	t.Run("not hostile", func(t *testing.T) { tryOnSockets(t, false, 64) })
+	// Hostile brokers send responses of several megabytes, and a deadline can't interrupt decoding. So only 4 of these
+	// cases run at a time. With dozens, calls would overrun their time limit just for lack of CPU.
 	t.Run("hostile", func(t *testing.T) { tryOnSockets(t, true, 4) })
-	require.Eventually(t, func() bool { return descriptors(t) <= before }, 5*time.Second, 10*time.Millisecond, "descriptors are left open")
+	require.Eventually(t, func() bool { return countOpenFiles(t) <= before }, 5*time.Second, 10*time.Millisecond, "file descriptors have leaked")
 }
 
-// tryOnSockets tries either the hostile brokers or all others, atOnce of them at a time.
+// tryOnSockets runs either the hostile brokers, which try to exhaust the client's memory, or all other odd brokers. The
+// last argument limits how many cases run in parallel.
 func tryOnSockets(t *testing.T, hostile bool, atOnce int) {
 	turns := make(chan struct{}, atOnce)
 	var wg sync.WaitGroup
@@ -330,9 +352,9 @@ func tryOnSockets(t *testing.T, hostile bool, atOnce int) {
 			continue
 		}
 		if broker.Name == "refuses connections" {
-			continue // its port may be the next stub's; TestOddBrokerAlone has it
+			continue // another stub could reuse the closed port; TestOddBrokerAlone covers this case
 		}
-		for mode, try := range map[string]func(testing.TB, setting, *kafkatest.OddBroker) error{"alone": tryAlone, "beside": tryBeside} {
+		for mode, try := range map[string]func(testing.TB, environment, *kafkatest.OddBroker) error{"alone": tryAlone, "beside": tryWithHealthyBrokers} {
 			wg.Go(func() {
 				turns <- struct{}{}
 				defer func() { <-turns }()
@@ -345,8 +367,8 @@ func tryOnSockets(t *testing.T, hostile bool, atOnce int) {
 	wg.Wait()
 }
 
-// descriptors counts the process's open files.
-func descriptors(t testing.TB) int {
+// countOpenFiles returns the number of open file descriptors of the process, or 0 if the system is not Linux.
+func countOpenFiles(t testing.TB) int {
 	t.Helper()
 	if runtime.GOOS != "linux" {
 		return 0
@@ -356,14 +378,17 @@ func descriptors(t testing.TB) int {
 	return len(list)
 }
 
-// isSampled selects some of the hostile brokers, whose responses take long to decode.
+// isSampled reports whether to test the hostile broker with this index. A normal run tests only every fifth index, because
+// the responses of these brokers take long to decode.
 func isSampled(index int) bool { return index%testenv.Size(5, 1) == 0 }
 
-// costliest is what one hostile answer may cost, in bytes of the heap.
-const costliest = 32 << 20
+// maxHeapGrowth is how many bytes of heap the responses of a hostile broker may use.
+const maxHeapGrowth = 32 << 20
 
+// TestHostileAnswersCostLittle checks that a response that is crafted to exhaust memory grows the heap by less than 32
+// MiB.
 func TestHostileAnswersCostLittle(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // heapMeter collects
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // heapMeter runs the garbage collector itself
 	for i, broker := range kafkatest.OddBrokers() {
 		if !broker.Hostile || !isSampled(i) {
 			continue
@@ -377,14 +402,14 @@ func TestHostileAnswersCostLittle(t *testing.T) {
 			})
 			meter.sample()
 			t.Logf("peak of the heap: %.1f MiB", float64(meter.peak-meter.base)/(1<<20))
-			require.Less(t, meter.peak-meter.base, uint64(costliest))
+			require.Less(t, meter.peak-meter.base, uint64(maxHeapGrowth))
 		})
 	}
 }
 
-// A heapMeter finds the peak of the heap while the automatic garbage collector is off. It takes a sample and collects
-// the garbage before each dial and each read. So it misses no peak, and the garbage in a sample doesn't depend on how
-// much CPU time the collector gets.
+// A heapMeter measures the peak heap size while automatic garbage collection is off. Before each dial and each read, it
+// records the heap size and collects the garbage if necessary. This way it misses no peak, and the result doesn't depend
+// on how much CPU time the collector gets.
 type heapMeter struct {
 	mu         sync.Mutex
 	base, peak uint64
@@ -414,7 +439,7 @@ func heapSize() uint64 {
 	return sample[0].Value.Uint64()
 }
 
-// watch makes the pool take the samples.
+// watch wraps the pool's dialer, so that the heap size is recorded before each dial and each read.
 func (m *heapMeter) watch(cfg *pool.Config) {
 	dial := cfg.Dial
 	cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -438,13 +463,13 @@ func (c meteredConn) Read(p []byte) (int, error) {
 	return c.Conn.Read(p)
 }
 
-// One silent broker of three must not slow down the others' answers.
-func TestOneSilentBrokerOfThree(t *testing.T) {
+func TestOneUnresponsiveBrokerOfThreeKeepsP99BelowTheRequestTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := simulation()
 		s.request = 10 * time.Second
 		r := newOddRig(t, s, &kafkatest.OddBroker{Script: func(s *kafkatest.Stub) { s.On(kafkawire.APIKeyFindCoordinator, kafkatest.Silent) }}, 2)
 		defer func() { require.NoError(t, r.close()) }()
+
 		const callers, calls = 16, 50
 		var mu sync.Mutex
 		var took []time.Duration
@@ -464,6 +489,7 @@ func TestOneSilentBrokerOfThree(t *testing.T) {
 			})
 		}
 		wg.Wait()
+
 		slices.Sort(took)
 		p99 := took[len(took)*99/100]
 		t.Logf("p50 %s, p99 %s, longest %s", took[len(took)/2], p99, took[len(took)-1])
@@ -471,7 +497,7 @@ func TestOneSilentBrokerOfThree(t *testing.T) {
 	})
 }
 
-// 10,000 failed dials leave nothing behind (keda#6496).
+// Failed dials must not leak goroutines or memory (keda#6496). A full-size run makes 10,000 dials.
 func TestFailedDialsCostNothing(t *testing.T) {
 	perRound := testenv.Size(100, 1000)
 	for name, script := range map[string]func(*kafkatest.Stub){
@@ -485,20 +511,22 @@ func TestFailedDialsCostNothing(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newOddRig(t, simulation(), &kafkatest.OddBroker{Script: script}, 0)
 				defer func() { require.NoError(t, r.close()) }()
+
 				count := func() int { return r.network.Dials("broker-1:9092") }
 				var goroutines int
 				var heap uint64
 				for n := 0; n < 10; n++ {
 					for end := count() + perRound; count() < end; {
 						r.ask(kafkawire.KeyTypeGroup, []string{"orders"})
-						time.Sleep(time.Second) // else no time passes where the failure is final
+						time.Sleep(time.Second) // a non-retriable error returns at once, so the clock would stand still
 					}
 					r.odd.Forget()
 					synctest.Wait()
-					if n == 1 { // warmed up
+					if n == 1 { // take the baseline after two rounds of warm-up
 						goroutines, heap = runtime.NumGoroutine(), liveHeap()
 					}
 				}
+
 				require.GreaterOrEqual(t, count(), 10*perRound)
 				require.LessOrEqual(t, runtime.NumGoroutine(), goroutines+5)
 				require.Less(t, liveHeap(), heap+1<<20)

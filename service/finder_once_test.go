@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// explainWith explains keys at one broker, whose responses to lookups pass through alter.
+// explainWith explains the keys on a cluster with one broker, and returns the finding and the error reason of each key.
+// The function alter edits each FindCoordinator response.
 func explainWith(t *testing.T, keys []string, alter func(*kafkawire.FindCoordinatorResponse)) (outcomes []string) {
 	t.Helper()
 	s, stub := serviceOver(t, kafkawire.MetadataTopic{
@@ -38,7 +39,7 @@ func explainWith(t *testing.T, keys []string, alter func(*kafkawire.FindCoordina
 	return outcomes
 }
 
-func TestExplainMatchesRowsByKey(t *testing.T) {
+func TestExplainMatchesResponseRowsByKey(t *testing.T) {
 	got := explainWith(t, []string{"lost", "b", "a", "b", "c"}, func(resp *kafkawire.FindCoordinatorResponse) {
 		slices.Reverse(resp.Coordinators)
 		resp.Coordinators = slices.DeleteFunc(resp.Coordinators, func(c kafkawire.Coordinator) bool { return c.Key == "lost" })
@@ -54,8 +55,8 @@ func TestExplainRetriesAnInvalidResponse(t *testing.T) {
 	require.Equal(t, []string{"SERVING"}, got)
 }
 
-// Kafka has responded, so the call must not claim that it has not.
-func TestExplainKeepsAnInvalidResponseIfItsRetryTimesOut(t *testing.T) {
+// The broker did respond to the first request, so the explanation must not say that Kafka didn't respond.
+func TestExplainReportsAnInvalidResponseIfTheRetryTimesOut(t *testing.T) {
 	s, stub := serviceOver(t, kafkawire.MetadataTopic{
 		Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}},
 	})
@@ -76,7 +77,7 @@ func TestExplainKeepsAnInvalidResponseIfItsRetryTimesOut(t *testing.T) {
 	require.Equal(t, "INVALID_ANSWER", resp.GetResults()[0].GetExplanation().GetFinding())
 }
 
-func TestSplitKeysLimitsBytes(t *testing.T) {
+func TestSplitKeysLimitsTheBytesAndKeysPerChunk(t *testing.T) {
 	half := strings.Repeat("k", maxBatchBytes/2)
 	require.Equal(t, [][]string{{half, half}, {"a", "b", "c"}, {"d"}}, splitKeys([]string{half, half, "a", "b", "c", "d"}, 3))
 }

@@ -16,128 +16,138 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// held has no broker answer until the test has seen what is in flight.
-func (r *rig) held(ask func(wg *sync.WaitGroup)) {
+// withResponsesHeld runs the given function while the brokers hold back their FindCoordinator responses. It then releases
+// the responses, and waits for the calls that the function has started.
+func (r *rig) withResponsesHeld(ask func(wg *sync.WaitGroup)) {
 	r.t.Helper()
 	gate := kafkatest.NewGate()
-	r.on(gate.Hold(kafkatest.Default))
+	r.onLookup(gate.Hold(kafkatest.Default))
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer gate.Open()
 	ask(&wg)
 }
 
-// ask has somebody else ask for the keys.
-func (r *rig) ask(wg *sync.WaitGroup, keys ...string) {
-	wg.Go(func() { r.found(r.find(10*time.Second, keys...)) })
+// findInBackground looks up the keys in a new goroutine, and requires that all of them are found.
+func (r *rig) findInBackground(wg *sync.WaitGroup, keys ...string) {
+	wg.Go(func() { r.requireFound(r.find(10*time.Second, keys...)) })
 }
 
-// linger is how long a batch waits for more keys.
+// linger is how long a batch waits for more keys if the Finder is busy.
 const linger = 500 * time.Microsecond
 
-// few is how many keys do not wait for each other.
-const few = 16
+// lingerAbove is the number of waiting keys above which the Finder counts as busy, so that a batch waits for more keys.
+const lingerAbove = 16
 
-// soon lets those fly who need not wait.
-func (r *rig) soon() {
+// waitHalfALinger sleeps for half of the time that a batch may wait for more keys. Afterward, only the batches that don't
+// wait have been sent.
+func (r *rig) waitHalfALinger() {
 	time.Sleep(linger / 2)
 	synctest.Wait()
 }
 
-// warm has so many connections used just now: none is looked at before it is used.
-func (r *rig) warm(connections int) {
-	r.held(func(wg *sync.WaitGroup) {
+// warmConnections uses the given number of connections at once. The pool doesn't check a connection that was just used, so
+// the next lookups start without that delay.
+func (r *rig) warmConnections(connections int) {
+	r.withResponsesHeld(func(wg *sync.WaitGroup) {
 		for i := range connections {
-			r.ask(wg, keysOf(few+1, fmt.Sprint("warm-", i))...)
+			r.findInBackground(wg, keysOf(lingerAbove+1, fmt.Sprint("warm-", i))...)
 			r.settle()
 		}
 	})
-	r.forget()
+	r.forgetRequests()
 }
 
-func TestFewKeysDoNotWaitForEachOther(t *testing.T) {
-	inSim(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
+func TestBatchWaitsForMoreKeysOnlyIfTheFinderIsBusy(t *testing.T) {
+	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		check := func() {
 			t.Helper()
-			r.warm(6)
-			r.held(func(wg *sync.WaitGroup) {
+			r.warmConnections(6)
+			r.withResponsesHeld(func(wg *sync.WaitGroup) {
 				for i := range 4 {
-					r.ask(wg, keysOf(few/4, fmt.Sprint("caller ", i))...)
-					r.soon()
+					r.findInBackground(wg, keysOf(lingerAbove/4, fmt.Sprint("caller ", i))...)
+					r.waitHalfALinger()
 					require.Len(t, r.lookups(), i+1)
 				}
-				r.ask(wg, "one more")
-				r.soon()
-				require.Len(t, r.lookups(), 4, "one more waits for company")
+
+				r.findInBackground(wg, "one more")
+				r.waitHalfALinger()
+				require.Len(t, r.lookups(), 4, "with 17 keys waiting, the next batch waits for more keys")
 				time.Sleep(linger / 2)
 				synctest.Wait()
-				require.Len(t, r.lookups(), 5, "but not for long")
+				require.Len(t, r.lookups(), 5, "the batch is sent after the linger time")
 			})
 		}
+
 		check()
 		check()
-		// No batch lingers for one whose keys went to another broker, too.
-		r.on(kafkatest.After(2*time.Second, kafkatest.Default))
-		r.found(r.find(10*time.Second, keysOf(50, "slow")...))
+
+		// Slow responses make the Finder send batches a second time. Afterward, those batches must not count as in flight
+		// anymore.
+		r.onLookup(kafkatest.After(2*time.Second, kafkatest.Default))
+		r.requireFound(r.find(10*time.Second, keysOf(50, "slow")...))
 		time.Sleep(10 * time.Second)
 		check()
 	})
 }
 
-// Many calls for one key share requests as calls for many keys do.
-func TestCallersForOneKeyWaitForEachOther(t *testing.T) {
-	inSim(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
-		r.warm(3)
-		r.held(func(wg *sync.WaitGroup) {
-			r.ask(wg, slices.Repeat([]string{"hot"}, few)...)
-			r.soon()
-			r.ask(wg, "hot")
-			r.soon()
+// A busy Finder delays a batch briefly to collect more keys. 17 lookups of the same key make it busy, just as 17 different
+// keys do.
+func TestDuplicateKeysCountTowardMakingTheFinderBusy(t *testing.T) {
+	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
+		r.warmConnections(3)
+		r.withResponsesHeld(func(wg *sync.WaitGroup) {
+			r.findInBackground(wg, slices.Repeat([]string{"hot"}, lingerAbove)...)
+			r.waitHalfALinger()
+			r.findInBackground(wg, "hot")
+			r.waitHalfALinger()
 			require.Len(t, r.lookups(), 1)
 		})
-		require.Len(t, r.lookups(), 2, "asked again for who came later")
+		require.Len(t, r.lookups(), 2, "the later call gets a request of its own")
 	})
 }
 
-func TestPlentyOfKeysWaitForNoMore(t *testing.T) {
-	inSim(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
+func TestBatchStopsWaitingForMoreKeysOnce100AreQueued(t *testing.T) {
+	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		for _, c := range []struct{ keys, requests int }{{99, 1}, {100, 2}} {
-			r.warm(3)
-			r.held(func(wg *sync.WaitGroup) {
-				r.ask(wg, keysOf(few+1, "first")...)
-				r.soon()
+			r.warmConnections(3)
+			r.withResponsesHeld(func(wg *sync.WaitGroup) {
+				r.findInBackground(wg, keysOf(lingerAbove+1, "first")...)
+				r.waitHalfALinger()
 				for _, key := range keysOf(c.keys, "key") {
-					r.ask(wg, key)
+					r.findInBackground(wg, key)
 				}
-				r.soon()
-				require.Len(t, r.lookups(), c.requests, "of %d keys", c.keys)
+				r.waitHalfALinger()
+				require.Len(t, r.lookups(), c.requests, "with %d keys queued", c.keys)
 			})
 			require.Len(t, r.lookups(), 2)
 		}
 	})
 }
 
-// Before Kafka 3.0 a broker takes one key per request, and answers those of a connection one
-// after the other. So the keys spread over the connections, of which there are 8 here.
-func TestOldBrokersAnswerOnAllConnections(t *testing.T) {
+// Before Kafka 3.0, a request has only one key, and a broker answers the requests of a connection one after the other. So
+// the Finder spreads the keys over all connections, which are 8 in this test.
+func TestKeysForOldBrokersAreSpreadOverAllConnections(t *testing.T) {
 	const perKey = 10 * time.Millisecond
 	for _, c := range []struct {
 		callers, keys int
 		most          time.Duration
 	}{
-		{callers: 1, keys: 80, most: 20 * perKey}, // 10 keys per connection, and the rest unevenly
+		{callers: 1, keys: 80, most: 20 * perKey}, // 10 keys per connection, plus room for an uneven split
 		{callers: 8, keys: 1, most: 5 * perKey},
 		{callers: 1, keys: 2000, most: 300 * perKey},
 	} {
 		t.Run(fmt.Sprintf("%d callers, %d keys", c.callers, c.keys), func(t *testing.T) {
-			inSim(t, 2, "2.8.2", service.FinderConfig{}, func(r *rig) {
-				r.on(kafkatest.After(perKey, kafkatest.Default))
+			inSimulation(t, 2, "2.8.2", service.FinderConfig{}, func(r *rig) {
+				r.onLookup(kafkatest.After(perKey, kafkatest.Default))
+
 				began := time.Now()
 				var wg sync.WaitGroup
 				for i := range c.callers {
-					r.ask(&wg, keysOf(c.keys, fmt.Sprint("caller ", i))...)
+					r.findInBackground(&wg, keysOf(c.keys, fmt.Sprint("caller ", i))...)
 				}
 				wg.Wait()
+
 				require.LessOrEqual(t, time.Since(began), c.most)
 				require.Len(t, r.lookups(), c.callers*c.keys)
 			})
@@ -145,23 +155,26 @@ func TestOldBrokersAnswerOnAllConnections(t *testing.T) {
 	}
 }
 
-// Where requests carry one key, single keys wait behind a window of a long call on each connection, no more.
-func TestLongCallsOfOldVersionsLeaveRoom(t *testing.T) {
-	inSim(t, 3, "2.8.2", service.FinderConfig{}, func(r *rig) {
-		r.on(kafkatest.After(time.Millisecond, kafkatest.Default))
+// Old brokers take one key per request. A single-key call should wait for at most one batch of a large call, which is
+// PipelineWindow requests.
+func TestLargeCallToOldBrokersDoesNotStarveSingleKeyCalls(t *testing.T) {
+	inSimulation(t, 3, "2.8.2", service.FinderConfig{}, func(r *rig) {
+		r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
+
 		until := time.Now().Add(time.Second)
 		var callers sync.WaitGroup
 		callers.Go(func() {
 			for time.Now().Before(until) {
-				r.found(r.find(time.Minute, keysOf(2000, "long")...))
+				r.requireFound(r.find(time.Minute, keysOf(2000, "long")...))
 			}
 		})
+
 		var singles, late atomic.Int32
 		for i := range 64 {
 			callers.Go(func() {
 				for time.Now().Before(until) {
 					asked := time.Now()
-					r.found(r.find(time.Minute, fmt.Sprint("key", i)))
+					r.requireFound(r.find(time.Minute, fmt.Sprint("key", i)))
 					singles.Add(1)
 					if time.Since(asked) > 70*time.Millisecond {
 						late.Add(1)
@@ -170,16 +183,17 @@ func TestLongCallsOfOldVersionsLeaveRoom(t *testing.T) {
 			})
 		}
 		callers.Wait()
-		require.Less(t, late.Load(), singles.Load()/20, "a long call may take a window per connection")
+
+		require.Less(t, late.Load(), singles.Load()/20, "fewer than 5% of the single-key calls may take over 70 ms")
 	})
 }
 
-// The many batches of one call do not exceed the limit on callers that wait for a connection.
-func TestOneCallDoesNotOverloadThePool(t *testing.T) {
+// One call has many batches, but they must not all wait for a connection at once, because the pool would reject them.
+func TestLargeCallDoesNotExceedThePoolsMaxWaiters(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
-			inSim(t, 2, release, service.FinderConfig{ChunkKeys: 10}, func(r *rig) {
-				r.found(r.find(10*time.Second, keysOf(1000, "key")...))
+			inSimulation(t, 2, release, service.FinderConfig{ChunkKeys: 10}, func(r *rig) {
+				r.requireFound(r.find(10*time.Second, keysOf(1000, "key")...))
 			}, func(_ *rig, cfg *pool.Config) { cfg.MaxWaiters = 1 })
 		})
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-func TestDecisions(t *testing.T) {
+func TestDecideChoosesBetweenRetryAndFinalResult(t *testing.T) {
 	code := func(c kafkawire.ErrorCode) *LookupError { return &LookupError{Contract: ContractOfCode(c)} }
 	own := func(r Reason) *LookupError { return failure(r, "") }
 	doubted := code(kafkawire.ErrGroupAuthorizationFailed)
@@ -33,24 +33,24 @@ func TestDecisions(t *testing.T) {
 	}{
 		{"success", nil, asked, final},
 		{"shutdown", own(ReasonShuttingDown), asked, final},
-		{"defect", own(ReasonInternal), with(func(a *attempt) { a.shared = true }), final},
+		{"internal error", own(ReasonInternal), with(func(a *attempt) { a.shared = true }), final},
 
 		{"no broker is reachable", own(ReasonBrokerUnreachable), attempt{brokers: 3}, retryLater},
 		{"no broker speaks Kafka", own(ReasonNotAKafkaBroker), attempt{brokers: 3}, final},
-		{"no broker has the key type", own(ReasonUnsupportedKeyType), attempt{brokers: 3}, final},
+		{"no broker supports the key type", own(ReasonUnsupportedKeyType), attempt{brokers: 3}, final},
 
 		{"no coordinator yet", code(kafkawire.ErrCoordinatorNotAvailable), asked, retryNow},
 		{"no coordinator yet, one broker", code(kafkawire.ErrCoordinatorNotAvailable), with(func(a *attempt) { a.brokers = 1 }), retryLater},
 		{"still no coordinator", code(kafkawire.ErrCoordinatorNotAvailable), with(func(a *attempt) { a.retries = 1 }), retryLater},
-		{"no coordinator for long", code(kafkawire.ErrCoordinatorNotAvailable), with(func(a *attempt) { a.retries = 100 }), retryLater},
+		{"no coordinator after 100 retries", code(kafkawire.ErrCoordinatorNotAvailable), with(func(a *attempt) { a.retries = 100 }), retryLater},
 		{"lost connection, one broker", own(ReasonBrokerUnreachable), with(func(a *attempt) { a.brokers = 1 }), retryNow},
-		{"suspect lost again", own(ReasonBrokerUnreachable), with(func(a *attempt) { a.retries, a.suspect = 3, true }), retryNow},
+		{"another lost connection for a suspected bad key", own(ReasonBrokerUnreachable), with(func(a *attempt) { a.retries, a.suspect = 3, true }), retryNow},
 
-		{"nonsense for many keys", own(ReasonNotAKafkaBroker), with(func(a *attempt) { a.shared, a.retries, a.failed = true, 5, 3 }), retryLater},
-		{"nonsense of the first broker", own(ReasonNotAKafkaBroker), with(func(a *attempt) { a.failed = 1 }), retryNow},
-		{"nonsense of two of three brokers", own(ReasonNotAKafkaBroker), with(func(a *attempt) { a.failed, a.retries = 2, 9 }), retryLater},
-		{"nonsense of all brokers", own(ReasonNotAKafkaBroker), with(func(a *attempt) { a.failed, a.retries = 3, 2 }), final},
-		{"nonsense of the only broker, once more", own(ReasonNotAKafkaBroker), with(func(a *attempt) { a.failed, a.retries, a.brokers = 1, 1, 1 }), retryLater},
+		{"non-Kafka response to a request with many keys", own(ReasonNotAKafkaBroker), with(func(a *attempt) { a.shared, a.retries, a.failed = true, 5, 3 }), retryLater},
+		{"non-Kafka response from the first broker", own(ReasonNotAKafkaBroker), with(func(a *attempt) { a.failed = 1 }), retryNow},
+		{"non-Kafka response from two of three brokers", own(ReasonNotAKafkaBroker), with(func(a *attempt) { a.failed, a.retries = 2, 9 }), retryLater},
+		{"non-Kafka response from all brokers", own(ReasonNotAKafkaBroker), with(func(a *attempt) { a.failed, a.retries = 3, 2 }), final},
+		{"second non-Kafka response from the only broker", own(ReasonNotAKafkaBroker), with(func(a *attempt) { a.failed, a.retries, a.brokers = 1, 1, 1 }), retryLater},
 
 		{"denied", code(kafkawire.ErrGroupAuthorizationFailed), asked, final},
 		{"denied near the end of a session", doubted, asked, retryNow},
@@ -58,15 +58,16 @@ func TestDecisions(t *testing.T) {
 		{"lost session", code(kafkawire.ErrIllegalSaslState), asked, retryNow},
 		{"lost session on a new connection", code(kafkawire.ErrIllegalSaslState), with(func(a *attempt) { a.rechecks, a.retries = 1, 1 }), final},
 		{"unknown error", code(kafkawire.ErrUnknownServerError), asked, retryNow},
-		{"unknown error of two brokers", code(kafkawire.ErrUnknownServerError), with(func(a *attempt) { a.rechecks, a.retries = 1, 1 }), final},
-		{"unknown error of the only broker", code(kafkawire.ErrUnknownServerError), with(func(a *attempt) { a.brokers = 1 }), final},
+		{"unknown error from two brokers", code(kafkawire.ErrUnknownServerError), with(func(a *attempt) { a.rechecks, a.retries = 1, 1 }), final},
+		{"unknown error from the only broker", code(kafkawire.ErrUnknownServerError), with(func(a *attempt) { a.brokers = 1 }), final},
 	} {
 		require.Equal(t, c.want, decide(c.err, c.attempt), c.what)
 	}
 }
 
-// Only one broker may know the coordinator, so a key must not return to a broker while it has not tried all others.
-func TestKeyTriesEveryBrokerBeforeItRepeatsOne(t *testing.T) {
+// It can happen that only one broker knows the coordinator, so the retries for a key must try all brokers before they
+// return to any.
+func TestRetriesTryEveryBrokerBeforeRepeatingABroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := kafkatest.NewNetwork()
 		stubs := kafkatest.NewStubs(t, 5, kafkatest.StubConfig{Network: network})
@@ -104,7 +105,7 @@ func TestKeyTriesEveryBrokerBeforeItRepeatsOne(t *testing.T) {
 	})
 }
 
-func TestBackoffDoublesToItsCapWithinAFifth(t *testing.T) {
+func TestBackoffDoublesUpToOneSecondWith20PercentJitter(t *testing.T) {
 	for retries, millis := range []int{100, 200, 400, 800, 1000, 1000, 1000} {
 		want := time.Duration(millis) * time.Millisecond
 		for range 100 {

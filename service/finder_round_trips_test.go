@@ -22,7 +22,8 @@ const (
 	timePerRequest = 100 * time.Microsecond
 )
 
-// oldKafka is a Finder with brokers of Kafka 2.8, which take one key per request. It runs in simulated time.
+// An oldKafka is a Finder whose brokers imitate Kafka 2.8, which accepts only one key per request. It runs in simulated
+// time.
 type oldKafka struct {
 	t       *testing.T
 	brokers []*kafkatest.Stub
@@ -97,7 +98,7 @@ func (k *oldKafka) timeCall(keys []string) time.Duration {
 	return time.Since(began)
 }
 
-func TestMediumCallToOldBrokersTakesOneRoundTrip(t *testing.T) {
+func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 	for _, c := range []struct {
 		brokers, callers, keys int
 		roundTrips             float64 // above 1, because the requests of a connection are answered one after the other
@@ -122,12 +123,12 @@ func TestMediumCallToOldBrokersTakesOneRoundTrip(t *testing.T) {
 	}
 }
 
-// One of three brokers needs 100 ms per request. With an even share of 9 keys for each connection, a call would take
-// 920 ms.
+// One of three brokers takes 100 ms per request. If the Finder spread the 100 keys evenly, each connection would get 9
+// keys, and a call would take 920 ms.
 func TestSlowOldBrokerGetsFewerKeys(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
-		// usualTime is the time of a call if each connection to the slow broker gets the smallest batch, of 4 keys.
+		// usualTime is how long a call takes if each connection to the slow broker gets only the minimum batch of 4 keys.
 		usualTime = slowRoundTrip + 4*slowRequest
 	)
 
@@ -145,9 +146,9 @@ func TestSlowOldBrokerGetsFewerKeys(t *testing.T) {
 	}
 }
 
-// On a fast link, another round trip costs less than waiting for the slowest of several large batches. So the last keys
-// stay in the queue until a connection is free.
-func TestBatchesForOldBrokersShrinkOnAFastLink(t *testing.T) {
+// If round trips are fast, an extra round trip costs less than waiting for the slowest of several large batches. So the
+// Finder leaves some keys in the queue for whichever connection is free first.
+func TestBatchesForOldBrokersShrinkOnALowLatencyNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kafka := newOldKafka(t, 1, 200*time.Microsecond)
 		kafka.meanCallTime(1, 3, 100) // lets the pool measure the latency

@@ -15,19 +15,19 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// Near its end a session may be what is denied, and not the key: the key is asked once
-// more on a fresh connection, and that answer holds.
-func TestRefusalNearTheEndOfASession(t *testing.T) {
+// A broker may deny every key once it considers the SASL session expired. So a denial shortly before the expiry is retried
+// once on a new connection, and the second response is final.
+func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T) {
 	for name, test := range map[string]struct {
-		after  time.Duration // of the authentication
-		denied bool          // the key itself
+		after  time.Duration // the time between the login and the lookup
+		denied bool          // the broker denies the key on every connection
 		asked  int
 		found  bool
 	}{
-		"fresh session":              {after: time.Second, asked: 1},
-		"session that ended early":   {after: 50 * time.Second, asked: 2, found: true},
-		"near the end, but the key":  {after: 50 * time.Second, denied: true, asked: 2},
-		"early, and the key as well": {after: time.Second, denied: true, asked: 1},
+		"new session, denied on the first connection": {after: time.Second, asked: 1},
+		"old session, denied on the first connection": {after: 50 * time.Second, asked: 2, found: true},
+		"old session, denied on every connection":     {after: 50 * time.Second, denied: true, asked: 2},
+		"new session, denied on every connection":     {after: time.Second, denied: true, asked: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -43,6 +43,7 @@ func TestRefusalNearTheEndOfASession(t *testing.T) {
 					}
 					kafkatest.Default(r)
 				})
+
 				cfg := pool.DefaultConfig()
 				cfg.Bootstrap, cfg.Dial = kafkatest.Addrs(stub), network.DialContext
 				cfg.MaxConnectionsPerBroker = 1 // otherwise a refresh of Metadata may dial a second connection, with a younger session
@@ -55,11 +56,13 @@ func TestRefusalNearTheEndOfASession(t *testing.T) {
 					require.NoError(t, finder.Close(context.Background()))
 					require.NoError(t, cluster.Close(context.Background()))
 				}()
+
 				time.Sleep(test.after)
 				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 				defer cancel()
 				results, err := finder.Find(ctx, kafkawire.KeyTypeGroup, []string{"group"})
 				require.NoError(t, err)
+
 				require.EqualValues(t, test.asked, asked.Load())
 				if test.found {
 					require.Nil(t, results[0].Err)
@@ -71,22 +74,24 @@ func TestRefusalNearTheEndOfASession(t *testing.T) {
 	}
 }
 
-// A broker that has forgotten who authenticated answers so key by key, and slowly: its other connections are not tried
-// with the first keys while it answers the last.
-func TestSessionLostWhileKeysAreAnsweredOneByOne(t *testing.T) {
-	inSim(t, 1, "2.8.2", service.FinderConfig{}, func(r *rig) {
-		r.on(kafkatest.After(30*time.Millisecond, kafkatest.Default))
-		r.found(r.find(10*time.Second, keysOf(100, "warm")...)) // over all connections
+// The broker has lost the sessions of all open connections, and returns ILLEGAL_SASL_STATE slowly, one key at a time. The
+// first keys must not use up their retry on another of these connections while the broker is still answering the last
+// keys.
+func TestLookupSucceedsAfterAnOldBrokerLosesItsSASLSessions(t *testing.T) {
+	inSimulation(t, 1, "2.8.2", service.FinderConfig{}, func(r *rig) {
+		r.onLookup(kafkatest.After(30*time.Millisecond, kafkatest.Default))
+		r.requireFound(r.find(10*time.Second, keysOf(100, "warm")...)) // opens several connections
 		old := r.stubs[0].Accepted()
 		require.Greater(t, old, 1)
-		r.on(kafkatest.After(800*time.Millisecond, func(q *kafkatest.Request) { // so that the first are handed over before the last
+		// The delay makes the Finder handle the first responses before the last ones arrive.
+		r.onLookup(kafkatest.After(800*time.Millisecond, func(q *kafkatest.Request) {
 			if q.Conn.ID <= old {
 				kafkatest.Fail(kafkawire.ErrIllegalSaslState)(q)
 				return
 			}
 			kafkatest.Default(q)
 		}))
-		r.found(r.find(10*time.Second, keysOf(8, "key")...))
+		r.requireFound(r.find(10*time.Second, keysOf(8, "key")...))
 	}, func(r *rig, c *pool.Config) {
 		r.stubs[0].RequireSASL(&kafkatest.SASL{Users: map[string]string{"alice": "secret"}})
 		c.SASL = &pool.SASL{Mechanism: pool.MechanismPlain, Username: "alice", Credential: func(context.Context) (string, error) { return "secret", nil }}

@@ -8,6 +8,8 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // with a heap this small, the default spends a third of the time on collections
+	// The tests have a small heap, so with the default of 100 they would spend a third of their time on garbage
+	// collection.
+	debug.SetGCPercent(400)
 	goleak.VerifyTestMain(m)
 }

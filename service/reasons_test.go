@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-func TestContractOfKafkaCodes(t *testing.T) {
+func TestBrokerErrorCodesMapToReasonsAndStatusCodes(t *testing.T) {
 	for _, want := range []struct {
 		code      kafkawire.ErrorCode
 		reason    Reason
@@ -36,6 +36,7 @@ func TestContractOfKafkaCodes(t *testing.T) {
 		{9999, "KAFKA_9999", false, codes.Unknown, 500},
 	} {
 		c := ContractOfCode(want.code)
+
 		require.Equal(t, want.reason, c.Reason)
 		require.Equal(t, want.retriable, c.Retriable, c.Reason)
 		require.Equal(t, want.grpc, c.GRPC, c.Reason)
@@ -45,19 +46,19 @@ func TestContractOfKafkaCodes(t *testing.T) {
 	}
 }
 
-func TestContractOfEveryCode(t *testing.T) {
+func TestEveryKafkaErrorCodeHasAReasonStatusAndAdvice(t *testing.T) {
 	for code := math.MinInt16; code <= math.MaxInt16; code++ {
 		if code == 0 {
 			continue
 		}
 		c := ContractOfCode(kafkawire.ErrorCode(code))
 		if c.Reason == "" || c.GRPC == codes.OK || c.HTTP < 400 || c.Happened == "" || c.Do == "" {
-			t.Fatalf("code %d has no whole row: %+v", code, c)
+			t.Fatalf("the contract for code %d is incomplete: %+v", code, c)
 		}
 	}
 }
 
-func TestContractOfOwnReasons(t *testing.T) {
+func TestCoordsvcErrorReasonsMapToGRPCAndHTTPStatusCodes(t *testing.T) {
 	want := map[Reason]struct {
 		retriable bool
 		grpc      codes.Code
@@ -76,6 +77,7 @@ func TestContractOfOwnReasons(t *testing.T) {
 		ReasonShuttingDown:       {true, codes.Unavailable, http.StatusServiceUnavailable},
 		ReasonInternal:           {false, codes.Internal, http.StatusInternalServerError},
 	}
+
 	require.Len(t, ownRows, len(want))
 	for reason, w := range want {
 		c := ContractOfReason(reason)
@@ -85,11 +87,13 @@ func TestContractOfOwnReasons(t *testing.T) {
 		require.NotEmpty(t, c.Happened)
 		require.NotEmpty(t, c.Do)
 	}
+
 	require.Panics(t, func() { ContractOfReason("NO_SUCH_REASON") })
 }
 
-// A KRaft controller, or a proxy, is not mended by a newer Kafka.
-func TestContractOfNoCommonVersion(t *testing.T) {
+// A server that doesn't offer FindCoordinator at all is a KRaft controller or a proxy. Upgrading Kafka would not help, so
+// the advice points to kafka.brokers.
+func TestServerWithoutFindCoordinatorGetsAdviceToCheckTheAddress(t *testing.T) {
 	none := contractOf(&pool.Error{Kind: pool.Unsupported, Have: kafkawire.VersionRange{Min: -1, Max: -1}})
 	require.Equal(t, Reason("UNSUPPORTED_VERSION"), none.Reason)
 	require.False(t, none.Kafka)
@@ -97,7 +101,7 @@ func TestContractOfNoCommonVersion(t *testing.T) {
 	require.Equal(t, ReasonUnsupportedKeyType, contractOf(&pool.Error{Kind: pool.Unsupported, Have: kafkawire.VersionRange{Min: 0, Max: 3}}).Reason)
 }
 
-func TestMessageNamesKeyBrokerAndRemedy(t *testing.T) {
+func TestErrorMessageNamesTheKeyTheBrokerAndTheFix(t *testing.T) {
 	e := &LookupError{Contract: ContractOfCode(kafkawire.ErrGroupAuthorizationFailed)}
 	require.Equal(t, `group "orders": Kafka does not allow coordsvc to describe the group (GROUP_AUTHORIZATION_FAILED from b:9092); `+
 		`grant coordsvc's principal DESCRIBE on GROUP "orders"`, e.Message(kafkawire.KeyTypeGroup, "orders", "b:9092"))
@@ -113,7 +117,7 @@ func TestMessageNamesKeyBrokerAndRemedy(t *testing.T) {
 	require.NotContains(t, text, `\x`, "a cut must not split a character")
 }
 
-func TestBrokerTextIsNeverPassedOnBare(t *testing.T) {
+func TestBrokerErrorMessageIsQuotedAndTruncated(t *testing.T) {
 	for text, want := range map[string]string{
 		"":     "",
 		"NONE": "",

@@ -23,7 +23,7 @@ func alterBrokers(change func(m *kafkawire.MetadataResponse)) func(int32, kafkaw
 	}
 }
 
-func TestMixedClustersGetNoVerdict(t *testing.T) {
+func TestBootstrapAddressesOfTwoClustersGiveAnUnknownVerdict(t *testing.T) {
 	t.Parallel()
 	var bootstrap []string
 	for _, id := range []string{"first", "second"} {
@@ -60,7 +60,7 @@ func TestMixedClustersGetNoVerdict(t *testing.T) {
 	}
 }
 
-func TestTwoBrokersWithOneAddress(t *testing.T) {
+func TestCallsReportTwoBrokersThatAdvertiseTheSameAddress(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: democluster.Names(20), Alter: alterBrokers(func(m *kafkawire.MetadataResponse) {
 		m.Brokers[1].Port = m.Brokers[0].Port
 	})})
@@ -82,8 +82,9 @@ func TestTwoBrokersWithOneAddress(t *testing.T) {
 	require.False(t, verdict.GetWaitingHelps())
 }
 
-// The brokers of the demo do not tell their ids, as if an ACL hid their settings.
-func TestListOfTheWrongBrokerIsDropped(t *testing.T) {
+// The simulated brokers don't report their ids, as if an ACL hid their configs. So the identical group lists are the only
+// sign that two addresses lead to the same broker.
+func TestListKeysIsIncompleteIfTwoBrokersReturnTheSameGroups(t *testing.T) {
 	var first []kafkawire.ListedGroup
 	listed := make(chan struct{})
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: democluster.Names(20), Alter: func(node int32, resp kafkawire.Response) {
@@ -101,9 +102,10 @@ func TestListOfTheWrongBrokerIsDropped(t *testing.T) {
 	require.Contains(t, keys.GetNotSeen()[0], "groups of broker 2: it returned the same list as broker 1")
 }
 
-// teamOnly returns a service whose principal may describe only the groups team-N, or no group. Brokers 1 and 2
-// advertise each other's address. Kafka is older than 4.4.
-func teamOnly(t *testing.T, allowed string) (s *CoordinatorService, groups []string) {
+// serviceWithSwappedAddresses returns a service whose brokers 1 and 2 advertise each other's address, and the cluster's
+// groups team-0 to team-19. ACLs hide the broker configs, and allow OffsetFetch only for groups with the given prefix. The
+// brokers imitate a Kafka version before 4.4.
+func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorService, groups []string) {
 	for n := range 20 {
 		groups = append(groups, "team-"+strconv.Itoa(n))
 	}
@@ -125,11 +127,12 @@ func teamOnly(t *testing.T, allowed string) (s *CoordinatorService, groups []str
 	}}), groups
 }
 
-func TestListedKeysShowTheWrongBroker(t *testing.T) {
+func TestSwappedAddressesAreDetectedFromTheGroupsThatBrokersList(t *testing.T) {
 	const problem = `broker 1 advertises \S+, but this address leads to broker 2`
+
 	t.Run("keys", func(t *testing.T) {
 		t.Parallel()
-		s, _ := teamOnly(t, "team-")
+		s, _ := serviceWithSwappedAddresses(t, "team-")
 		keys, err := s.ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
 		require.NoError(t, err)
 		require.True(t, keys.GetIncomplete())
@@ -139,9 +142,10 @@ func TestListedKeysShowTheWrongBroker(t *testing.T) {
 			require.EqualValues(t, 3, key.GetNodeId(), key)
 		}
 	})
+
 	t.Run("explain", func(t *testing.T) {
 		t.Parallel()
-		s, groups := teamOnly(t, "team-")
+		s, groups := serviceWithSwappedAddresses(t, "team-")
 		findings := map[int32]string{}
 		for _, e := range explainAll(t, s, coordsvcv1.KeyType_GROUP, groups...) {
 			if findings[e.GetPartition().GetLeader()] = e.GetFinding(); e.GetPartition().GetLeader() == 1 {
@@ -152,14 +156,14 @@ func TestListedKeysShowTheWrongBroker(t *testing.T) {
 	})
 }
 
-func TestAddressesThatCannotBeChecked(t *testing.T) {
+func TestCallsNameTheACLNeededToVerifyBrokerAddresses(t *testing.T) {
 	const grant = ": grant coordsvc DESCRIBE_CONFIGS on CLUSTER"
-	s, _ := teamOnly(t, "nothing")
+	s, _ := serviceWithSwappedAddresses(t, "nothing")
 	keys, err := s.ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
 	require.NoError(t, err)
-	require.False(t, keys.GetIncomplete(), "facts that ACLs hide change no exit code")
+	require.False(t, keys.GetIncomplete(), "a check that ACLs prevent doesn't make the list incomplete")
 	require.Contains(t, keys.GetNotSeen(), "which broker responds at the address of broker 1"+grant)
-	require.NotContains(t, keys.GetNotSeen(), "which broker responds at the address of broker 3"+grant, "its keys are its own")
+	require.NotContains(t, keys.GetNotSeen(), "which broker responds at the address of broker 3"+grant, "broker 3 lists the groups that it should coordinate")
 
 	brokers, err := s.ListBrokers(t.Context(), new(coordsvcv1.ListBrokersRequest))
 	require.NoError(t, err)
@@ -168,13 +172,13 @@ func TestAddressesThatCannotBeChecked(t *testing.T) {
 	require.Equal(t, []int32{1, 2, 3}, brokers.GetGaps()[0].GetBrokers())
 	require.Contains(t, brokers.GetGaps()[0].GetCommand(), "--operation DescribeConfigs --cluster")
 
-	s, _ = teamOnly(t, "lonely") // no broker lists it
+	s, _ = serviceWithSwappedAddresses(t, "lonely") // no broker lists a group with this prefix
 	e := explainAll(t, s, coordsvcv1.KeyType_GROUP, "lonely-1", "lonely-2", "lonely-3")
 	refused := e[slices.IndexFunc(e, func(e *coordsvcv1.Explanation) bool { return e.GetFinding() == "NOT_SERVING" })]
 	require.Equal(t, "DESCRIBE_CONFIGS", refused.GetGaps()[0].GetMissingAcl().GetOperation())
 }
 
-func TestClustersWithOneIDGetNoVerdict(t *testing.T) {
+func TestTwoClustersWithTheSameClusterIDGiveAnUnknownVerdict(t *testing.T) {
 	var bootstrap []string
 	for _, scene := range []string{"staging", "scratch"} {
 		brokers, err := democluster.Start(democluster.Scene(scene))
@@ -188,8 +192,9 @@ func TestClustersWithOneIDGetNoVerdict(t *testing.T) {
 	require.Equal(t, "MIXED_CLUSTERS", verdict.GetReasons()[0].GetName())
 }
 
-// If an ACL hides the topic, only the brokers show that it exists. A wrong address must not look like a denial.
-func TestWrongAddressesAndAHiddenTopic(t *testing.T) {
+// If an ACL hides __consumer_offsets, coordsvc must ask the brokers to learn that the topic exists. If that fails because
+// of a wrong address, the explanation must blame the address and not the ACL.
+func TestExplainReportsAWrongAddressEvenIfAnACLHidesTheTopic(t *testing.T) {
 	layout := democluster.Scene("hidden")
 	hide, share := layout.Alter, alterBrokers(func(m *kafkawire.MetadataResponse) { m.Brokers[1].Port = m.Brokers[0].Port })
 	layout.Brokers, layout.Alter = 2, func(node int32, resp kafkawire.Response) {

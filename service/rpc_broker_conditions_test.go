@@ -22,23 +22,26 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// These tests check that the requests of a call lead to the right row of the table in package partitions.
+// Package partitions has a table that derives the state of a broker from what coordsvc has observed. These tests simulate
+// broker faults, and check that real calls arrive at the right state.
 
-// stickHandlers loses all requests to a broker except ApiVersions on a new connection, which a network thread answers if
-// the listener uses SASL.
-func (l *link) stickHandlers(node int32) {
+// blockHandlerThreads simulates a broker whose request handler threads are stuck. It drops all requests except
+// ApiVersions, because on a SASL listener a network thread answers that request for a new connection.
+func (l *link) blockHandlerThreads(node int32) {
 	l.loseRequests(func(addr string, key kafkawire.APIKey) bool {
 		return addr == brokerAddr(node) && key != kafkawire.APIKeyAPIVersions
 	})
 }
 
-func notServed(t *testing.T, s *CoordinatorService) (count int) {
+func countNotServed(t *testing.T, s *CoordinatorService) (count int) {
 	for _, k := range s.readHealth(t.Context(), s.inspector.NewWatch(time.Hour)).partitions {
 		count += k.NotServed
 	}
 	return count
 }
 
+// After a broker has hung for 40 seconds, the metrics must count its partitions as not served, which triggers the alert.
+// Right after the hang begins, the broker is only reported as NOT_CHECKED.
 func TestHungBrokerRaisesTheAlert(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -47,8 +50,8 @@ func TestHungBrokerRaisesTheAlert(t *testing.T) {
 		hang      func(*link, int32)
 	}{
 		"plaintext":    {3, time.Millisecond, (*link).freeze},
-		"SASL":         {3, time.Millisecond, (*link).stickHandlers},
-		"a slow link":  {3, 250 * time.Millisecond, (*link).stickHandlers},
+		"SASL":         {3, time.Millisecond, (*link).blockHandlerThreads},
+		"a slow link":  {3, 250 * time.Millisecond, (*link).blockHandlerThreads},
 		"many brokers": {testenv.Size[int32](30, 150), time.Millisecond, (*link).freeze},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -57,7 +60,7 @@ func TestHungBrokerRaisesTheAlert(t *testing.T) {
 				layout.Brokers = c.brokers
 				l := newLink(t, layout, c.roundTrip)
 				s := l.service(t)
-				askEverything(t, s, 15*time.Second).requireGood(t)
+				askEverything(t, s, 15*time.Second).requireHealthy(t)
 				c.hang(l, 2)
 				hungAt := time.Now()
 
@@ -65,16 +68,16 @@ func TestHungBrokerRaisesTheAlert(t *testing.T) {
 				require.NoError(t, err)
 				require.Equal(t, "NOT_CHECKED", early.GetBrokerHealth()[0].GetState())
 				require.Contains(t, early.GetBrokerHealth()[0].GetCause(), "is hung")
-				require.Zero(t, notServed(t, s))
+				require.Zero(t, countNotServed(t, s))
 
 				time.Sleep(time.Until(hungAt.Add(40 * time.Second)))
 				for round := range 3 {
-					require.Positive(t, notServed(t, s))
+					require.Positive(t, countNotServed(t, s))
 					a := askEverything(t, s, 0)
 					require.Equal(t, "SILENT", a.whole.GetBrokerHealth()[0].GetState())
 					require.Regexp(t, `^Check broker 2: .*hung.*proxy`, a.whole.GetSummary().GetAction())
 					require.NotContains(t, fmt.Sprint(a.explained, a.partitions), "should elect")
-					if round == 0 { // its queues fill up, and it stops accepting connections
+					if round == 0 { // the broker's queues fill up, so it stops accepting connections
 						l.dropPackets(2)
 					}
 					time.Sleep(time.Minute)
@@ -82,52 +85,53 @@ func TestHungBrokerRaisesTheAlert(t *testing.T) {
 
 				l.repair()
 				time.Sleep(15 * time.Second)
-				require.Zero(t, notServed(t, s))
+				require.Zero(t, countNotServed(t, s))
 			})
 		})
 	}
 }
 
-func TestServiceThatStartsDuringAHangRaisesTheAlert(t *testing.T) {
+func TestMetricsReportABrokerThatHungBeforeTheServiceStarted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		l.freeze(2)
 		s := l.service(t)
 		time.Sleep(45 * time.Second)
-		require.Positive(t, notServed(t, s))
+		require.Positive(t, countNotServed(t, s))
 	})
 }
 
-// The link to every broker is lost, and the one to broker 2 returns last.
-func TestOutageOfTheWholeLinkIsNoHang(t *testing.T) {
+// coordsvc loses the network to all brokers for two minutes, and broker 2 stays unreachable for 10 more seconds. Only
+// these 10 seconds may count as a hang of broker 2.
+func TestNetworkOutageIsNotReportedAsAHungBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		s := l.service(t)
-		askEverything(t, s, 0).requireGood(t)
+		askEverything(t, s, 0).requireHealthy(t)
 		l.loseRequests(func(string, kafkawire.APIKey) bool { return true })
 		time.Sleep(2 * time.Minute)
 		l.freeze(2)
 		time.Sleep(10 * time.Second)
-		require.Zero(t, notServed(t, s))
+		require.Zero(t, countNotServed(t, s))
 	})
 }
 
-func TestShortHangsDoNotAddUp(t *testing.T) {
+func TestRepeatedShortHangsAreNotReportedAsAHungBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		s := l.service(t)
-		askEverything(t, s, 0).requireGood(t)
+		askEverything(t, s, 0).requireHealthy(t)
 		for range 3 {
 			l.freeze(2)
 			time.Sleep(20 * time.Second)
-			require.Zero(t, notServed(t, s))
+			require.Zero(t, countNotServed(t, s))
 			l.repair()
 			time.Sleep(15 * time.Second)
 		}
 	})
 }
 
-func TestStartingBrokerGetsNoRepair(t *testing.T) {
+func TestAdviceDoesNotSayToRestartABrokerThatIsStarting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("loading-logs")
 		layout.OneReplica = true
@@ -143,7 +147,7 @@ func TestStartingBrokerGetsNoRepair(t *testing.T) {
 	})
 }
 
-func TestStopOfAStartingBrokerIsRefused(t *testing.T) {
+func TestOkToStopReturnsAnErrorForABrokerThatIsStarting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("loading-logs")
 		layout.Topics = nil
@@ -153,7 +157,7 @@ func TestStopOfAStartingBrokerIsRefused(t *testing.T) {
 	})
 }
 
-func TestServiceRemembersTheVoters(t *testing.T) {
+func TestAdviceUsesTheLastKnownVotersAfterTheQuorumIsLost(t *testing.T) {
 	for want, voters := range map[string][]int32{
 		`^Start broker 3\. If that doesn't bring the quorum back`:                      {1, 2, 3},
 		`^Check that a majority of the controllers.* Once the quorum is back, start b`: {7, 8, 9},
@@ -169,10 +173,12 @@ func TestServiceRemembersTheVoters(t *testing.T) {
 			}
 			l := newLink(t, layout, time.Millisecond)
 			s := l.service(t)
-			askEverything(t, s, 0).requireGood(t)
+			askEverything(t, s, 0).requireHealthy(t)
+
 			lost.Store(true)
 			l.kill(3)
 			a := askEverything(t, s, 0)
+
 			for _, advice := range []string{a.stop.GetSummary().GetAction(), a.stop.GetAdvice(), a.whole.GetSummary().GetAction(), a.whole.GetAdvice(), a.explanation().GetAdvice()} {
 				require.Regexp(t, want, advice)
 			}
@@ -180,7 +186,7 @@ func TestServiceRemembersTheVoters(t *testing.T) {
 	}
 }
 
-func TestSlowBrokerIsRestartedLast(t *testing.T) {
+func TestAdviceForASlowBrokerIsToTryALongerTimeoutFirst(t *testing.T) {
 	for want, down := range map[string][]int32{
 		`^Try again with a longer --timeout`:                                               nil,
 		`^Start broker 3\. Once every other node is up, try again with a longer --timeout`: {3},
@@ -198,7 +204,7 @@ func TestSlowBrokerIsRestartedLast(t *testing.T) {
 			require.Regexp(t, want, a.whole.GetSummary().GetAction())
 			require.Regexp(t, want, a.explanation().GetAdvice())
 
-			patient := &coordsvcv1.GetCoordinatorRequest{Key: keyOfTwo, Explain: true, Timeout: durationpb.New(30 * time.Second)}
+			patient := &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2, Explain: true, Timeout: durationpb.New(30 * time.Second)}
 			resp, err := Call(t.Context(), s, patient, (*CoordinatorService).GetCoordinator)
 			require.NoError(t, err)
 			require.Equal(t, "SERVING", resp.GetResult().GetExplanation().GetFinding(), "the longer timeout has helped")
@@ -206,8 +212,9 @@ func TestSlowBrokerIsRestartedLast(t *testing.T) {
 	}
 }
 
-// The calls wait for each other's connections to the slow broker, and some of these waits end during a dial.
-func TestBusyConnectionsAreNotBlamedOnTheBroker(t *testing.T) {
+// Concurrent calls occupy all connections to the slow broker, so some calls time out while they wait for a connection or
+// for a dial. Those calls must not conclude that the broker is unreachable.
+func TestIsWholeAdvisesALongerTimeoutIfAllConnectionsAreBusy(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
@@ -219,6 +226,7 @@ func TestBusyConnectionsAreNotBlamedOnTheBroker(t *testing.T) {
 				}
 			}
 			s := newLink(t, layout, time.Duration(1+random.IntN(50))*time.Millisecond).service(t)
+
 			actions := make([]string, 12)
 			var calls sync.WaitGroup
 			for n := range actions {
@@ -229,6 +237,7 @@ func TestBusyConnectionsAreNotBlamedOnTheBroker(t *testing.T) {
 				time.Sleep(time.Duration(random.IntN(5)) * time.Millisecond)
 			}
 			calls.Wait()
+
 			for _, action := range actions {
 				require.Contains(t, action, "with a longer --timeout", "seed %d", seed)
 			}
@@ -236,7 +245,7 @@ func TestBusyConnectionsAreNotBlamedOnTheBroker(t *testing.T) {
 	}
 }
 
-func TestCrashComesFirstAndOnce(t *testing.T) {
+func TestIsWholeSummaryStartsWithTheCrashedBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Layout{Brokers: 3, Crashed: []int32{2}, Lagging: map[int32][]int32{43: {1, 3}}}
 		whole := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).whole
@@ -248,7 +257,7 @@ func TestCrashComesFirstAndOnce(t *testing.T) {
 	})
 }
 
-func TestIgnoreQuorumAcceptsNoQuorumThatIsDown(t *testing.T) {
+func TestIgnoreQuorumDoesNotIgnoreAQuorumThatIsDown(t *testing.T) {
 	type quorum = kafkawire.DescribeQuorumResponse
 	for name, c := range map[string]struct {
 		alter func(*quorum)
@@ -293,7 +302,7 @@ func TestIgnoreQuorumAcceptsNoQuorumThatIsDown(t *testing.T) {
 	}
 }
 
-func TestListBrokersAgreesWithIsWholeAtOnce(t *testing.T) {
+func TestListBrokersQuicklyReportsTheSameBrokerStatesAsIsWhole(t *testing.T) {
 	for _, scene := range []string{"staging", "one-down", "crashed", "frozen", "behind", "cut-off", "loading-logs", "no-controllers", "no-listener", "hung", "silent quorum"} {
 		t.Run(scene, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -310,10 +319,12 @@ func TestListBrokersAgreesWithIsWholeAtOnce(t *testing.T) {
 				}
 				s := l.service(t)
 				time.Sleep(time.Minute)
+
 				began := time.Now()
 				list, err := s.ListBrokers(t.Context(), new(coordsvcv1.ListBrokersRequest))
 				require.NoError(t, err)
 				require.Less(t, time.Since(began), time.Second)
+
 				whole, err := Call(t.Context(), s, new(coordsvcv1.IsWholeRequest), (*CoordinatorService).IsWhole)
 				require.NoError(t, err)
 				sameState := func(a, b *coordsvcv1.BrokerHealth) bool {
@@ -325,11 +336,11 @@ func TestListBrokersAgreesWithIsWholeAtOnce(t *testing.T) {
 	}
 }
 
-func TestListBrokersIsQuickIfMetadataHasJustStalled(t *testing.T) {
+func TestListBrokersReturnsQuicklyIfMetadataRequestsHang(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		s := l.service(t)
-		askEverything(t, s, 0).requireGood(t)
+		askEverything(t, s, 0).requireHealthy(t)
 		l.loseRequests(func(_ string, key kafkawire.APIKey) bool { return key == kafkawire.APIKeyMetadata })
 		began := time.Now()
 		list, err := s.ListBrokers(t.Context(), new(coordsvcv1.ListBrokersRequest))
@@ -339,8 +350,9 @@ func TestListBrokersIsQuickIfMetadataHasJustStalled(t *testing.T) {
 	})
 }
 
-// The connection stays open, so a lost response looks like a blocked thread, and only a new instance asks again.
-func TestLostListOfTransactionsSaysToRestart(t *testing.T) {
+// The connection stays open, so coordsvc can't tell a lost response from a blocked broker thread. To avoid blocking more
+// threads, it doesn't repeat the request until coordsvc is restarted.
+func TestLostListTransactionsResponseGivesAdviceToRestartCoordsvc(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		list := func(s *CoordinatorService) *coordsvcv1.ListKeysResponse {
@@ -363,8 +375,9 @@ func TestLostListOfTransactionsSaysToRestart(t *testing.T) {
 	})
 }
 
-// The refusal was before the call, so the call's Metadata is newer than the broker's return.
-func TestBrokerThatReturnedBeforeACallCounts(t *testing.T) {
+// The broker refused connections only before the call began. The call's Metadata is therefore newer than the broker's
+// return, and the call can trust the ISRs.
+func TestClusterIsHealthyAgainSoonAfterABrokerReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		s := l.service(t)
@@ -372,6 +385,6 @@ func TestBrokerThatReturnedBeforeACallCounts(t *testing.T) {
 		require.False(t, askEverything(t, s, 0).whole.GetWhole())
 		l.repair()
 		time.Sleep(1500 * time.Millisecond) // the longest pause between two dials
-		askEverything(t, s, 0).requireGood(t)
+		askEverything(t, s, 0).requireHealthy(t)
 	})
 }

@@ -41,7 +41,7 @@ func newExpiredCluster(t *testing.T, client *tls.Config) *expiredCluster {
 	c.link = newLink(t, democluster.Scene("zookeeper"), time.Millisecond, func(l net.Listener) net.Listener { return tls.NewListener(l, server) })
 	c.service = c.link.service(t, func(cfg *pool.Config) {
 		cfg.TLS = func() *tls.Config { return client }
-		cfg.MaxConnectionsPerBroker = 1 // so that only the check of the certificate dials
+		cfg.MaxConnectionsPerBroker = 1 // so that the pool dials only to check the certificate
 		cfg.Logger = slog.New(slog.NewTextHandler(c, nil))
 	})
 
@@ -58,7 +58,7 @@ func (c *expiredCluster) issue(t *testing.T, validFor time.Duration) {
 	c.certificate.Store(new(c.authority.IssueUntil(time.Now().Add(validFor), "kafka", "broker-1", "broker-2", "broker-3").Pair(t)))
 }
 
-// Write counts the lines of the log that name the expiry.
+// Write receives the pool's log, and counts the lines that report an expired certificate.
 func (c *expiredCluster) Write(line []byte) (int, error) {
 	if strings.Contains(string(line), "certificate expired") {
 		c.warnings.Add(1)
@@ -87,14 +87,14 @@ func TestOpenConnectionsDoNotHideAnExpiredCertificate(t *testing.T) {
 			require.Nil(t, found.GetResults()[0].GetError())
 			time.Sleep(20 * time.Second)
 		}
-		require.EqualValues(t, 3, c.warnings.Load(), "one for each broker")
+		require.EqualValues(t, 3, c.warnings.Load(), "each broker causes one warning")
 
 		c.issue(t, time.Hour)
 		requireWhole(t, c.service)
 	})
 }
 
-func TestRevokedRenewalIsNotChecked(t *testing.T) {
+func TestIsWholeReportsThatARenewedCertificateIsRevoked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isRevoked atomic.Bool
 		c := newExpiredCluster(t, &tls.Config{VerifyConnection: func(tls.ConnectionState) error {
@@ -113,7 +113,7 @@ func TestRevokedRenewalIsNotChecked(t *testing.T) {
 	})
 }
 
-func TestExpiryAloneRaisesNoAlarm(t *testing.T) {
+func TestCertificateExpiryIsNotReportedUnlessAHandshakeFails(t *testing.T) {
 	for name, tc := range map[string]struct {
 		client     *tls.Config
 		change     func(*testing.T, *expiredCluster)

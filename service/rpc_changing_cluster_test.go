@@ -22,17 +22,18 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// In these tests, the cluster changes while a verdict waits for a response.
+// In these tests, the cluster changes while OkToStop, IsWhole or ListPartitions is waiting for a response from Kafka.
 
-// A changingCluster holds back responses, and changes meanwhile. Stopping broker 1 is safe only as long as broker 2 is in
-// the ISR of the first topic, and controller 9 is up. Broker 3 is copying the second topic.
+// A changingCluster is a simulated cluster that a test can change while responses are delayed. Stopping broker 1 is safe
+// only as long as broker 2 is in the ISR of "orders" and controller 9 is up. The topic "moving" is being reassigned to
+// broker 3.
 type changingCluster struct {
 	*link
 
 	service *CoordinatorService
 
 	mu    sync.Mutex
-	kinds map[string]int // counts the responses
+	kinds map[string]int // the number of responses of each kind
 	delay func(node int32, kind string) time.Duration
 }
 
@@ -54,12 +55,13 @@ func newChangingCluster(t *testing.T, layout democluster.Layout, roundTrip time.
 	}
 
 	c.link = newLink(t, layout, roundTrip)
-	c.service = c.link.service(t, func(cfg *pool.Config) { cfg.AcquireTimeout = longTimeout.AsDuration() }) // as at the terminal
+	c.service = c.link.service(t, func(cfg *pool.Config) { cfg.AcquireTimeout = longTimeout.AsDuration() }) // like the command line
 	time.Sleep(time.Second)
 	return c
 }
 
-// withOwnConfigs lets the topics with a min.insync.replicas of 1 override the brokers' default.
+// withOwnConfigs edits a DescribeConfigs response, so that a min.insync.replicas of 1 appears as a topic override, and any
+// other value as the broker default.
 func withOwnConfigs(resp kafkawire.Response) {
 	if configs, ok := resp.(*kafkawire.DescribeConfigsResponse); ok {
 		for _, resource := range configs.Resources {
@@ -111,18 +113,18 @@ func (c *changingCluster) responses() map[string]int {
 
 const (
 	heldFor = 4500 * time.Millisecond
-	// changeAfter gives the requests that are not held back the time to see the cluster as it was.
+	// changeAfter is how long the change is put off, so that the responses that aren't delayed still show the old state.
 	changeAfter = 900 * time.Millisecond
 )
 
-// hold holds back the responses of a kind, beginning with the next one, and changes the cluster meanwhile. The channel
-// gets the time of the change.
+// hold delays the responses of one kind for 4.5 seconds, counted from the next such response, and changes the cluster
+// during that time. The returned channel receives the time of the change.
 func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time {
 	changedAt := make(chan time.Time, 1)
 	var until time.Time
 	waiting := map[int32]bool{}
 	c.setDelay(func(node int32, kind string) time.Duration {
-		wouldBlockDials := kind == brokerList && waiting[node] // each new connection reads this list
+		wouldBlockDials := kind == brokerList && waiting[node] // each new connection needs the broker list
 		if kind != held || wouldBlockDials {
 			return 0
 		}
@@ -140,26 +142,28 @@ func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time
 	return changedAt
 }
 
-// reports returns a change of what Kafka reports.
-func reports(change func(*democluster.Layout)) func(*link) {
+// reportChange returns a function that changes what the brokers report about the cluster. It opens or closes no
+// connection.
+func reportChange(change func(*democluster.Layout)) func(*link) {
 	return func(l *link) { l.brokers.Report(change) }
 }
 
 var (
-	dropsTwo     = reports(func(l *democluster.Layout) { l.Down = []int32{2} })
-	twoLeavesISR = reports(func(l *democluster.Layout) {
+	unlistBroker2    = reportChange(func(l *democluster.Layout) { l.Down = []int32{2} })
+	broker2LeavesISR = reportChange(func(l *democluster.Layout) {
 		l.Down = nil
 		l.Topics[0].Lagging = []int32{2}
 	})
 )
 
-// comesBack returns a fault of broker 2 that ends before the call does. Only one ISR then shows that it has happened.
-func comesBack(fault func(*link, int32)) func(*link) {
+// temporaryFault returns a change that applies a fault to broker 2 for one second. The broker is back before the call
+// ends, and the only remaining sign of the fault is that it is missing from one ISR.
+func temporaryFault(fault func(*link, int32)) func(*link) {
 	return func(l *link) {
 		fault(l, 2)
-		dropsTwo(l)
+		unlistBroker2(l)
 		time.Sleep(time.Second)
-		twoLeavesISR(l)
+		broker2LeavesISR(l)
 		l.repair()
 	}
 }
@@ -168,37 +172,38 @@ const voterDies = "a dedicated voter dies"
 
 var harmfulChanges = map[string]func(*link){
 	"a broker stops": func(l *link) {
-		dropsTwo(l)
+		unlistBroker2(l)
 		l.kill(2)
 	},
 	"a broker crashes":                      func(l *link) { l.kill(2) },
-	"a broker restarts":                     comesBack((*link).kill),
-	"a broker restarts, and dials time out": comesBack((*link).dropPackets),
+	"a broker restarts":                     temporaryFault((*link).kill),
+	"a broker restarts, and dials time out": temporaryFault((*link).dropPackets),
 	"a broker pauses":                       func(l *link) { l.freeze(2) },
-	"a broker pauses, and wakes up":         comesBack((*link).freeze),
-	"a replica leaves an ISR":               twoLeavesISR,
-	"a replica leaves an internal ISR":      reports(func(l *democluster.Layout) { l.Lagging = map[int32][]int32{0: {2}} }),
-	voterDies:                               reports(func(l *democluster.Layout) { l.Down = []int32{9} }),
+	"a broker pauses, and wakes up":         temporaryFault((*link).freeze),
+	"a replica leaves an ISR":               broker2LeavesISR,
+	"a replica leaves an internal ISR":      reportChange(func(l *democluster.Layout) { l.Lagging = map[int32][]int32{0: {2}} }),
+	voterDies:                               reportChange(func(l *democluster.Layout) { l.Down = []int32{9} }),
 }
 
 var harmlessChanges = map[string]func(*link){
 	"nothing changes": func(*link) {},
-	"a topic is created": reports(func(l *democluster.Layout) {
+	"a topic is created": reportChange(func(l *democluster.Layout) {
 		l.Topics = append(l.Topics, democluster.Topic{Name: "new", Replicas: []int32{1, 2, 3}})
 	}),
-	"a topic is deleted": reports(func(l *democluster.Layout) { l.Topics = l.Topics[1:] }),
-	"a reassignment starts": reports(func(l *democluster.Layout) {
+	"a topic is deleted": reportChange(func(l *democluster.Layout) { l.Topics = l.Topics[1:] }),
+	"a reassignment starts": reportChange(func(l *democluster.Layout) {
 		l.Topics[0].Replicas = []int32{1, 2, 3}
 		l.Topics[0].Adding = []int32{3}
 	}),
-	"a reassignment ends": reports(func(l *democluster.Layout) {
+	"a reassignment ends": reportChange(func(l *democluster.Layout) {
 		l.Topics[1].Replicas = []int32{1, 3}
 		l.Topics[1].Adding = nil
 	}),
-	"a reassignment starts and ends": reports(func(l *democluster.Layout) { l.Topics[2].Replicas = []int32{1, 3} }),
+	"a reassignment starts and ends": reportChange(func(l *democluster.Layout) { l.Topics[2].Replicas = []int32{1, 3} }),
 }
 
-// verdictCalls return the reasons against stopping broker 1, or against calling the cluster healthy.
+// verdictCalls has a function for each command that gives a verdict. Each function returns the reasons why broker 1 is not
+// safe to stop or, for is-whole, why the cluster is not healthy.
 var verdictCalls = map[string]func(context.Context, *CoordinatorService, *durationpb.Duration) ([]*coordsvcv1.StopReason, error){
 	"ok-to-stop": func(ctx context.Context, s *CoordinatorService, timeout *durationpb.Duration) ([]*coordsvcv1.StopReason, error) {
 		resp, err := Call(ctx, s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: true, Timeout: timeout}, (*CoordinatorService).OkToStop)
@@ -222,6 +227,8 @@ var (
 	longTimeout  = durationpb.New(30 * time.Second)
 )
 
+// TestClusterChangesDuringACall delays each kind of response in turn, and changes the cluster in the meantime. A harmful
+// change must prevent a safe or healthy result, unless the call ends right after the change. A harmless change must not.
 func TestClusterChangesDuringACall(t *testing.T) {
 	t.Parallel()
 	for _, setup := range []struct {
@@ -233,7 +240,7 @@ func TestClusterChangesDuringACall(t *testing.T) {
 		{"ok-to-stop", time.Millisecond, time.Second, nil, nil},
 		{"is-whole", time.Millisecond, time.Second, nil, testenv.Size([]string{"ListGroups"}, nil)},
 		{"partitions", time.Millisecond, time.Second, nil, []string{allTopics, "ListGroups"}},
-		{"ok-to-stop", farAway, 3 * farAway, nil, []string{allTopics, "ListGroups"}},
+		{"ok-to-stop", longRoundTrip, 3 * longRoundTrip, nil, []string{allTopics, "ListGroups"}},
 		{"ok-to-stop", time.Millisecond, time.Second, []func(kafkawire.Response){withZooKeeper(9)}, testenv.Size([]string{"ListGroups"}, nil)},
 	} {
 		ask := func(t *testing.T, c *changingCluster) []*coordsvcv1.StopReason {
@@ -269,7 +276,8 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					answeredAt := time.Now()
 					age := answeredAt.Sub(<-changedAt)
 
-					// If only broker 2 has answered the roll call in time, its fault leaves the call without a source.
+					// If broker 2 was the only broker to return its broker list in time, the call has no other broker to
+					// read Metadata from. The call may then fail when broker 2 does.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return
@@ -277,7 +285,7 @@ func TestClusterChangesDuringACall(t *testing.T) {
 
 					require.NoError(t, err)
 					if age > setup.bound {
-						require.NotEmpty(t, reasons, "the answer was good %s after the change", age)
+						require.NotEmpty(t, reasons, "the call reported no problem %s after the change", age)
 					}
 					for _, reason := range reasons {
 						require.True(t, reason.GetWaitingHelps(), reason)

@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestChooseCluster(t *testing.T) {
+func TestChooseSelectsAClusterByNameOrExplainsWhyItCannot(t *testing.T) {
 	for _, c := range []struct {
 		names, requested, want, says string
 	}{
@@ -32,6 +32,7 @@ func TestChooseCluster(t *testing.T) {
 		for name := range strings.SplitSeq(c.names, ",") {
 			clusters.Add(name, nil)
 		}
+
 		name, err := clusters.Choose(c.requested)
 		if c.says == "" {
 			require.NoError(t, err)
@@ -81,8 +82,9 @@ func TestErrorsNameTheCluster(t *testing.T) {
 	}
 }
 
-// A cluster that never answers must leave room for calls to the others.
-func TestAStuckClusterTakesHalfOfTheCalls(t *testing.T) {
+// Calls to a cluster that never responds must not use up the limit on calls in flight, because other clusters share that
+// limit.
+func TestUnresponsiveClusterUsesAtMostHalfOfTheInFlightLimit(t *testing.T) {
 	stuck, stub := serviceOver(t)
 	waiting := make(chan struct{}, 10)
 	stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) { waiting <- struct{}{} })

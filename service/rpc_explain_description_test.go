@@ -81,7 +81,7 @@ func TestExplainDescribesTransactions(t *testing.T) {
 	require.Contains(t, all[2].GetMessage(), `Transactional id "Closed" does not exist. Did you mean "closed"?`)
 }
 
-func TestExplainShareGroupWithoutItsTopic(t *testing.T) {
+func TestExplainSaysWhyTheShareGroupStateTopicCannotBeCreated(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{
 		Brokers: 2, OddGroups: []kafkawire.ListedGroup{{ID: "jobs", Type: "share", State: "Stable"}},
 		Alter: func(_ int32, resp kafkawire.Response) {
@@ -98,7 +98,7 @@ func TestExplainShareGroupWithoutItsTopic(t *testing.T) {
 	require.Contains(t, e.GetMessage(), `Group "jobs" gets no records: Kafka cannot create __share_group_state, because the topic needs 3 brokers`)
 }
 
-func TestVendorWithoutAnInternalTopic(t *testing.T) {
+func TestCallsHandleAKafkaVendorThatHasNoConsumerOffsetsTopic(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Scene("vendor"))
 	e := explainAll(t, s, coordsvcv1.KeyType_GROUP, "billing-daily")[0]
 	require.Equal(t, "SERVING", e.GetFinding())
@@ -118,7 +118,8 @@ func TestVendorWithoutAnInternalTopic(t *testing.T) {
 	require.NotContains(t, verdict.GetAdvice(), "Grant")
 }
 
-// onlyOrders plays ACLs that allow only groups with the prefix "orders", and no topic.
+// onlyOrders edits responses to simulate ACLs that deny all topics, and all groups except those whose id starts with
+// "orders".
 func onlyOrders(_ int32, resp kafkawire.Response) {
 	deny := func(key string, code *kafkawire.ErrorCode) {
 		if !strings.HasPrefix(key, "orders") {
@@ -139,7 +140,7 @@ func onlyOrders(_ int32, resp kafkawire.Response) {
 	}
 }
 
-func TestOneKeyNeverDecidesForAnother(t *testing.T) {
+func TestDeniedKeysDoNotChangeTheResultOfAnAllowedKey(t *testing.T) {
 	keys := append(slices.Repeat([]string{"payments"}, 150), "orders")
 	for _, unused := range []bool{false, true} {
 		layout := democluster.Layout{Brokers: 3, Unused: unused, Alter: onlyOrders}
@@ -160,8 +161,8 @@ func TestOneKeyNeverDecidesForAnother(t *testing.T) {
 	}
 }
 
-// The brokers answer their first probes, and then nothing until the call has ended.
-func TestShortDeadlineIsNoFaultOfABroker(t *testing.T) {
+// Each broker answers its first two OffsetFetch requests, and then no more until the call has timed out.
+func TestExplainDoesNotBlameBrokersWhenTheCallRunsOutOfTime(t *testing.T) {
 	t.Parallel()
 	var probes [4]atomic.Int32
 	ended := make(chan struct{})
@@ -171,12 +172,14 @@ func TestShortDeadlineIsNoFaultOfABroker(t *testing.T) {
 		}
 	}})
 	defer close(ended)
+
 	var keys []string
 	for n := range 200 {
 		keys = append(keys, fmt.Sprint("group-", n))
 	}
 	resp, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: keys, Explain: true, Timeout: durationpb.New(1500 * time.Millisecond)})
 	require.NoError(t, err)
+
 	findings := map[string]bool{}
 	for _, r := range resp.GetResults() {
 		e := r.GetExplanation()
@@ -187,8 +190,7 @@ func TestShortDeadlineIsNoFaultOfABroker(t *testing.T) {
 	require.Equal(t, map[string]bool{"SERVING": true, "NOT_CHECKED": true}, findings)
 }
 
-// Kafka has no probe for a share partition, but a dead coordinator must not pass as serving.
-func TestExplainSharePartitionOfACrashedBroker(t *testing.T) {
+func TestExplainReportsACrashedShareCoordinatorAsUnreachable(t *testing.T) {
 	var keys []string
 	for n := range 12 {
 		keys = append(keys, fmt.Sprint("jobs:nT3i4OXyR0mr0my1RZx9pQ:", n))

@@ -14,10 +14,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// classicGroupOf returns a stable classic group whose only member has two partitions of "sales". change sees the group
-// in each response.
+// classicGroupOf returns a cluster with the stable classic group "g", whose only member is assigned two partitions of
+// "sales". The map gives the partition count of each topic, and the function edits the group in each response.
 func classicGroupOf(sizes map[string]int32, change func(*kafkawire.DescribedGroup)) democluster.Layout {
-	layout := withGroup("classic/consumer", "Stable", assigned(has{}))
+	layout := withGroup("classic/consumer", "Stable", assigned(memberAssignment{}))
 	for name, size := range sizes {
 		layout.Topics = append(layout.Topics, democluster.Topic{Name: name, Partitions: size, Replicas: []int32{1}})
 	}
@@ -25,7 +25,7 @@ func classicGroupOf(sizes map[string]int32, change func(*kafkawire.DescribedGrou
 	alsoAlter(&layout, func(_ int32, resp kafkawire.Response) {
 		for _, g := range groupsOf(resp) {
 			if g.ID == "g" {
-				g.Assignment = new(assigned(has{Partitions: 2}))
+				g.Assignment = new(assigned(memberAssignment{Partitions: 2}))
 				change(g)
 			}
 		}
@@ -69,7 +69,7 @@ func TestExplainWaitsForACooperativeRebalance(t *testing.T) {
 	}
 }
 
-func TestAdviceForPartitionsWithoutAnOwner(t *testing.T) {
+func TestExplainGivesAdviceForUnassignedPartitions(t *testing.T) {
 	grown, newTopic := map[string]int32{"sales": 4}, map[string]int32{"sales": 2, "refunds": 2}
 	for name, c := range map[string]struct {
 		sizes            map[string]int32
@@ -86,7 +86,7 @@ func TestAdviceForPartitionsWithoutAnOwner(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				layout := classicGroupOf(c.sizes, func(g *kafkawire.DescribedGroup) {
 					g.Members = []kafkawire.GroupMember{{InstanceID: c.instance}, {}}
-					g.Assignment.Members = append(g.Assignment.Members, has{})
+					g.Assignment.Members = append(g.Assignment.Members, memberAssignment{})
 					g.Assignment.SubscriptionsDiffer = c.twoServices
 				})
 
@@ -97,7 +97,7 @@ func TestAdviceForPartitionsWithoutAnOwner(t *testing.T) {
 	}
 }
 
-func TestExplainSaysThatItLeftTopicsOut(t *testing.T) {
+func TestExplainReportsASkippedCheckIfAGroupHasOver100Topics(t *testing.T) {
 	for count, gaps := range map[int]int{100: 0, 101: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			layout := classicGroupOf(map[string]int32{"sales": 2}, func(g *kafkawire.DescribedGroup) {
@@ -113,7 +113,7 @@ func TestExplainSaysThatItLeftTopicsOut(t *testing.T) {
 	}
 }
 
-func TestExplanationArrivesAlthoughItsTopicsLackMemory(t *testing.T) {
+func TestExplainSucceedsIfTopicMetadataExceedsTheMemoryLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := classicGroupOf(map[string]int32{"sales": 20_000}, func(*kafkawire.DescribedGroup) {})
 		s := newLink(t, layout, time.Millisecond).service(t)

@@ -17,9 +17,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-type has = kafkawire.MemberAssignment
+type memberAssignment = kafkawire.MemberAssignment
 
-// groupsOf returns the groups of a response that exist.
+// groupsOf returns the groups that have no error code in a response to DescribeGroups or a similar API.
 func groupsOf(resp kafkawire.Response) (found []*kafkawire.DescribedGroup) {
 	var all []kafkawire.DescribedGroup
 	switch m := resp.(type) {
@@ -40,8 +40,9 @@ func groupsOf(resp kafkawire.Response) (found []*kafkawire.DescribedGroup) {
 	return found
 }
 
-// withGroup returns a cluster with the group "g". Its members are app-0 on 10.0.0.0, app-1 on 10.0.0.1, and so on.
-// The kind is a type, or the protocol of a classic group after a slash.
+// withGroup returns a cluster with the group "g". Its members are app-0 on 10.0.0.0, app-1 on 10.0.0.1, and so on. The
+// first argument is the group type, such as "share". For a classic group, a slash and the protocol type follow, as in
+// "classic/connect".
 func withGroup(kind, state string, a kafkawire.GroupAssignment) democluster.Layout {
 	groupType, protocol, _ := strings.Cut(kind, "/")
 	return democluster.Layout{
@@ -60,7 +61,7 @@ func withGroup(kind, state string, a kafkawire.GroupAssignment) democluster.Layo
 	}
 }
 
-func assigned(members ...has) kafkawire.GroupAssignment {
+func assigned(members ...memberAssignment) kafkawire.GroupAssignment {
 	return kafkawire.GroupAssignment{Epoch: 5, Members: members, Topics: []kafkawire.GroupTopic{{Name: "sales"}, {Name: "refunds"}}}
 }
 
@@ -74,8 +75,8 @@ func explainInLayout(ctx context.Context, t *testing.T, layout democluster.Layou
 func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 	t.Parallel()
 	const app1 = `"app-1" on 10.0.0.1 (instance "pod-1")`
-	member := func(epoch, partitions, target int32) has {
-		return has{Epoch: epoch, Partitions: partitions, Target: target}
+	member := func(epoch, partitions, target int32) memberAssignment {
+		return memberAssignment{Epoch: epoch, Partitions: partitions, Target: target}
 	}
 	idle := member(5, 0, 0)
 	for name, c := range map[string]struct {
@@ -83,26 +84,26 @@ func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 		assignment      kafkawire.GroupAssignment
 		problem, advice string
 	}{
-		"a member keeps partitions":        {"consumer", "Reconciling", assigned(member(5, 0, 2), member(4, 4, 2)), "waiting for member " + app1 + " to give up partitions", "restart that client"},
-		"Kafka hides what it must give up": {"consumer", "Reconciling", assigned(member(5, 0, 2), member(4, 2, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
-		"another is only late":             {"consumer", "Reconciling", assigned(member(4, 0, 2), member(3, 4, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
-		"it loses one and gains two":       {"consumer", "Reconciling", assigned(member(5, 0, 1), member(4, 1, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
-		"nobody waits for partitions":      {"consumer", "Reconciling", assigned(member(5, 2, 2), member(4, 2, 2)), app1 + " to accept the new assignment", "restart that client"},
-		"no member is outdated":            {"consumer", "Reconciling", assigned(member(5, 0, 2)), "some partitions may be unassigned", "Try again"},
-		"a member keeps tasks":             {"streams", "Reconciling", assigned(member(5, 0, 2), member(4, 4, 2)), app1 + " to give up tasks", "restart that client"},
-		"a static member has left":         {"consumer", "Reconciling", assigned(member(5, 2, 2), member(-2, 2, 2)), "static member " + app1 + ", which has left", "group.instance.id"},
-		"no partition":                     {"consumer", "Stable", assigned(idle, idle), `no assigned partitions, although its members subscribe to topics "refunds" and "sales"`, "exist"},
-		"no partition, classic":            {"classic/consumer", "Stable", assigned(idle), `subscribe to topics "refunds" and "sales"`, "exist"},
-		"no partition, share":              {"share", "Stable", assigned(idle), `subscribe to topics "refunds" and "sales"`, "exist"},
-		"a pattern without a match":        {"consumer", "Stable", kafkawire.GroupAssignment{Members: []has{{}}, Pattern: "sale.*"}, `subscribe to the pattern "sale.*"`, "exist"},
-		"no subscription":                  {"classic/consumer", "Stable", kafkawire.GroupAssignment{Members: []has{{}}}, "aren't subscribed to any topic", "pattern"},
-		"streams not ready":                {"streams", "NotReady", assigned(idle), "is not ready", `"refunds" and "sales". If they exist, check that joined topics`},
-		"classic consumers":                {"classic/consumer", "PreparingRebalance", assigned(), "is rebalancing", "max.poll.interval.ms. A dead member holds up the group until its session.timeout.ms ends. Kafka doesn't report which member"},
-		"Connect":                          {"classic/connect", "PreparingRebalance", assigned(), "is rebalancing", "Kafka Connect worker"},
-		"Schema Registry":                  {"classic/sr", "PreparingRebalance", assigned(), "is rebalancing", "Schema Registry instance"},
-		"repeated rebalances":              {"classic/consumer", "PreparingRebalance", assigned(), "is rebalancing", "check the coordinator's log"},
-		"repeated assignments":             {"classic/consumer", "CompletingRebalance", assigned(), "is rebalancing", "check the coordinator's log"},
-		"Connect assigns":                  {"classic/connect", "CompletingRebalance", assigned(), "assign the tasks", "failed assignment"},
+		"a member keeps partitions":                  {"consumer", "Reconciling", assigned(member(5, 0, 2), member(4, 4, 2)), "waiting for member " + app1 + " to give up partitions", "restart that client"},
+		"Kafka hides the partitions to revoke":       {"consumer", "Reconciling", assigned(member(5, 0, 2), member(4, 2, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
+		"a second member is only late":               {"consumer", "Reconciling", assigned(member(4, 0, 2), member(3, 4, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
+		"a member loses one partition and gains two": {"consumer", "Reconciling", assigned(member(5, 0, 1), member(4, 1, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
+		"nobody waits for partitions":                {"consumer", "Reconciling", assigned(member(5, 2, 2), member(4, 2, 2)), app1 + " to accept the new assignment", "restart that client"},
+		"no member is outdated":                      {"consumer", "Reconciling", assigned(member(5, 0, 2)), "some partitions may be unassigned", "Try again"},
+		"a member keeps tasks":                       {"streams", "Reconciling", assigned(member(5, 0, 2), member(4, 4, 2)), app1 + " to give up tasks", "restart that client"},
+		"a static member has left":                   {"consumer", "Reconciling", assigned(member(5, 2, 2), member(-2, 2, 2)), "static member " + app1 + ", which has left", "group.instance.id"},
+		"no partition":                               {"consumer", "Stable", assigned(idle, idle), `no assigned partitions, although its members subscribe to topics "refunds" and "sales"`, "exist"},
+		"no partition, classic":                      {"classic/consumer", "Stable", assigned(idle), `subscribe to topics "refunds" and "sales"`, "exist"},
+		"no partition, share":                        {"share", "Stable", assigned(idle), `subscribe to topics "refunds" and "sales"`, "exist"},
+		"a pattern without a match":                  {"consumer", "Stable", kafkawire.GroupAssignment{Members: []memberAssignment{{}}, Pattern: "sale.*"}, `subscribe to the pattern "sale.*"`, "exist"},
+		"no subscription":                            {"classic/consumer", "Stable", kafkawire.GroupAssignment{Members: []memberAssignment{{}}}, "aren't subscribed to any topic", "pattern"},
+		"streams not ready":                          {"streams", "NotReady", assigned(idle), "is not ready", `"refunds" and "sales". If they exist, check that joined topics`},
+		"classic consumers":                          {"classic/consumer", "PreparingRebalance", assigned(), "is rebalancing", "max.poll.interval.ms. A dead member holds up the group until its session.timeout.ms ends. Kafka doesn't report which member"},
+		"Connect":                                    {"classic/connect", "PreparingRebalance", assigned(), "is rebalancing", "Kafka Connect worker"},
+		"Schema Registry":                            {"classic/sr", "PreparingRebalance", assigned(), "is rebalancing", "Schema Registry instance"},
+		"repeated rebalances":                        {"classic/consumer", "PreparingRebalance", assigned(), "is rebalancing", "check the coordinator's log"},
+		"repeated assignments":                       {"classic/consumer", "CompletingRebalance", assigned(), "is rebalancing", "check the coordinator's log"},
+		"Connect assigns":                            {"classic/connect", "CompletingRebalance", assigned(), "assign the tasks", "failed assignment"},
 
 		"more members than partitions": {"consumer", "Stable", assigned(idle, member(5, 1, 1), idle), "", ""},
 		"Connect has no partitions":    {"classic/connect", "Stable", assigned(idle), "", ""},
@@ -124,9 +125,9 @@ func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 	}
 }
 
-func TestTheAwaitedMemberOfALargeGroupComesFirst(t *testing.T) {
-	members := slices.Repeat([]has{{Epoch: 5, Partitions: 1, Target: 2}}, 1000)
-	members[999] = has{Epoch: 4, Partitions: 7}
+func TestExplainListsTheMemberThatBlocksARebalanceFirst(t *testing.T) {
+	members := slices.Repeat([]memberAssignment{{Epoch: 5, Partitions: 1, Target: 2}}, 1000)
+	members[999] = memberAssignment{Epoch: 4, Partitions: 7}
 	d := explainInLayout(t.Context(), t, withGroup("consumer", "Reconciling", assigned(members...)), coordsvcv1.KeyType_GROUP, "g").GetDescription()
 	require.Contains(t, d.GetProblem(), `member "app-999"`)
 	require.Len(t, d.GetMembers(), 100)
@@ -136,10 +137,11 @@ func TestTheAwaitedMemberOfALargeGroupComesFirst(t *testing.T) {
 	}
 
 	rebalancing := explainInLayout(t.Context(), t, withGroup("classic/consumer", "PreparingRebalance", assigned()), coordsvcv1.KeyType_GROUP, "g")
-	require.Nil(t, rebalancing.GetDescription().GetMembers()[0].Partitions, "an unknown number is not 0")
+	require.Nil(t, rebalancing.GetDescription().GetMembers()[0].Partitions, "an unknown partition count is left unset, and not reported as 0")
 }
 
-// onOffsets returns an Alter for each fetched partition. The probes have none.
+// onOffsets returns an Alter function that calls the given function for each partition in an OffsetFetch response. The
+// requests that only test whether a coordinator responds have no partitions, so they are not affected.
 func onOffsets(alter func(p *kafkawire.FetchedOffset)) func(int32, kafkawire.Response) {
 	return func(_ int32, resp kafkawire.Response) {
 		if m, ok := resp.(*kafkawire.OffsetFetchResponse); ok {
@@ -152,7 +154,7 @@ func onOffsets(alter func(p *kafkawire.FetchedOffset)) func(int32, kafkawire.Res
 	}
 }
 
-func TestExplainFindsHeldOffsets(t *testing.T) {
+func TestExplainFindsOffsetsBlockedByAnOpenTransaction(t *testing.T) {
 	t.Parallel()
 	const held = kafkawire.ErrUnstableOffsetCommit
 	only := func(partition int32) func(*kafkawire.FetchedOffset, int64) {
@@ -162,6 +164,7 @@ func TestExplainFindsHeldOffsets(t *testing.T) {
 			}
 		}
 	}
+
 	for name, c := range map[string]struct {
 		state   string
 		alter   func(p *kafkawire.FetchedOffset, count int64)
@@ -184,6 +187,7 @@ func TestExplainFindsHeldOffsets(t *testing.T) {
 			var count atomic.Int64
 			layout := withGroup("consumer", c.state, assigned())
 			layout.Alter = onOffsets(func(p *kafkawire.FetchedOffset) { c.alter(p, count.Add(1)) })
+
 			e := explainInLayout(t.Context(), t, layout, coordsvcv1.KeyType_GROUP, "g")
 			require.Equal(t, c.problem, strings.Contains(e.GetDescription().GetProblem(), "in an open transaction (error 88"), e)
 			require.Equal(t, c.problem, strings.Contains(e.GetCommand(), "keys -t transaction --state Ongoing"))
@@ -193,7 +197,7 @@ func TestExplainFindsHeldOffsets(t *testing.T) {
 	}
 }
 
-func TestExplainReadsOffsetsOnlyIfThatIsHarmless(t *testing.T) {
+func TestExplainSkipsOffsetsForTooManyGroupsOrADeadFollower(t *testing.T) {
 	t.Parallel()
 	var reads atomic.Int32
 	count := onOffsets(func(*kafkawire.FetchedOffset) { reads.Add(1) })
@@ -203,7 +207,8 @@ func TestExplainReadsOffsetsOnlyIfThatIsHarmless(t *testing.T) {
 
 	followerDead := democluster.Layout{Brokers: 3, Groups: groups, Crashed: []int32{1}, Alter: func(node int32, resp kafkawire.Response) {
 		count(node, resp)
-		if quorum, ok := resp.(*kafkawire.DescribeQuorumResponse); ok { // it would show that the follower runs
+		// Deny DescribeQuorum, because its response would show the crashed follower as running.
+		if quorum, ok := resp.(*kafkawire.DescribeQuorumResponse); ok {
 			*quorum = kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrClusterAuthorizationFailed}
 		}
 	}}
@@ -214,7 +219,9 @@ func TestExplainReadsOffsetsOnlyIfThatIsHarmless(t *testing.T) {
 	require.EqualValues(t, 500, reads.Load())
 }
 
-// withTransaction returns a cluster whose id "tx" has had a transaction for a minute. count is the number of its descriptions.
+// withTransaction returns a cluster in which the transactional id "tx" has had an open transaction for a minute. The given
+// function edits each description of the transaction. It also receives the number of descriptions so far, including this
+// one.
 func withTransaction(alter func(tx *kafkawire.DescribedTransaction, count int64)) democluster.Layout {
 	var count atomic.Int64
 	return democluster.Layout{
@@ -231,16 +238,17 @@ func withTransaction(alter func(tx *kafkawire.DescribedTransaction, count int64)
 func TestExplainSaysWhyATransactionIsStuck(t *testing.T) {
 	t.Parallel()
 	type tx = kafkawire.DescribedTransaction
+
 	for name, c := range map[string]struct {
 		alter   func(*tx, int64)
 		problem string
 	}{
-		"past its timeout": {func(x *tx, _ int64) { x.TimeoutMillis = 30_000 }, "past its timeout of 30s"},
-		"PrepareCommit":    {func(x *tx, _ int64) { x.State = "PrepareCommit" }, "is stuck in PrepareCommit"},
-		"PrepareAbort":     {func(x *tx, _ int64) { x.State = "PrepareAbort" }, "is stuck in PrepareAbort"},
-		"in time":          {func(*tx, int64) {}, ""},
-		"ended long ago":   {func(x *tx, _ int64) { x.State, x.TimeoutMillis = "CompleteCommit", 1 }, ""},
-		"a busy producer":  {func(x *tx, count int64) { x.State, x.StartMillis = "PrepareCommit", x.StartMillis+count }, ""},
+		"past its timeout":   {func(x *tx, _ int64) { x.TimeoutMillis = 30_000 }, "past its timeout of 30s"},
+		"PrepareCommit":      {func(x *tx, _ int64) { x.State = "PrepareCommit" }, "is stuck in PrepareCommit"},
+		"PrepareAbort":       {func(x *tx, _ int64) { x.State = "PrepareAbort" }, "is stuck in PrepareAbort"},
+		"within its timeout": {func(*tx, int64) {}, ""},
+		"ended long ago":     {func(x *tx, _ int64) { x.State, x.TimeoutMillis = "CompleteCommit", 1 }, ""},
+		"a busy producer":    {func(x *tx, count int64) { x.State, x.StartMillis = "PrepareCommit", x.StartMillis+count }, ""},
 		"a normal commit": {func(x *tx, count int64) {
 			x.State = "CompleteCommit"
 			if count <= 3 {
@@ -251,6 +259,7 @@ func TestExplainSaysWhyATransactionIsStuck(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			e := explainInLayout(t.Context(), t, withTransaction(c.alter), coordsvcv1.KeyType_TRANSACTION, "tx")
+
 			d := e.GetDescription()
 			require.Equal(t, c.problem == "", d.GetProblem() == "", e)
 			require.Contains(t, d.GetProblem(), c.problem)
@@ -259,10 +268,10 @@ func TestExplainSaysWhyATransactionIsStuck(t *testing.T) {
 	}
 }
 
-func TestTopicsOfAnExplanationObeyThePolicy(t *testing.T) {
+func TestExplainOmitsTopicsThatTheCallerMayNotSee(t *testing.T) {
 	t.Parallel()
 	ctx := WithTopicFilter(t.Context(), func(topic string) bool { return strings.HasPrefix(topic, "ref") })
-	subscription := assigned(has{})
+	subscription := assigned(memberAssignment{})
 	subscription.Pattern = "ref|sales"
 	late := withTransaction(func(x *kafkawire.DescribedTransaction, _ int64) { x.TimeoutMillis = 1 })
 	for want, e := range map[string]*coordsvcv1.Explanation{
@@ -274,7 +283,7 @@ func TestTopicsOfAnExplanationObeyThePolicy(t *testing.T) {
 	}
 }
 
-func TestExplainANameThatDoesNotExist(t *testing.T) {
+func TestExplainSaysIfAnUnknownKeyExistsAsAnotherKeyType(t *testing.T) {
 	t.Parallel()
 	layout := democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"billing"}}
 	s := serviceOfLayout(t, layout)
@@ -285,7 +294,7 @@ func TestExplainANameThatDoesNotExist(t *testing.T) {
 	require.Contains(t, groups[1].GetAdvice(), "may also have expired")
 
 	filtered := explainInLayout(WithKeyFilter(t.Context(), func(string) bool { return true }), t, layout, coordsvcv1.KeyType_GROUP, "billing")
-	require.False(t, filtered.GetDescription().GetExistsAsOtherType(), "the filter says nothing about transactional ids")
+	require.False(t, filtered.GetDescription().GetExistsAsOtherType(), "a filter for groups doesn't permit the caller to see transactional ids")
 
 	layout.TransactionalIDs = nil
 	layout.Alter = func(_ int32, resp kafkawire.Response) { // no producer has ever used a transaction
@@ -306,7 +315,7 @@ func TestExplainANameThatDoesNotExist(t *testing.T) {
 	require.False(t, ids[1].GetDescription().GetExistsAsOtherType())
 }
 
-func TestLastResort(t *testing.T) {
+func TestExplainGivesAdviceForPermanentlyLostBrokers(t *testing.T) {
 	t.Parallel()
 	s := serviceOfLayout(t, democluster.Scene("outage"))
 	s.SetLogin(Login{Secured: true})
@@ -319,10 +328,10 @@ func TestLastResort(t *testing.T) {
 
 	allDown := explainInLayout(t.Context(), t, democluster.Layout{Brokers: 6, Down: []int32{1, 2, 3, 4}, Voters: []int32{5}}, coordsvcv1.KeyType_GROUP, "billing-daily")
 	require.Equal(t, "If brokers 2, 3 and 4 are permanently lost", allDown.GetLastResort().GetCondition())
-	require.Empty(t, allDown.GetLastResort().GetCommand(), "no replica runs that Kafka could elect")
+	require.Empty(t, allDown.GetLastResort().GetCommand(), "no replica is running, so Kafka could not elect a leader")
 }
 
-func TestLastResortWithoutQuorum(t *testing.T) {
+func TestAdviceForLostBrokersSaysToRestoreTheQuorumFirst(t *testing.T) {
 	t.Parallel()
 	layout := democluster.Scene("outage")
 	layout.Voters = []int32{1, 2, 9}

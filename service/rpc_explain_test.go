@@ -11,18 +11,19 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestExplainMissingTopic(t *testing.T) {
+func TestExplainReportsAMissingInternalTopicWithoutCreatingIt(t *testing.T) {
 	s, stub := serviceOver(t)
 	resp, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"orders"}, Explain: true})
 	require.NoError(t, err)
 	require.EqualValues(t, 1, resp.GetFailed())
 	require.Equal(t, "INTERNAL_TOPIC_MISSING", resp.GetResults()[0].GetError().GetReason())
 	require.Equal(t, "TOPIC_MISSING", resp.GetResults()[0].GetExplanation().GetFinding())
-	require.Zero(t, stub.Count(kafkawire.APIKeyFindCoordinator), "a broker that gets a lookup creates the topic")
+	require.Zero(t, stub.Count(kafkawire.APIKeyFindCoordinator), "a FindCoordinator request would make the broker create the topic")
 }
 
-// Kafka 0.10 does not show whether it has ACLs. It has no transactions, and 0.10.0 lists no group without members.
-func TestReleasesBefore011(t *testing.T) {
+// Kafka 0.10 doesn't report whether ACLs are enabled, and has no transactions. Kafka 0.10.0 also doesn't list groups
+// without members.
+func TestCallsReportWhatKafka010CannotTell(t *testing.T) {
 	of := func(metadata kafkawire.Version, layout democluster.Layout) *CoordinatorService {
 		layout.Alter = func(_ int32, resp kafkawire.Response) {
 			if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {

@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// alsoAlter adds a change to those that the layout makes to each response.
+// alsoAlter makes the layout call the given function on each response, after its existing Alter function.
 func alsoAlter(layout *democluster.Layout, alter func(int32, kafkawire.Response)) {
 	before := layout.Alter
 	layout.Alter = func(node int32, resp kafkawire.Response) {
@@ -24,7 +24,7 @@ func alsoAlter(layout *democluster.Layout, alter func(int32, kafkawire.Response)
 	}
 }
 
-// offerMetadata makes the brokers speak Metadata up to a version.
+// offerMetadata returns an Alter function that makes the brokers support Metadata only up to the given version.
 func offerMetadata(highest kafkawire.Version) func(int32, kafkawire.Response) {
 	return func(_ int32, resp kafkawire.Response) {
 		if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
@@ -40,7 +40,8 @@ func hideLeaders(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// reportMissing adds the error that Kafka returns for a group's topic that doesn't exist.
+// reportMissing returns an Alter function that reports the topic as UNKNOWN_TOPIC_OR_PARTITION in each Metadata response.
+// It also limits the version of Metadata.
 func reportMissing(topic string, highest kafkawire.Version) func(int32, kafkawire.Response) {
 	return func(node int32, resp kafkawire.Response) {
 		offerMetadata(highest)(node, resp)
@@ -57,8 +58,8 @@ func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
 		leaderless = `gets no records from 2 partitions of topic "sales", which have no working leader`
 		unowned    = " that are not assigned to any subscribed member at the moment"
 	)
-	busy, idle := has{Epoch: 5, Partitions: 2, Target: 2}, has{Epoch: 5}
-	mixed := func(members ...has) kafkawire.GroupAssignment {
+	busy, idle := memberAssignment{Epoch: 5, Partitions: 2, Target: 2}, memberAssignment{Epoch: 5}
+	mixed := func(members ...memberAssignment) kafkawire.GroupAssignment {
 		a := assigned(members...)
 		a.SubscriptionsDiffer = true
 		return a
@@ -95,15 +96,15 @@ func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
 		"an ACL hides its topic":      {classic, "Stable", assigned(busy), topics{{Name: "sales", Replicas: []int32{1}, Hidden: true}}, nil, ""},
 		"Kafka 0.11 may be hiding it": {classic, "Stable", assigned(busy), nil, reportMissing("sales", 4), ""},
 
-		"Kafka does the assigning":         {"consumer", "Stable", assigned(busy), topics{grown}, nil, ""},
-		"an idle member":                   {classic, "Stable", assigned(busy, idle), healthy[:1], nil, ""},
-		"the topic doesn't exist":          {classic, "Stable", mixed(busy, idle), healthy[:1], nil, ""},
-		"coordsvc may not describe it":     {classic, "Stable", mixed(busy, idle), topics{healthy[0], {Name: "refunds", Replicas: []int32{4}, Hidden: true}}, nil, ""},
-		"the leader lacks the listener":    {classic, "Stable", assigned(busy), offline, hideLeaders, ""},
-		"the broker might create a topic":  {classic, "Stable", assigned(busy), offline, offerMetadata(3), ""},
-		"Kafka 0.11 can be told not to":    {classic, "Stable", assigned(busy), offline, offerMetadata(4), leaderless},
-		"an assignment that is unreadable": {"classic/connect", "Stable", assigned(busy), offline, nil, ""},
-		"rebalancing":                      {"consumer", "Reconciling", assigned(busy), offline, nil, "is rebalancing, so some partitions may be unassigned"},
+		"Kafka does the assigning":                    {"consumer", "Stable", assigned(busy), topics{grown}, nil, ""},
+		"an idle member":                              {classic, "Stable", assigned(busy, idle), healthy[:1], nil, ""},
+		"the topic doesn't exist":                     {classic, "Stable", mixed(busy, idle), healthy[:1], nil, ""},
+		"coordsvc may not describe it":                {classic, "Stable", mixed(busy, idle), topics{healthy[0], {Name: "refunds", Replicas: []int32{4}, Hidden: true}}, nil, ""},
+		"the leader lacks the listener":               {classic, "Stable", assigned(busy), offline, hideLeaders, ""},
+		"the broker might create a topic":             {classic, "Stable", assigned(busy), offline, offerMetadata(3), ""},
+		"Kafka 0.11 can be told not to create topics": {classic, "Stable", assigned(busy), offline, offerMetadata(4), leaderless},
+		"an assignment that is unreadable":            {"classic/connect", "Stable", assigned(busy), offline, nil, ""},
+		"rebalancing":                                 {"consumer", "Reconciling", assigned(busy), offline, nil, "is rebalancing, so some partitions may be unassigned"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -129,7 +130,7 @@ func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
 	}
 }
 
-func TestTopicsOfAllGroupsTakeOneRequest(t *testing.T) {
+func TestExplainReadsTheTopicsOfUpTo20GroupsInOneRequest(t *testing.T) {
 	t.Parallel()
 	for keys, want := range map[int]int{1: 1, 20: 1, 21: 0} {
 		synctest.Test(t, func(t *testing.T) {
@@ -146,19 +147,19 @@ func TestTopicsOfAllGroupsTakeOneRequest(t *testing.T) {
 	}
 }
 
-func TestCordonedBrokersDoNotCount(t *testing.T) {
+func TestCordonedBrokersDoNotCountTowardTheReplicationFactor(t *testing.T) {
 	for name, c := range map[string]struct {
 		factor   string
 		cordoned map[int32]string
 		finding  string
 		says     string
 	}{
-		"none is cordoned":      {"3", nil, "TOPIC_MISSING", "Start a consumer"},
-		"a star":                {"3", map[int32]string{2: "*"}, "TOPIC_CANNOT_BE_CREATED", "all log directories of broker 2 are cordoned, which leaves 2. Remove a directory from cordoned.log.dirs on broker 2, or"},
-		"every directory":       {"3", map[int32]string{3: "/b/, /a"}, "TOPIC_CANNOT_BE_CREATED", "broker 3"},
-		"one directory is open": {"3", map[int32]string{2: "/a"}, "TOPIC_MISSING", "Start a consumer"},
-		"enough are left":       {"2", map[int32]string{1: "*"}, "TOPIC_MISSING", "Start a consumer"},
-		"too few in any case":   {"4", map[int32]string{1: "*"}, "TOPIC_CANNOT_BE_CREATED", "on broker 1, and start more brokers"},
+		"none is cordoned":            {"3", nil, "TOPIC_MISSING", "Start a consumer"},
+		"all directories by wildcard": {"3", map[int32]string{2: "*"}, "TOPIC_CANNOT_BE_CREATED", "all log directories of broker 2 are cordoned, which leaves 2. Remove a directory from cordoned.log.dirs on broker 2, or"},
+		"every directory":             {"3", map[int32]string{3: "/b/, /a"}, "TOPIC_CANNOT_BE_CREATED", "broker 3"},
+		"one directory is open":       {"3", map[int32]string{2: "/a"}, "TOPIC_MISSING", "Start a consumer"},
+		"enough are left":             {"2", map[int32]string{1: "*"}, "TOPIC_MISSING", "Start a consumer"},
+		"too few in any case":         {"4", map[int32]string{1: "*"}, "TOPIC_CANNOT_BE_CREATED", "on broker 1, and start more brokers"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -170,6 +171,7 @@ func TestCordonedBrokersDoNotCount(t *testing.T) {
 						}
 					}
 				}
+
 				e := explainAll(t, newLink(t, layout, time.Millisecond).service(t), coordsvcv1.KeyType_GROUP, "g")[0]
 				require.Equal(t, c.finding, e.GetFinding())
 				require.Contains(t, strings.Join([]string{e.GetMessage(), e.GetAdvice()}, " "), c.says)

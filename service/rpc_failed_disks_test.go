@@ -15,10 +15,11 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An offlineBroker describes a cluster with ZooKeeper that lists broker 2, although all its replicas are offline.
+// An offlineBroker is a test case for a ZooKeeper-based cluster that still lists broker 2, although all of that broker's
+// replicas are offline.
 type offlineBroker struct {
 	name string
-	// ownMetadata changes the responses of broker 2. If it is nil, that broker refuses connections.
+	// ownMetadata edits the Metadata responses of broker 2. If ownMetadata is nil, broker 2 refuses connections.
 	ownMetadata func(*kafkawire.MetadataResponse)
 	diskFailed  bool
 }
@@ -64,7 +65,7 @@ func clearOfflineReplicas(m *kafkawire.MetadataResponse) {
 	}
 }
 
-func TestRestartIsNoFailedDisk(t *testing.T) {
+func TestRestartingBrokerIsNotMistakenForAFailedDisk(t *testing.T) {
 	t.Parallel()
 
 	states := []offlineBroker{
@@ -105,7 +106,7 @@ func TestRestartIsNoFailedDisk(t *testing.T) {
 	}
 }
 
-func TestListBrokersTakesNoShutdownForAFailedDisk(t *testing.T) {
+func TestListBrokersDoesNotMistakeAShutdownForAFailedDisk(t *testing.T) {
 	t.Parallel()
 
 	for _, state := range []offlineBroker{shutsDown, lostItsDisk} {

@@ -20,7 +20,8 @@ import (
 
 const roundTrip = time.Millisecond
 
-// behindFirewall returns a service whose pool has all the connections that it may have.
+// behindFirewall returns a service that reaches its brokers through a simulated firewall. Its pool has already opened the
+// maximum number of connections to each broker.
 func behindFirewall(t *testing.T, layout democluster.Layout, connections int) (*CoordinatorService, *kafkatest.Firewall) {
 	f := new(kafkatest.Firewall)
 	l := newLink(t, layout, roundTrip)
@@ -43,7 +44,8 @@ func behindFirewall(t *testing.T, layout democluster.Layout, connections int) (*
 	return s, f
 }
 
-// A question makes a call, and returns the parts of its answer that do not change on a healthy cluster.
+// A question is a function that makes one call, and returns the response as text. The text omits the fields that vary from
+// call to call on a healthy cluster.
 type question func(*testing.T, *CoordinatorService) string
 
 func questionOf[Request, Response any](req Request, method func(*CoordinatorService, context.Context, Request) (*Response, error)) question {
@@ -70,7 +72,7 @@ func askMetrics(t *testing.T, s *CoordinatorService) string {
 	return fmt.Sprint(s.readHealth(t.Context(), s.inspector.NewWatch(0)))
 }
 
-func TestCallsSurviveForgottenConnections(t *testing.T) {
+func TestResultsAreUnchangedAfterAFirewallSilentlyDropsConnections(t *testing.T) {
 	t.Parallel()
 	questions := map[string]question{
 		"explain":    questionOf(&coordsvcv1.GetCoordinatorRequest{Key: "orders", Explain: true}, (*CoordinatorService).GetCoordinator),
@@ -82,6 +84,7 @@ func TestCallsSurviveForgottenConnections(t *testing.T) {
 		"brokers":    questionOf(&coordsvcv1.ListBrokersRequest{}, (*CoordinatorService).ListBrokers),
 		"metrics":    askMetrics,
 	}
+
 	for _, c := range []struct {
 		scene       string
 		connections int
@@ -98,12 +101,14 @@ func TestCallsSurviveForgottenConnections(t *testing.T) {
 							if forget {
 								f.Forget()
 							}
+
 							began := time.Now()
 							text = ask(t, s)
 							require.Less(t, time.Since(began), 5*time.Second)
 						})
 						return text
 					}
+
 					require.Equal(t, answer(false), answer(true))
 				})
 			}

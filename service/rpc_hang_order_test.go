@@ -13,24 +13,24 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A response that is already on its way when the broker hangs arrives during the next call. It doesn't show that the
-// broker still works, so the call must name a hang among the causes.
-func TestResponseJustAfterAHangDoesNotRuleItOut(t *testing.T) {
+// A response that is already in flight when the broker hangs arrives during the next call. That response doesn't prove
+// that the broker still works, so the call must list a hang among the possible causes.
+func TestIsWholeSuspectsAHangDespiteAResponseThatWasInFlight(t *testing.T) {
 	for name, c := range map[string]struct {
 		roundTrip time.Duration
 		hang      func(*link, int32)
 	}{
 		"plaintext":                             {time.Millisecond, (*link).freeze},
-		"SASL":                                  {time.Millisecond, (*link).stickHandlers},
-		"a slow link":                           {250 * time.Millisecond, (*link).stickHandlers},
-		"the call runs out of time":             {400 * time.Millisecond, (*link).stickHandlers},
-		"time runs out for healthy brokers too": {600 * time.Millisecond, (*link).stickHandlers},
+		"SASL":                                  {time.Millisecond, (*link).blockHandlerThreads},
+		"a slow link":                           {250 * time.Millisecond, (*link).blockHandlerThreads},
+		"the call runs out of time":             {400 * time.Millisecond, (*link).blockHandlerThreads},
+		"time runs out for healthy brokers too": {600 * time.Millisecond, (*link).blockHandlerThreads},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := newLink(t, democluster.Scene("staging"), c.roundTrip)
 				s := l.service(t)
-				askEverything(t, s, 15*time.Second).requireGood(t)
+				askEverything(t, s, 15*time.Second).requireHealthy(t)
 
 				node := int32(2)
 				lease, err := s.cluster.AcquireFor(t.Context(), pool.Want{Node: &node})
@@ -40,7 +40,7 @@ func TestResponseJustAfterAHangDoesNotRuleItOut(t *testing.T) {
 					defer lease.Release()
 					answered <- lease.Do(t.Context(), new(kafkawire.DescribeClusterRequest), new(kafkawire.DescribeClusterResponse))
 				}()
-				synctest.Wait() // the request has left
+				synctest.Wait() // the request has been sent
 				c.hang(l, node)
 				hungAt := time.Now()
 
@@ -57,7 +57,7 @@ func TestResponseJustAfterAHangDoesNotRuleItOut(t *testing.T) {
 					causes[health.GetNodeId()] = health.GetCause()
 				}
 				require.Contains(t, causes[node], "is hung")
-				require.Zero(t, notServed(t, s))
+				require.Zero(t, countNotServed(t, s))
 			})
 		})
 	}

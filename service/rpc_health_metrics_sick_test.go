@@ -17,8 +17,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// watchScene returns a service without callers, after its first reads.
-func watchScene(t *testing.T, layout democluster.Layout) *CoordinatorService {
+// startHealthWatch returns a service that runs WatchKeyPartitions on a cluster with the given layout. It waits until the
+// service has read the cluster's health for the first time.
+func startHealthWatch(t *testing.T, layout democluster.Layout) *CoordinatorService {
 	network := kafkatest.NewNetwork()
 	layout.Listen = func(node int32) (net.Listener, error) {
 		return network.Listen("tcp", fmt.Sprintf("kafka-%d:9092", node))
@@ -39,7 +40,7 @@ func watchScene(t *testing.T, layout democluster.Layout) *CoordinatorService {
 	return s
 }
 
-func TestTheWatchNoticesWhatMetadataHides(t *testing.T) {
+func TestHealthMetricsReportFaultsThatMetadataDoesNotShow(t *testing.T) {
 	for scene, want := range map[string]string{
 		"staging":          "50 healthy, 0 not served, 0 cannot commit; {true true map[1:false 2:false 3:false]}",
 		"damaged":          "49 healthy, 1 not served, 0 cannot commit; {true true map[1:false 2:false 3:false]}",
@@ -48,7 +49,7 @@ func TestTheWatchNoticesWhatMetadataHides(t *testing.T) {
 		"migration-frozen": "0 healthy, 0 not served, 0 cannot commit; {false true map[1:false 2:false 3:false]}",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s := watchScene(t, democluster.Scene(scene))
+			s := startHealthWatch(t, democluster.Scene(scene))
 			k := s.KeyPartitions()[0]
 			got := fmt.Sprintf("%d healthy, %d not served, %d cannot commit; %v", k.Healthy, k.NotServed, k.CommitsFail, s.ClusterHealth())
 			require.Equal(t, want, got, scene)
@@ -56,7 +57,7 @@ func TestTheWatchNoticesWhatMetadataHides(t *testing.T) {
 	}
 }
 
-func TestTheWatchFindsADiskWithOnlyTopicsOfUsers(t *testing.T) {
+func TestHealthMetricsReportAFailedDiskThatHasOnlyUserTopics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("failed-disk")
 		layout.Unused = true
@@ -67,7 +68,7 @@ func TestTheWatchFindsADiskWithOnlyTopicsOfUsers(t *testing.T) {
 				failDisk(node, resp)
 			}
 		}
-		s := watchScene(t, layout)
+		s := startHealthWatch(t, layout)
 		for _, now := range []bool{true, false} {
 			failed.Store(now)
 			time.Sleep(30 * time.Second)
@@ -76,7 +77,7 @@ func TestTheWatchFindsADiskWithOnlyTopicsOfUsers(t *testing.T) {
 	})
 }
 
-func TestTheWatchStaysCheapAndQuiet(t *testing.T) {
+func TestHealthPollingRarelyRepeatsDeniedOrExpensiveRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var denials, allTopics, quorums atomic.Int32
 		layout := democluster.Layout{Brokers: 3, Topics: []democluster.Topic{{Name: "large", Partitions: 100_000, Replicas: []int32{1}}}}
@@ -94,20 +95,23 @@ func TestTheWatchStaysCheapAndQuiet(t *testing.T) {
 				}
 			}
 		}
-		s := watchScene(t, layout)
+
+		s := startHealthWatch(t, layout)
 		time.Sleep(14 * time.Minute)
-		require.EqualValues(t, 3, denials.Load(), "one for each leader")
-		require.Zero(t, quorums.Load(), "Metadata shows that Kafka would deny it")
-		require.EqualValues(t, 3, allTopics.Load(), "every five minutes")
+
+		require.EqualValues(t, 3, denials.Load(), "each leader denies only one OffsetFetch request")
+		require.Zero(t, quorums.Load(), "Metadata shows that Kafka would deny DescribeQuorum")
+		require.EqualValues(t, 3, allTopics.Load(), "all topics are read only every five minutes")
 		require.Equal(t, 50, s.KeyPartitions()[0].Healthy)
 	})
 }
 
-// A broker returns such an error when its session with ZooKeeper has expired.
-func TestTheWatchDoesNotTakeAnErrorForADenial(t *testing.T) {
+// A broker returns UNKNOWN_SERVER_ERROR when its ZooKeeper session has expired. Unlike a request that an ACL denies, the
+// failed request must be repeated at the next poll.
+func TestHealthPollingRetriesSoonAfterAnUnknownServerError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var recovered atomic.Bool
-		s := watchScene(t, democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {
+		s := startHealthWatch(t, democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {
 			if described, ok := resp.(*kafkawire.DescribeConfigsResponse); ok && !recovered.Load() {
 				described.Resources[0].ErrorCode = kafkawire.ErrUnknownServerError
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestKeyPartitions(t *testing.T) {
+func TestHealthMetricsCountCoordinatorPartitionsByState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startTrio(t, trioState{replicas: [][]int32{{1, 2}, {3, 1}, {2, 3}, {3}}, down: []int32{3}})
 		go c.WatchKeyPartitions(t.Context(), 30*time.Second)
@@ -18,7 +18,7 @@ func TestKeyPartitions(t *testing.T) {
 		require.Equal(t, []KeyPartitions{
 			{KeyType: kafkawire.KeyTypeGroup, Healthy: 1, CommitsFail: 2, NoCoordinator: 1, CommitsKnown: true, Led: map[int32]int{1: 2, 2: 1}},
 		}, c.KeyPartitions())
-		require.Zero(t, c.stubs[0].Count(kafkawire.APIKeyFindCoordinator)+c.stubs[1].Count(kafkawire.APIKeyFindCoordinator), "it would create a topic")
+		require.Zero(t, c.stubs[0].Count(kafkawire.APIKeyFindCoordinator)+c.stubs[1].Count(kafkawire.APIKeyFindCoordinator), "a FindCoordinator request could create a topic")
 
 		c.change(func() { c.down = []int32{1, 2, 3} })
 		time.Sleep(40 * time.Second)
@@ -26,7 +26,7 @@ func TestKeyPartitions(t *testing.T) {
 	})
 }
 
-func TestDeniedReadOfKeyPartitionsIsRare(t *testing.T) {
+func TestHealthPollingWaits15MinutesAfterAnAuthorizationError(t *testing.T) {
 	for name, test := range map[string]struct {
 		state trioState
 		want  []KeyPartitions

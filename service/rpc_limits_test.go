@@ -12,11 +12,13 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// TestEveryRepeatedFieldHasALimit fails for a new repeated field until entryLimits has it and its RPC checks it.
-func TestEveryRepeatedFieldHasALimit(t *testing.T) {
+// If you add a repeated field to a request, this test fails until the field has a limit in entryLimits and its RPC checks
+// that limit.
+func TestEveryRepeatedRequestFieldHasALengthLimit(t *testing.T) {
 	s, _ := serviceOver(t)
 	clusters := NewClusters(1)
 	clusters.Add("", s)
+
 	methods := coordsvcv1.File_coordsvc_v1_coordinators_proto.Services().ByName("CoordinatorService").Methods()
 	for _, method := range coordsvcv1.CoordinatorService_ServiceDesc.Methods {
 		fields := methods.ByName(protoreflect.Name(method.MethodName)).Input().Fields()
@@ -28,11 +30,13 @@ func TestEveryRepeatedFieldHasALimit(t *testing.T) {
 			if !field.IsList() {
 				continue
 			}
+
 			limit, fixed := MaxEntries(string(field.Name()))
 			if field.Name() == "keys" {
 				limit, fixed = s.limits.MaxKeys, true
 			}
 			require.True(t, fixed, "%s has no limit", field.FullName())
+
 			_, err := method.Handler(clusters, t.Context(), func(req any) error {
 				list := req.(proto.Message).ProtoReflect().Mutable(field).List()
 				for range limit + 1 {

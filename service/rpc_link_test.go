@@ -18,13 +18,14 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A link is the network between coordsvc and the brokers of a layout, in simulated time.
+// A link is a simulated network between coordsvc and a demo cluster. It adds latency, and tests use it to inject faults.
+// It runs in simulated time.
 type link struct {
 	network   *kafkatest.Network
 	brokers   *democluster.Cluster
 	addrs     []string
 	roundTrip time.Duration
-	// loginTrips are the round trips that TLS and SASL would add to each dial.
+	// loginTrips is the number of round trips that are added to each dial, to simulate the TLS and SASL handshakes.
 	loginTrips int
 
 	mu       sync.Mutex
@@ -34,13 +35,13 @@ type link struct {
 	closing  map[string]bool // connections open, and close at once
 	lose     func(addr string, key kafkawire.APIKey) bool
 	requests int
-	pings    int // the requests for ApiVersions among them
+	pings    int // how many of the requests were ApiVersions
 	received int // bytes
 }
 
 func brokerAddr(node int32) string { return fmt.Sprintf("broker-%d:9092", node) }
 
-// newLink starts the brokers of a layout.
+// newLink starts a demo cluster with the given layout, and returns the simulated network that leads to it.
 func newLink(t *testing.T, layout democluster.Layout, roundTrip time.Duration, wrappers ...func(net.Listener) net.Listener) *link {
 	l := &link{network: kafkatest.NewNetwork(), roundTrip: roundTrip, killed: map[string]bool{}, dropped: map[string]bool{}, closing: map[string]bool{}}
 	layout.Listen = func(node int32) (net.Listener, error) {
@@ -86,12 +87,12 @@ func (l *link) kill(node int32) {
 	for _, c := range l.conns {
 		if c.addr == brokerAddr(node) {
 			_ = c.SetWriteDeadline(time.Time{})
-			_, _ = c.Conn.Write([]byte{0xff, 0xff, 0xff, 0xff}) // the broker hangs up after this size
+			_, _ = c.Conn.Write([]byte{0xff, 0xff, 0xff, 0xff}) // an invalid request size makes the broker disconnect
 		}
 	}
 }
 
-// dropPackets plays a firewall that loses all requests to a broker, and lets new connections time out.
+// dropPackets simulates a firewall that drops all traffic to a broker: requests are lost, and dials time out.
 func (l *link) dropPackets(node int32) {
 	l.freeze(node)
 	l.mu.Lock()
@@ -99,7 +100,7 @@ func (l *link) dropPackets(node int32) {
 	l.dropped[brokerAddr(node)] = true
 }
 
-// hangUp plays a tunnel to a broker whose far end is gone.
+// hangUp simulates a tunnel whose far end is gone: each connection to the broker opens, and is closed at once.
 func (l *link) hangUp(node int32) {
 	l.kill(node)
 	l.mu.Lock()
@@ -107,7 +108,7 @@ func (l *link) hangUp(node int32) {
 	l.closing[brokerAddr(node)] = true
 }
 
-// freeze loses all requests to a broker.
+// freeze simulates a hung broker by dropping all requests to it. The broker still accepts connections.
 func (l *link) freeze(node int32) {
 	l.loseRequests(func(addr string, _ kafkawire.APIKey) bool { return addr == brokerAddr(node) })
 }
@@ -185,7 +186,8 @@ func (c *linkConn) Write(p []byte) (int, error) {
 	c.last = arrived
 	delay := c.link.roundTrip
 
-	// In simulated time, a timer with no delay can crash the race detector (Go issue 78156).
+	// This uses a goroutine instead of time.AfterFunc, because in simulated time a timer with no delay can crash the race
+	// detector (Go issue 78156).
 	go func() {
 		defer close(arrived)
 
@@ -193,7 +195,7 @@ func (c *linkConn) Write(p []byte) (int, error) {
 		if before != nil {
 			<-before
 		}
-		_ = c.SetWriteDeadline(time.Time{}) // the bytes have left the writer
+		_ = c.SetWriteDeadline(time.Time{}) // the sender's Write has returned, so its deadline no longer applies
 		_, _ = c.Conn.Write(data)
 	}()
 
@@ -208,7 +210,8 @@ func (c *linkConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// loses counts a write, which begins with a request, and reports whether to drop it.
+// loses counts a request, and reports whether the link should drop it. It assumes that each write starts with a request
+// header.
 func (l *link) loses(addr string, request []byte) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

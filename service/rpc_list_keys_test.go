@@ -22,7 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A groupBroker is an instance of the service with one broker, whose list a test changes.
+// A groupBroker is a service whose cluster has one stub broker. A test controls that broker's ListGroups response.
 type groupBroker struct {
 	*CoordinatorService
 
@@ -32,7 +32,8 @@ type groupBroker struct {
 	reads  int
 }
 
-// newGroupBroker has one partition for each leader, and by default one on the broker.
+// newGroupBroker returns a groupBroker that lists the given groups. Its broker leads partition 0 of __consumer_offsets,
+// and each additional argument adds a partition with that leader.
 func newGroupBroker(t *testing.T, names []string, leaders ...int32) *groupBroker {
 	t.Helper()
 	topic := kafkawire.MetadataTopic{Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{{Leader: 1}}}
@@ -53,7 +54,8 @@ func newGroupBroker(t *testing.T, names []string, leaders ...int32) *groupBroker
 	return b
 }
 
-// set takes names, or a name, a blank and a state.
+// set replaces the groups that the broker lists. Each entry is a group id, optionally followed by a space and the group's
+// state.
 func (b *groupBroker) set(names []string) {
 	b.change(func() {
 		b.list.Groups = nil
@@ -75,8 +77,9 @@ func (b *groupBroker) readCount() (n int) {
 	return n
 }
 
-// walk returns all pages. instance returns the service for the page with that number.
-func walk(ctx context.Context, t *testing.T, req *coordsvcv1.ListKeysRequest, instance func(page int) *groupBroker) (names []string, pages []*coordsvcv1.ListKeysResponse) {
+// listAllPages calls ListKeys until the last page, and returns all keys and all pages. The last argument chooses the
+// service instance for each page number.
+func listAllPages(ctx context.Context, t *testing.T, req *coordsvcv1.ListKeysRequest, instance func(page int) *groupBroker) (names []string, pages []*coordsvcv1.ListKeysResponse) {
 	t.Helper()
 	for req = proto.CloneOf(req); ; {
 		page, err := instance(len(pages)).ListKeys(WithoutLinger(ctx), req)
@@ -94,12 +97,13 @@ func walk(ctx context.Context, t *testing.T, req *coordsvcv1.ListKeysRequest, in
 
 func (b *groupBroker) always(int) *groupBroker { return b }
 
-func withoutMemory(ctx context.Context) context.Context {
+func withoutListCache(ctx context.Context) context.Context {
 	return WithReserve(ctx, func(int64) func() { return nil })
 }
 
-// Every key that exists the whole time is in exactly one page, whatever else comes and goes.
-func TestPagesHaveEveryKeyOnce(t *testing.T) {
+// A key that exists during the whole listing must appear on exactly one page, even if other keys are created and deleted
+// between pages.
+func TestPagesListEachKeyOnceWhileOtherKeysComeAndGo(t *testing.T) {
 	b := newGroupBroker(t, nil)
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(1, seed))
@@ -107,7 +111,7 @@ func TestPagesHaveEveryKeyOnce(t *testing.T) {
 		for i := range rng.IntN(200) {
 			stable = append(stable, fmt.Sprint(i))
 		}
-		names, _ := walk(withoutMemory(t.Context()), t, &coordsvcv1.ListKeysRequest{PageSize: 1 + rng.Int32N(100)}, func(int) *groupBroker {
+		names, _ := listAllPages(withoutListCache(t.Context()), t, &coordsvcv1.ListKeysRequest{PageSize: 1 + rng.Int32N(100)}, func(int) *groupBroker {
 			now := slices.Clone(stable)
 			for range rng.IntN(20) {
 				now = append(now, fmt.Sprintf("%d-other", rng.IntN(200)))
@@ -120,28 +124,28 @@ func TestPagesHaveEveryKeyOnce(t *testing.T) {
 	}
 }
 
-func TestLaterPagesComeFromTheSameRead(t *testing.T) {
+func TestLaterPagesReuseTheGroupListOfTheFirstPage(t *testing.T) {
 	all, req := []string{"a", "b", "c", "d", "e"}, &coordsvcv1.ListKeysRequest{PageSize: 1}
 	instances := []*groupBroker{newGroupBroker(t, all), newGroupBroker(t, all)}
 	first := instances[0]
-	names, _ := walk(t.Context(), t, req, first.always)
+	names, _ := listAllPages(t.Context(), t, req, first.always)
 	require.Equal(t, all, names)
 	require.Equal(t, 1, first.readCount())
 
 	all = append(all, "f")
 	instances[1].set(all)
-	names, _ = walk(t.Context(), t, req, instances[1].always)
+	names, _ = listAllPages(t.Context(), t, req, instances[1].always)
 	require.Equal(t, all, names)
 	all = append(all, "g")
 	for _, b := range instances {
 		b.set(all)
 	}
-	names, _ = walk(t.Context(), t, req, func(page int) *groupBroker { return instances[page%2] })
+	names, _ = listAllPages(t.Context(), t, req, func(page int) *groupBroker { return instances[page%2] })
 	require.Equal(t, all, names, "no instance uses a list that is older than the first page")
 	require.Equal(t, []int{2, 2}, []int{first.readCount(), instances[1].readCount()})
 }
 
-func TestConcurrentListsKeepOneListing(t *testing.T) {
+func TestConcurrentListingsShareOneCachedGroupList(t *testing.T) {
 	b, reserved := newGroupBroker(t, []string{"a", "b"}), 0
 	ctx := WithReserve(WithoutLinger(t.Context()), func(int64) func() {
 		reserved++
@@ -155,26 +159,26 @@ func TestConcurrentListsKeepOneListing(t *testing.T) {
 	}
 	require.Equal(t, 1, reserved)
 	for _, token := range tokens {
-		names, _ := walk(ctx, t, &coordsvcv1.ListKeysRequest{PageToken: token}, b.always)
+		names, _ := listAllPages(ctx, t, &coordsvcv1.ListKeysRequest{PageToken: token}, b.always)
 		require.Equal(t, []string{"b"}, names)
 	}
 	require.Equal(t, 3, b.readCount())
 }
 
-func TestLongNamesMakeShortPages(t *testing.T) {
+func TestPagesHaveFewerKeysIfTheKeysAreLong(t *testing.T) {
 	var all []string
 	for i := range 100 {
 		all = append(all, fmt.Sprintf("%030000d", i))
 	}
-	names, pages := walk(t.Context(), t, &coordsvcv1.ListKeysRequest{}, newGroupBroker(t, all).always)
+	names, pages := listAllPages(t.Context(), t, &coordsvcv1.ListKeysRequest{}, newGroupBroker(t, all).always)
 	require.Equal(t, all, names)
 	require.Len(t, pages, 3)
 }
 
-func TestIncompleteLists(t *testing.T) {
+func TestListKeysSetsIncompleteIfGroupsCouldNotBeRead(t *testing.T) {
 	all, req := []string{"a", "b", "c"}, &coordsvcv1.ListKeysRequest{PageSize: 1, Timeout: durationpb.New(200 * time.Millisecond)}
 	incomplete := func(ctx context.Context, req *coordsvcv1.ListKeysRequest, b *groupBroker, before func(page int)) (flags []bool) {
-		_, pages := walk(ctx, t, req, func(page int) *groupBroker {
+		_, pages := listAllPages(ctx, t, req, func(page int) *groupBroker {
 			b.change(func() { before(page) })
 			return b
 		})
@@ -186,13 +190,13 @@ func TestIncompleteLists(t *testing.T) {
 	}
 	b := newGroupBroker(t, all)
 	require.Equal(t, []bool{false, false, false}, incomplete(t.Context(), req, b, func(int) {}))
-	require.Equal(t, []bool{true, true, true}, incomplete(withoutMemory(t.Context()), req, b, func(page int) {
+	require.Equal(t, []bool{true, true, true}, incomplete(withoutListCache(t.Context()), req, b, func(page int) {
 		if b.list.ErrorCode = kafkawire.ErrNone; page == 0 {
 			b.list.ErrorCode = kafkawire.ErrCoordinatorLoadInProgress
 		}
 	}), "the broker was loading during the first page")
-	require.Equal(t, []bool{false}, incomplete(t.Context(), req, b, func(int) { b.list.ErrorCode = kafkawire.ErrClusterAuthorizationFailed }), "ACLs")
-	require.Equal(t, []bool{false, true}, incomplete(withoutMemory(t.Context()), req, b, func(page int) {
+	require.Equal(t, []bool{false}, incomplete(t.Context(), req, b, func(int) { b.list.ErrorCode = kafkawire.ErrClusterAuthorizationFailed }), "a denial by an ACL doesn't make the list incomplete")
+	require.Equal(t, []bool{false, true}, incomplete(withoutListCache(t.Context()), req, b, func(page int) {
 		b.list.ErrorCode, b.silent = kafkawire.ErrNone, page == 1
 	}), "a later page runs out of time")
 
@@ -201,7 +205,7 @@ func TestIncompleteLists(t *testing.T) {
 	require.Equal(t, []bool{false}, incomplete(t.Context(), &coordsvcv1.ListKeysRequest{Partitions: []int32{0, 0}}, b, func(int) {}))
 }
 
-func TestKeyFilters(t *testing.T) {
+func TestListKeysFiltersBySubstringAndState(t *testing.T) {
 	b := newGroupBroker(t, []string{"EU-Orders Stable", "billing Empty", "orders-1 empty", "orders-2 PreparingRebalance"})
 	for want, req := range map[string]*coordsvcv1.ListKeysRequest{
 		"EU-Orders orders-1 orders-2": {Contains: "oRDers"},
@@ -212,7 +216,7 @@ func TestKeyFilters(t *testing.T) {
 		"":                            {Contains: "x"},
 	} {
 		req.PageSize = 1
-		names, pages := walk(t.Context(), t, req, b.always)
+		names, pages := listAllPages(t.Context(), t, req, b.always)
 		require.Equal(t, want, strings.Join(names, " "))
 		for _, page := range pages {
 			require.EqualValues(t, len(names), page.GetTotalSize())
@@ -223,24 +227,25 @@ func TestKeyFilters(t *testing.T) {
 	require.ErrorContains(t, err, `states: "Ongoing" is not a state of groups; want Assigning, `)
 
 	b.set([]string{"of-an-old-broker"})
-	_, pages := walk(t.Context(), t, &coordsvcv1.ListKeysRequest{States: []string{"Empty"}}, b.always)
+	_, pages := listAllPages(t.Context(), t, &coordsvcv1.ListKeysRequest{States: []string{"Empty"}}, b.always)
 	require.True(t, pages[0].GetIncomplete())
 	require.Contains(t, pages[0].GetNotSeen(), "groups of broker 1: this broker doesn't report states, which need ListGroups v4; remove the state filter")
 }
 
-// Clusters that differ only in their hidden names give the same responses, tokens included.
-func TestPagesRevealNothingAboutHiddenNames(t *testing.T) {
-	ctx := WithKeyFilter(withoutMemory(t.Context()), func(key string) bool { return strings.HasPrefix(key, "m") })
+// The two clusters differ only in the keys that the caller may not see. Their responses must be identical, including the
+// page tokens.
+func TestPagesDoNotRevealKeysThatTheCallerMayNotSee(t *testing.T) {
+	ctx := WithKeyFilter(withoutListCache(t.Context()), func(key string) bool { return strings.HasPrefix(key, "m") })
 	one := newGroupBroker(t, []string{"a1 Stable", "b1 Stable", "m1 Stable", "m11 Stable", "m2 Empty"})
 	other := newGroupBroker(t, []string{"m1 Stable", "m11 Stable", "m2 Empty", "y Empty", "z Empty"})
 	for _, req := range []*coordsvcv1.ListKeysRequest{{PageSize: 1}, {PageSize: 1, Contains: "1"}, {PageSize: 1, States: []string{"Stable"}}} {
-		names, pages := walk(ctx, t, req, one.always)
-		_, otherPages := walk(ctx, t, req, other.always)
+		names, pages := listAllPages(ctx, t, req, one.always)
+		_, otherPages := listAllPages(ctx, t, req, other.always)
 		require.Len(t, pages, len(names), "every page is full")
 		require.Len(t, otherPages, len(pages))
 		for i, page := range pages {
 			for _, gap := range slices.Concat(page.GetGaps(), otherPages[i].GetGaps()) {
-				gap.Command = "" // it has the port of the broker
+				gap.Command = "" // the command contains the broker's port, which differs
 			}
 			require.True(t, proto.Equal(page, otherPages[i]), "%v\n%v", page, otherPages[i])
 			require.Contains(t, page.GetNotSeen(), "2 keys: coordsvc's policy does not allow this caller to look them up")
@@ -249,13 +254,14 @@ func TestPagesRevealNothingAboutHiddenNames(t *testing.T) {
 	}
 }
 
-func TestPageTokens(t *testing.T) {
+func TestListKeysRejectsAPageTokenThatIsDamagedOrForOtherFilters(t *testing.T) {
 	b := newGroupBroker(t, []string{"orders-1", "orders-2"})
 	first, err := b.ListKeys(t.Context(), &coordsvcv1.ListKeysRequest{NodeIds: []int32{1}, PageSize: 1})
 	require.NoError(t, err)
 	token := first.GetNextPageToken()
-	names, _ := walk(t.Context(), t, &coordsvcv1.ListKeysRequest{KeyType: coordsvcv1.KeyType_GROUP, NodeIds: []int32{1, 1}, PageToken: token, PageSize: 7}, b.always)
+	names, _ := listAllPages(t.Context(), t, &coordsvcv1.ListKeysRequest{KeyType: coordsvcv1.KeyType_GROUP, NodeIds: []int32{1, 1}, PageToken: token, PageSize: 7}, b.always)
 	require.Equal(t, []string{"orders-2"}, names)
+
 	wrong := []*coordsvcv1.ListKeysRequest{
 		{PageToken: token},
 		{NodeIds: []int32{1}, Contains: "o", PageToken: token},
@@ -266,6 +272,7 @@ func TestPageTokens(t *testing.T) {
 	for n := 1; n < len(token); n++ {
 		wrong = append(wrong, &coordsvcv1.ListKeysRequest{NodeIds: []int32{1}, PageToken: token[:n]})
 	}
+
 	for _, req := range wrong {
 		_, err := b.ListKeys(t.Context(), req)
 		require.ErrorContains(t, err, req.GetPageToken())

@@ -56,7 +56,7 @@ func serviceAt(t *testing.T, bootstrap []string) *CoordinatorService {
 	return NewCoordinatorService(finder, cluster, Limits{})
 }
 
-func TestListPartitions(t *testing.T) {
+func TestListPartitionsReturnsTheLeaderAndHealthOfEachPartition(t *testing.T) {
 	s, _ := serviceOver(t, kafkawire.MetadataTopic{Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{
 		{Partition: 1, Leader: kafkawire.NoNode, ErrorCode: kafkawire.ErrLeaderNotAvailable, Replicas: []int32{3}, ISR: []int32{3}, OfflineReplicas: []int32{3}},
 		{Partition: 0, Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1, 2}},
@@ -74,9 +74,10 @@ func TestListPartitions(t *testing.T) {
 		require.NoError(t, err)
 		require.JSONEq(t, want[i], string(text))
 	}
-	// This broker does not offer the APIs that return settings, groups and offsets.
+	// The stub broker doesn't support the APIs for configs, groups and offsets, so the response lists the checks that were
+	// skipped.
 	require.Len(t, resp.GetNotSeen(), 5, resp.GetNotSeen())
-	require.False(t, resp.GetIncomplete(), "an old release is no failure")
+	require.False(t, resp.GetIncomplete(), "an unsupported API doesn't make the response incomplete")
 	require.Contains(t, resp.GetNotSeen(), "groups in __consumer_offsets-1: Kafka can't list them while this partition has no leader")
 
 	resp, err = s.ListPartitions(t.Context(), &coordsvcv1.ListPartitionsRequest{KeyType: coordsvcv1.KeyType_TRANSACTION})
@@ -97,7 +98,7 @@ func TestListPartitionsRefusesBadInput(t *testing.T) {
 	require.Equal(t, codes.Unavailable, status.Code(err), err)
 }
 
-func TestFatesHaveTheSameNumbers(t *testing.T) {
+func TestFateConstantsMatchTheProtobufEnum(t *testing.T) {
 	for fate, name := range map[partitions.Fate]string{
 		partitions.Stays: "STAYS", partitions.Moves: "MOVES", partitions.CommitsFail: "COMMITS_FAIL", partitions.NoCoordinator: "NO_COORDINATOR",
 	} {

@@ -11,9 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A gRPC client takes 4 MiB unless it is told otherwise. If the largest call fails, in part
-// too, its answer must not be lost for its explanations.
-func TestLargestFailureFitsADefaultClient(t *testing.T) {
+// By default, a gRPC client accepts messages of up to 4 MiB. If most keys of the largest allowed call fail, their error
+// messages must not push the response over that limit.
+func TestResponseWith9000ErrorsFitsTheDefaultGRPCMessageLimit(t *testing.T) {
 	const clientTakes = 4 << 20
 	const keys = 10_000
 	silence := failure(ReasonDeadlineExceeded, strings.Repeat("kafka-1.example:9092 is connected and has not answered; ", 20))
@@ -45,14 +45,14 @@ func TestLargestFailureFitsADefaultClient(t *testing.T) {
 	}
 	require.Equal(t, whole(0), at(0))
 	require.Equal(t, whole(1), at(1))
-	require.Equal(t, whole(keys-3), at(keys-3), "the first of its reason")
+	require.Equal(t, whole(keys-3), at(keys-3), "the first key with each reason gets the full message")
 	require.Equal(t, "from kafka-1.example:9092; for details, see the earlier key in this response that has the same reason", at(keys-2))
 	require.True(t, strings.HasPrefix(at(keys-5), "for details, see the earlier key"), at(keys-5))
 	require.True(t, resp.GetResults()[keys-2].GetError().GetRetriable())
 	require.EqualValues(t, 15, resp.GetResults()[keys-2].GetError().GetKafkaCode())
 }
 
-func TestLookupErrorIsAnError(t *testing.T) {
+func TestLookupErrorWorksWithErrorsAsAndPrintsReasonAndDetail(t *testing.T) {
 	var err error = &LookupError{Contract: ContractOfCode(kafkawire.ErrCoordinatorNotAvailable), Detail: "no leader"}
 	var got *LookupError
 	require.ErrorAs(t, fmt.Errorf("orders: %w", err), &got)
@@ -61,6 +61,6 @@ func TestLookupErrorIsAnError(t *testing.T) {
 		text := (&LookupError{Contract: c, Detail: "seen"}).Error()
 		require.True(t, strings.HasPrefix(text, string(c.Reason)+": "), text)
 		require.True(t, strings.HasSuffix(text, ": seen"), text)
-		require.NotContains(t, text, "%", "no key or topic is known here")
+		require.NotContains(t, text, "%", "the placeholders for the key and the topic must not appear in the text")
 	}
 }

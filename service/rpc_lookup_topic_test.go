@@ -29,7 +29,7 @@ func TestReadOnlyLookupCreatesNoTopic(t *testing.T) {
 	s.limits.ReadOnly = true // the setting applies to every call
 	_, err = s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
 	require.Equal(t, codes.NotFound, status.Code(err))
-	require.Zero(t, stub.Count(kafkawire.APIKeyFindCoordinator), "a broker that gets a lookup creates the topic")
+	require.Zero(t, stub.Count(kafkawire.APIKeyFindCoordinator), "a FindCoordinator request would make the broker create the topic")
 }
 
 func TestReadOnlyLookupFindsCoordinators(t *testing.T) {

@@ -15,17 +15,17 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// keyOfTwo is a group that broker 2 coordinates in the scenes.
-const keyOfTwo = "billing-daily"
+// groupOnBroker2 is a group whose coordinator is broker 2 in the demo clusters (democluster.Scene).
+const groupOnBroker2 = "billing-daily"
 
 func lookUpKey(t *testing.T, s *CoordinatorService) *coordsvcv1.GetCoordinatorResponse {
 	t.Helper()
-	resp, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: keyOfTwo})
+	resp, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: groupOnBroker2})
 	require.NoError(t, err)
 	return resp
 }
 
-func TestLookupWarnsOfALostCoordinator(t *testing.T) {
+func TestLookupWarnsIfTheCoordinatorBecomesUnreachable(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault func(*link, int32)
 		cause string
@@ -47,7 +47,7 @@ func TestLookupWarnsOfALostCoordinator(t *testing.T) {
 					result := lookUpKey(t, s).GetResult()
 					require.EqualValues(t, 2, result.GetCoordinator().GetNodeId())
 					require.Contains(t, result.GetWarning(), "Kafka reports broker 2 as the coordinator, but coordsvc can no longer reach it: "+c.cause)
-					require.LessOrEqual(t, l.requestCount()-before, 2, "the lookup, and perhaps a ping")
+					require.LessOrEqual(t, l.requestCount()-before, 2, "the only requests are the lookup and perhaps a ping")
 					time.Sleep(time.Second)
 				}
 				all, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: democluster.Names(20)})
@@ -64,8 +64,8 @@ func TestLookupWarnsOfALostCoordinator(t *testing.T) {
 	}
 }
 
-// A service often cannot reach the advertised addresses, although its callers can.
-func TestNoWarningForAnAddressThatNeverWorked(t *testing.T) {
+// coordsvc often can't reach the advertised addresses although its callers can, so such an address is no sign of a fault.
+func TestLookupDoesNotWarnAboutACoordinatorThatWasNeverReachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		l.kill(2)
@@ -75,8 +75,9 @@ func TestNoWarningForAnAddressThatNeverWorked(t *testing.T) {
 	})
 }
 
-// fenceTwo returns a cluster in which broker 3 has taken over from broker 2 while fenced is true. Broker 2 doesn't know.
-func fenceTwo(fenced *atomic.Bool) democluster.Layout {
+// layoutWithFencedBroker2 returns a cluster in which broker 2 is fenced while the given flag is true. The other brokers
+// then omit broker 2 from Metadata and name broker 3 as the coordinator, but broker 2 keeps returning its stale view.
+func layoutWithFencedBroker2(fenced *atomic.Bool) democluster.Layout {
 	layout := democluster.Scene("staging")
 	layout.Alter = func(node int32, resp kafkawire.Response) {
 		if node == 2 || !fenced.Load() {
@@ -92,7 +93,7 @@ func fenceTwo(fenced *atomic.Bool) democluster.Layout {
 	return layout
 }
 
-// addressChoices are the ways in which users give coordsvc several addresses.
+// addressChoices lists the ways to configure coordsvc with the addresses of several brokers.
 var addressChoices = map[string]func(*pool.Config){
 	"discovery":    func(*pool.Config) {},
 	"no discovery": func(cfg *pool.Config) { cfg.DiscoverBrokers = false },
@@ -104,14 +105,14 @@ var addressChoices = map[string]func(*pool.Config){
 	},
 }
 
-func TestFirstLookupIgnoresACutOffBroker(t *testing.T) {
+func TestFirstLookupIgnoresAFencedBrokerWithStaleMetadata(t *testing.T) {
 	var fenced atomic.Bool
 	fenced.Store(true)
 	for name, choice := range addressChoices {
 		t.Run(name, func(t *testing.T) {
 			for range 20 { // the pool starts with a random address
 				synctest.Test(t, func(t *testing.T) {
-					resp := lookUpKey(t, newLink(t, fenceTwo(&fenced), 50*time.Millisecond).service(t, choice))
+					resp := lookUpKey(t, newLink(t, layoutWithFencedBroker2(&fenced), 50*time.Millisecond).service(t, choice))
 					require.EqualValues(t, 3, resp.GetResult().GetCoordinator().GetNodeId())
 					require.Empty(t, resp.GetWarning())
 				})
@@ -120,13 +121,15 @@ func TestFirstLookupIgnoresACutOffBroker(t *testing.T) {
 	}
 }
 
-func TestBusyServiceAvoidsACutOffBroker(t *testing.T) {
+func TestRunningServiceAvoidsABrokerWhileItIsFenced(t *testing.T) {
 	for name, choice := range addressChoices {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var fenced atomic.Bool
-				s := newLink(t, fenceTwo(&fenced), time.Millisecond).service(t, choice)
-				// sources returns who answers for ten seconds, after the pool has had time to notice a change.
+				s := newLink(t, layoutWithFencedBroker2(&fenced), time.Millisecond).service(t, choice)
+
+				// sources makes lookups for 17 seconds, and returns the addresses that answered in the last 10. The first
+				// 7 seconds give the pool time to notice a change.
 				sources := func() map[string]bool {
 					seen := map[string]bool{}
 					for n := range 170 {
@@ -139,11 +142,14 @@ func TestBusyServiceAvoidsACutOffBroker(t *testing.T) {
 					}
 					return seen
 				}
+
 				require.Len(t, sources(), 3)
+
 				fenced.Store(true)
 				seen := sources()
 				require.NotContains(t, seen, brokerAddr(2))
 				require.NotContains(t, seen, "b:1")
+
 				fenced.Store(false)
 				require.Len(t, sources(), 3)
 			})
@@ -151,13 +157,15 @@ func TestBusyServiceAvoidsACutOffBroker(t *testing.T) {
 	}
 }
 
-// The pool learns of the cut-off between the two steps of a lookup, when it is too late to ask another broker.
-func TestLookupChecksItsSourceOnce(t *testing.T) {
+// A lookup first checks whether its result came from a broker with stale metadata, and then builds the response. If the
+// pool notices the fenced broker between these steps, it is too late to ask another broker, and the response gets no
+// warning.
+func TestLookupDoesNotWarnIfTheBrokerIsFencedAfterTheStalenessCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool
-		s := newLink(t, fenceTwo(&fenced), time.Millisecond).service(t, addressChoices["no discovery"])
+		s := newLink(t, layoutWithFencedBroker2(&fenced), time.Millisecond).service(t, addressChoices["no discovery"])
 		q := new(query)
-		results := s.replaceIfStale(t.Context(), q, []Result{{Key: keyOfTwo, AnsweredBy: brokerAddr(2)}})
+		results := s.replaceIfStale(t.Context(), q, []Result{{Key: groupOnBroker2, AnsweredBy: brokerAddr(2)}})
 
 		fenced.Store(true)
 		require.Eventually(t, func() bool { return s.cluster.CutOff() != nil }, time.Minute, time.Second)
@@ -166,12 +174,12 @@ func TestLookupChecksItsSourceOnce(t *testing.T) {
 	})
 }
 
-// This is what watch does with the address of the broker that is cut off.
-func TestLookupsSettleOnTheNewCoordinator(t *testing.T) {
+// This imitates the watch command, which repeats a lookup, when its only bootstrap address is that of the fenced broker.
+func TestLookupsFindTheNewCoordinatorIfTheBootstrapBrokerIsFenced(t *testing.T) {
 	var fenced atomic.Bool
 	fenced.Store(true)
 	synctest.Test(t, func(t *testing.T) {
-		s := newLink(t, fenceTwo(&fenced), time.Millisecond).service(t, func(cfg *pool.Config) { cfg.Bootstrap = []string{brokerAddr(2)} })
+		s := newLink(t, layoutWithFencedBroker2(&fenced), time.Millisecond).service(t, func(cfg *pool.Config) { cfg.Bootstrap = []string{brokerAddr(2)} })
 		lookUpKey(t, s)
 		for range 100 {
 			time.Sleep(100 * time.Millisecond)
@@ -180,11 +188,11 @@ func TestLookupsSettleOnTheNewCoordinator(t *testing.T) {
 	})
 }
 
-func TestLookupWarnsIfOnlyACutOffBrokerIsLeft(t *testing.T) {
+func TestLookupWarnsIfOnlyAFencedBrokerIsReachable(t *testing.T) {
 	var fenced atomic.Bool
 	fenced.Store(true)
 	synctest.Test(t, func(t *testing.T) {
-		l := newLink(t, fenceTwo(&fenced), time.Millisecond)
+		l := newLink(t, layoutWithFencedBroker2(&fenced), time.Millisecond)
 		s := l.service(t, addressChoices["no discovery"])
 		time.Sleep(time.Second)
 		l.kill(1)
@@ -196,15 +204,16 @@ func TestLookupWarnsIfOnlyACutOffBrokerIsLeft(t *testing.T) {
 	})
 }
 
-// In a large cluster, pings don't fetch the broker list, so only discovery can notice a broker that is cut off.
-func TestLargeClusterAvoidsACutOffBroker(t *testing.T) {
+// In a large cluster, the pool's pings don't fetch the broker list, so only broker discovery can notice that a broker is
+// fenced.
+func TestLookupsAvoidAFencedBrokerInALargeCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool
-		layout := fenceTwo(&fenced)
+		layout := layoutWithFencedBroker2(&fenced)
 		layout.Brokers = 150
 		s := newLink(t, layout, time.Millisecond).service(t)
 		sources := func() (seen []string) {
-			time.Sleep(10 * time.Second) // the limit in the README
+			time.Sleep(10 * time.Second) // the limit that docs/run.md promises
 			for range 2 * layout.Brokers {
 				seen = append(seen, lookUpKey(t, s).GetResult().GetAnsweredBy())
 			}

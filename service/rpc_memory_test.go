@@ -19,10 +19,12 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// simulatedService has brokers that each lead one partition of __consumer_offsets, and list groups of 100 bytes.
+// simulatedService returns a service and its stub brokers. Each broker leads one partition of __consumer_offsets, and
+// lists groups that take about 100 bytes each.
 func simulatedService(t *testing.T, brokers, connections, groupsEach int) (*CoordinatorService, []*kafkatest.Stub) {
 	network := kafkatest.NewNetwork()
 	stubs := kafkatest.NewStubs(t, brokers, kafkatest.StubConfig{Network: network})
+
 	topic := kafkawire.MetadataTopic{Name: "__consumer_offsets"}
 	for n, stub := range stubs {
 		topic.Partitions = append(topic.Partitions, kafkawire.MetadataPartition{Partition: int32(n), Leader: int32(n + 1)})
@@ -43,6 +45,7 @@ func simulatedService(t *testing.T, brokers, connections, groupsEach int) (*Coor
 			r.Reply(resp)
 		})
 	}
+
 	cluster, err := pool.NewCluster(pool.Config{
 		Bootstrap: kafkatest.Addrs(stubs...), DiscoverBrokers: true, Dial: network.DialContext, MaxConnectionsPerBroker: connections,
 	})
@@ -57,7 +60,7 @@ func simulatedService(t *testing.T, brokers, connections, groupsEach int) (*Coor
 	return NewCoordinatorService(finder, cluster, Limits{}), stubs
 }
 
-func TestStalledInspectionsLeaveConnectionsForLookups(t *testing.T) {
+func TestStalledListKeysAndExplainCallsDoNotBlockLookups(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
 		for connections, longest := range map[int]time.Duration{1: 600 * time.Millisecond, 2: 10 * time.Millisecond, 4: 10 * time.Millisecond} {
 			t.Run(fmt.Sprintf("%d brokers, %d connections", brokers, connections), func(t *testing.T) {
@@ -69,6 +72,7 @@ func TestStalledInspectionsLeaveConnectionsForLookups(t *testing.T) {
 						stub.On(kafkawire.APIKeyListGroups, kafkatest.Silent)
 						stub.On(kafkawire.APIKeyOffsetFetch, kafkatest.Silent)
 					}
+
 					var inspections sync.WaitGroup
 					defer inspections.Wait()
 					keys, timeout := kafkatest.WellFormedKeys(0, "key", 20), durationpb.New(30*time.Second)
@@ -78,6 +82,7 @@ func TestStalledInspectionsLeaveConnectionsForLookups(t *testing.T) {
 							_, _ = clusters.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: keys, Explain: true, Timeout: timeout})
 						})
 					}
+
 					for range 20 {
 						time.Sleep(time.Second)
 						began := time.Now()
@@ -91,8 +96,8 @@ func TestStalledInspectionsLeaveConnectionsForLookups(t *testing.T) {
 	}
 }
 
-// listOf lists at most one page, and returns the reason of its error.
-func listOf(t *testing.T, s *CoordinatorService) (total uint32, reason string) {
+// listFirstPage calls ListKeys once. It returns the total number of keys, or the error reason if the call fails.
+func listFirstPage(t *testing.T, s *CoordinatorService) (total uint32, reason string) {
 	resp, err := Call(t.Context(), s, &coordsvcv1.ListKeysRequest{PageSize: maxPageSize}, (*CoordinatorService).ListKeys)
 	if err == nil {
 		return resp.GetTotalSize(), ""
@@ -104,15 +109,16 @@ func listOf(t *testing.T, s *CoordinatorService) (total uint32, reason string) {
 	return 0, info.GetReason()
 }
 
-// Three lists of 200 kB keep 1.2 MB. Each needs 200 kB more while it is decoded.
-func TestResponsesOfOneCallHaveALimit(t *testing.T) {
+// Each of the three brokers returns a group list of 200 kB. The decoded lists take 1.2 MB in total, and each response
+// needs another 200 kB while it is being decoded.
+func TestCallFailsIfItsKafkaResponsesExceedTheMemoryLimit(t *testing.T) {
 	for memory, want := range map[int64]string{1_450_000: "", 1_300_000: "REQUEST_TOO_LARGE", 100_000: "REQUEST_TOO_LARGE"} {
 		synctest.Test(t, func(t *testing.T) {
 			s, _ := simulatedService(t, 3, 4, 2000)
 			LimitResponses(memory, s)
-			for range 3 { // a call returns its memory
+			for range 3 { // each call must release its memory for the next call
 				began := time.Now()
-				total, reason := listOf(t, s)
+				total, reason := listFirstPage(t, s)
 				require.Equal(t, want, reason, "%d bytes", memory)
 				require.True(t, reason != "" || total == 6000)
 				require.Less(t, time.Since(began), time.Second)
@@ -122,19 +128,19 @@ func TestResponsesOfOneCallHaveALimit(t *testing.T) {
 	}
 }
 
-func TestClustersShareTheMemoryOfResponses(t *testing.T) {
+func TestClustersShareOneMemoryLimitForKafkaResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stalled, stubs := simulatedService(t, 2, 4, 2000)
 		other, _ := simulatedService(t, 1, 4, 2000)
 		stubs[1].On(kafkawire.APIKeyListGroups, kafkatest.Silent)
 		LimitResponses(700_000, stalled, other)
 		var call sync.WaitGroup
-		call.Go(func() { listOf(t, stalled) })
+		call.Go(func() { listFirstPage(t, stalled) })
 		time.Sleep(time.Second)
-		_, reason := listOf(t, other)
+		_, reason := listFirstPage(t, other)
 		require.Equal(t, "OVERLOADED", reason)
 		call.Wait()
-		total, _ := listOf(t, other)
+		total, _ := listFirstPage(t, other)
 		require.EqualValues(t, 2000, total)
 	})
 }

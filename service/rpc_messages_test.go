@@ -15,9 +15,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// A message states the cause first. If coordsvc recognizes it, the advice is for this cause, without general advice.
-// Each row is a broker that fails in one way.
-func TestMessagesStateTheCauseFirst(t *testing.T) {
+// Each case makes the broker fail in a different way. If coordsvc recognizes the cause, the message must give the advice
+// for that cause, and leave out the general advice.
+func TestErrorMessagesStartWithTheCauseAndGiveSpecificAdvice(t *testing.T) {
 	answers := func(c kafkawire.Coordinator) func(*kafkatest.Stub, *pool.Config) {
 		return func(s *kafkatest.Stub, _ *pool.Config) {
 			s.SetCoordinator(func(kafkawire.KeyType, string) kafkawire.Coordinator { return c })
@@ -50,7 +50,7 @@ func TestMessagesStateTheCauseFirst(t *testing.T) {
 		name    string
 		prepare func(*kafkatest.Stub, *pool.Config)
 		reason  service.Reason
-		starts  string // after the key
+		starts  string // how the message continues after the key
 		says    string
 		never   string
 	}{

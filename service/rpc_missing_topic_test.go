@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestCheckForAHiddenTopic(t *testing.T) {
+func TestOkToStopChecksWhetherAMissingInternalTopicIsOnlyHidden(t *testing.T) {
 	t.Parallel()
 
 	const slowLink = 300 * time.Millisecond
@@ -20,7 +20,7 @@ func TestCheckForAHiddenTopic(t *testing.T) {
 		brokers   int32
 		roundTrip time.Duration
 		late      func(node int32) bool
-		ids       []string // that the brokers list without showing their topic
+		ids       []string // transactional ids that the brokers list, although Metadata omits their topic
 		verdict   string
 		waiting   bool
 	}{

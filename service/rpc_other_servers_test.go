@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file has servers that speak Kafka's protocol, but have other habits.
+// These tests cover servers that implement the Kafka protocol, but behave differently from Apache Kafka.
 
 // withoutAPIs removes APIs from a response to ApiVersions.
 func withoutAPIs(resp kafkawire.Response, keys ...kafkawire.APIKey) {
@@ -24,7 +24,7 @@ func withoutAPIs(resp kafkawire.Response, keys ...kafkawire.APIKey) {
 	}
 }
 
-func TestNoToolForACLsWithoutTheirAPI(t *testing.T) {
+func TestAdviceOmitsKafkaACLsCommandIfBrokersLackDescribeACLs(t *testing.T) {
 	for name, missing := range map[string][]kafkawire.APIKey{"with the API": nil, "without the API": {kafkawire.APIKeyDescribeACLs}} {
 		t.Run(name, func(t *testing.T) {
 			s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, Alter: func(_ int32, resp kafkawire.Response) {
@@ -38,7 +38,7 @@ func TestNoToolForACLsWithoutTheirAPI(t *testing.T) {
 			}})
 			hasAPI := missing == nil
 			denied := explainAll(t, s, coordsvcv1.KeyType_GROUP, "orders")[0]
-			require.Contains(t, denied.GetAdvice(), `DESCRIBE on GROUP "orders"`, "the broker has denied it")
+			require.Contains(t, denied.GetAdvice(), `DESCRIBE on GROUP "orders"`, "the advice names the permission, because the broker has denied the request")
 			require.Equal(t, hasAPI, strings.Contains(denied.String(), "kafka-acls.sh"), denied)
 
 			keys, err := s.ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
@@ -54,7 +54,7 @@ func TestNoToolForACLsWithoutTheirAPI(t *testing.T) {
 	}
 }
 
-func TestNoAdviceToGrantWhatMetadataShows(t *testing.T) {
+func TestAdviceDoesNotAskForAnACLThatIsAlreadyGranted(t *testing.T) {
 	const describeAndConfigs = kafkawire.ACLOperationDescribe | 1<<10
 	for name, granted := range map[string]kafkawire.ACLOperations{"granted": describeAndConfigs, "not granted": 0} {
 		t.Run(name, func(t *testing.T) {
@@ -71,7 +71,7 @@ func TestNoAdviceToGrantWhatMetadataShows(t *testing.T) {
 					r.ErrorCode = kafkawire.ErrClusterAuthorizationFailed
 				case *kafkawire.ListPartitionReassignmentsResponse:
 					r.ErrorCode = kafkawire.ErrClusterAuthorizationFailed
-				case *kafkawire.OffsetFetchResponse: // or the groups of a broker would identify it
+				case *kafkawire.OffsetFetchResponse: // otherwise coordsvc could identify a broker by its groups
 					r.ErrorCode = kafkawire.ErrGroupAuthorizationFailed
 				case *kafkawire.DescribeConfigsResponse:
 					if r.Resources[0].Type == kafkawire.ConfigResourceBroker {
@@ -94,7 +94,7 @@ func TestNoAdviceToGrantWhatMetadataShows(t *testing.T) {
 	}
 }
 
-func TestGapsNameTheMissingAPI(t *testing.T) {
+func TestSkippedCheckNamesTheAPIThatTheBrokerLacks(t *testing.T) {
 	for _, api := range []kafkawire.APIKey{kafkawire.APIKeyListGroups, kafkawire.APIKeyListTransactions, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyDescribeLogDirs} {
 		s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {
 			withoutAPIs(resp, api, kafkawire.APIKeyDescribeACLs)
@@ -106,7 +106,7 @@ func TestGapsNameTheMissingAPI(t *testing.T) {
 	}
 }
 
-func TestUnlistedTopicIsNoDenial(t *testing.T) {
+func TestMissingTopicIsNotBlamedOnACLsIfBrokersLackDescribeACLs(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Unused: true, Alter: func(_ int32, resp kafkawire.Response) {
 		withoutAPIs(resp, kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeLogDirs, kafkawire.APIKeyMetadata)
 		if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
@@ -119,13 +119,15 @@ func TestUnlistedTopicIsNoDenial(t *testing.T) {
 	require.NotRegexp(t, `(?i)grant|\bACLs? (may )?hide`, verdict.String())
 }
 
-// A broker that sends an invalid response, or that throttles, keeps a verdict from being safe. But it is not silent.
-func TestRespondingBrokerIsNotSilent(t *testing.T) {
+// If a broker sends an invalid response or throttles coordsvc, OkToStop can't finish its check. But the broker did
+// respond, so the result must not call it unresponsive.
+func TestInvalidOrThrottledResponseIsNotReportedAsNoResponse(t *testing.T) {
 	invalid := func(r *kafkatest.Request) { r.ReplyAs(r.CorrelationID, 0, new(kafkawire.SaslHandshakeResponse)) }
 	throttles := func(r *kafkatest.Request) {
 		r.Reply(&kafkawire.OffsetFetchResponse{GroupID: "orders", ThrottleMillis: 30_000})
 		r.Conn.Sleep(30 * time.Second)
 	}
+
 	for name, c := range map[string]struct {
 		api     kafkawire.APIKey
 		handler kafkatest.Handler
@@ -148,6 +150,7 @@ func TestRespondingBrokerIsNotSilent(t *testing.T) {
 					})
 					stub.On(c.api, c.handler)
 				}
+
 				verdict, err := s.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}, IgnoreTopics: []string{"*"}})
 				require.NoError(t, err)
 				require.Contains(t, verdict.GetMessage(), "could not check")

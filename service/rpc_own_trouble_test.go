@@ -20,14 +20,15 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// In these tests Kafka is healthy, and the trouble is between it and coordsvc.
+// In these tests Kafka is healthy, and only the connection between coordsvc and Kafka has a problem.
 
-// alarm matches the claims that need evidence about Kafka.
-const alarm = `(is|are) down|Start broker|ommits fail|COMMITS_FAIL|LEADER_SILENT|quorum is not responding|is not healthy`
+// outageClaim matches the phrases that blame Kafka for an outage. coordsvc may use them only if it has evidence.
+const outageClaim = `(is|are) down|Start broker|ommits fail|COMMITS_FAIL|LEADER_SILENT|quorum is not responding|is not healthy`
 
 const tripsOfTLSAndSCRAM = 5
 
-// answers has what the commands say about a cluster at one time. A call that failed is nil, and has its error in errs.
+// answers holds the responses of the four calls that askEverything makes. If a call fails, its response is nil and its
+// error is in errs.
 type answers struct {
 	stop       *coordsvcv1.OkToStopResponse
 	whole      *coordsvcv1.IsWholeResponse
@@ -36,7 +37,8 @@ type answers struct {
 	errs       [4]error
 }
 
-// askEverything asks whether broker 1 may stop, and explains keyOfTwo. A timeout of 0 means the default.
+// askEverything calls OkToStop for broker 1, IsWhole, FindCoordinators with Explain, and ListPartitions. A timeout of 0
+// means the default.
 func askEverything(t *testing.T, s *CoordinatorService, timeout time.Duration) (a answers) {
 	var limit *durationpb.Duration
 	if timeout > 0 {
@@ -45,7 +47,7 @@ func askEverything(t *testing.T, s *CoordinatorService, timeout time.Duration) (
 	ctx := t.Context()
 	a.stop, a.errs[0] = Call(ctx, s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: true, Timeout: limit}, (*CoordinatorService).OkToStop)
 	a.whole, a.errs[1] = Call(ctx, s, &coordsvcv1.IsWholeRequest{Strict: true, Timeout: limit}, (*CoordinatorService).IsWhole)
-	a.explained, a.errs[2] = Call(ctx, s, &coordsvcv1.FindCoordinatorsRequest{Keys: []string{keyOfTwo}, Explain: true, Timeout: limit}, (*CoordinatorService).FindCoordinators)
+	a.explained, a.errs[2] = Call(ctx, s, &coordsvcv1.FindCoordinatorsRequest{Keys: []string{groupOnBroker2}, Explain: true, Timeout: limit}, (*CoordinatorService).FindCoordinators)
 	a.partitions, a.errs[3] = Call(ctx, s, &coordsvcv1.ListPartitionsRequest{Timeout: limit}, (*CoordinatorService).ListPartitions)
 	return a
 }
@@ -54,18 +56,18 @@ func (a answers) explanation() *coordsvcv1.Explanation {
 	return a.explained.GetResults()[0].GetExplanation()
 }
 
-func (a answers) requireNoAlarm(t *testing.T) {
+func (a answers) requireNoOutageClaim(t *testing.T) {
 	t.Helper()
 	a.partitions = proto.CloneOf(a.partitions)
 	for _, p := range a.partitions.GetPartitions() {
-		p.Fate = coordsvcv1.Fate_STAYS // the fate is about a stop, not about the present
+		p.Fate = coordsvcv1.Fate_STAYS // Fate predicts the effect of a stop, so it claims no outage
 	}
 	for _, answer := range []any{a.stop.GetSummary(), a.whole, a.explained, a.partitions.GetPartitions(), a.partitions.GetBrokerHealth(), a.errs} {
-		require.NotRegexp(t, alarm, fmt.Sprint(answer))
+		require.NotRegexp(t, outageClaim, fmt.Sprint(answer))
 	}
 }
 
-func (a answers) requireGood(t *testing.T) {
+func (a answers) requireHealthy(t *testing.T) {
 	t.Helper()
 	require.Zero(t, a.errs)
 	require.Equal(t, "SAFE", a.stop.GetVerdict().String(), a.stop.GetSummary())
@@ -76,7 +78,7 @@ func (a answers) requireGood(t *testing.T) {
 	}
 }
 
-// requireQuietMetrics reads the health of the cluster as the metrics do.
+// requireQuietMetrics fails the test if the health metrics would report a lost quorum or a failing coordinator partition.
 func requireQuietMetrics(t *testing.T, s *CoordinatorService) {
 	t.Helper()
 	w := s.readHealth(t.Context(), s.inspector.NewWatch(time.Hour))
@@ -86,7 +88,7 @@ func requireQuietMetrics(t *testing.T, s *CoordinatorService) {
 	}
 }
 
-func TestSlowLinkIsNoOutage(t *testing.T) {
+func TestSlowNetworkIsNotReportedAsAnOutage(t *testing.T) {
 	for _, brokers := range []int32{3, 30} {
 		t.Run(fmt.Sprint(brokers, " brokers"), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -95,16 +97,17 @@ func TestSlowLinkIsNoOutage(t *testing.T) {
 				l := newLink(t, layout, 250*time.Millisecond)
 				l.loginTrips = tripsOfTLSAndSCRAM
 				s := l.service(t)
-				askEverything(t, s, 15*time.Second).requireGood(t)
-				askEverything(t, s, 0).requireGood(t)
+				askEverything(t, s, 15*time.Second).requireHealthy(t)
+				askEverything(t, s, 0).requireHealthy(t)
 				requireQuietMetrics(t, s)
 			})
 		})
 	}
 }
 
-// Which request gets which connection is random. So a wait that is too short fails only one verdict in 40.
-func TestFirstVerdictOutlastsItsDials(t *testing.T) {
+// The test repeats the call 150 times, because the pool assigns connections to requests at random. If coordsvc didn't wait
+// long enough for a dial, only about one call in 40 would fail.
+func TestFirstOkToStopCallWaitsLongEnoughForSlowLogins(t *testing.T) {
 	t.Parallel()
 	for range 150 {
 		synctest.Test(t, func(t *testing.T) {
@@ -118,14 +121,14 @@ func TestFirstVerdictOutlastsItsDials(t *testing.T) {
 	}
 }
 
-func TestCommandThatRunsOutOfTimeSaysSo(t *testing.T) {
+func TestCallThatTimesOutBlamesTheTimeoutAndNotKafka(t *testing.T) {
 	for timeout := 2500 * time.Millisecond; timeout < 8*time.Second; timeout += 500 * time.Millisecond {
 		t.Run(timeout.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := newLink(t, democluster.Scene("staging"), 250*time.Millisecond)
 				l.loginTrips = tripsOfTLSAndSCRAM
 				a := askEverything(t, l.service(t), timeout)
-				a.requireNoAlarm(t)
+				a.requireNoOutageClaim(t)
 				if a.stop.GetVerdict().String() != "SAFE" {
 					require.Regexp(t, `--timeout`, fmt.Sprint(a.stop.GetSummary(), a.errs[0]))
 				}
@@ -134,7 +137,7 @@ func TestCommandThatRunsOutOfTimeSaysSo(t *testing.T) {
 	}
 }
 
-func TestLostResponsesAreForgotten(t *testing.T) {
+func TestSingleLostResponseIsNotReportedAsAnOutage(t *testing.T) {
 	t.Parallel()
 	for _, api := range []kafkawire.APIKey{
 		kafkawire.APIKeyMetadata, kafkawire.APIKeyOffsetFetch, kafkawire.APIKeyDescribeQuorum, kafkawire.APIKeyDescribeConfigs,
@@ -144,49 +147,54 @@ func TestLostResponsesAreForgotten(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 				s := l.service(t)
-				askEverything(t, s, 0).requireGood(t)
-				for range 3 { // earlier losses must not add up to a longer pause
+				askEverything(t, s, 0).requireHealthy(t)
+
+				for range 3 { // the time to recover must not grow with each loss
 					var lost atomic.Bool
 					l.loseRequests(func(_ string, key kafkawire.APIKey) bool { return key == api && !lost.Swap(true) })
-					askEverything(t, s, 0).requireNoAlarm(t)
+					askEverything(t, s, 0).requireNoOutageClaim(t)
 					require.True(t, lost.Load())
+
 					lost.Store(false)
 					requireQuietMetrics(t, s)
+
 					l.repair()
 					time.Sleep(10 * time.Second)
-					askEverything(t, s, 0).requireGood(t)
+					askEverything(t, s, 0).requireHealthy(t)
 				}
 			})
 		})
 	}
 }
 
-func TestBrokerThatOnlyCoordsvcCannotReachIsNotDown(t *testing.T) {
+func TestBrokerThatOnlyCoordsvcCannotReachIsNotReportedAsDown(t *testing.T) {
 	for name, fault := range map[string]func(*link, int32){"refused": (*link).kill, "dropped": (*link).dropPackets, "closed": (*link).hangUp} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 				s := l.service(t)
-				askEverything(t, s, 0).requireGood(t)
+				askEverything(t, s, 0).requireHealthy(t)
+
 				fault(l, 2)
 				for range 3 {
 					a := askEverything(t, s, 0)
-					a.requireNoAlarm(t)
+					a.requireNoOutageClaim(t)
 					requireQuietMetrics(t, s)
 					require.Equal(t, "UNKNOWN", a.stop.GetVerdict().String())
 					require.Contains(t, a.stop.GetSummary().GetHeadline(), "could not check broker 2")
 					require.Equal(t, "NOT_CHECKED", a.whole.GetBrokerHealth()[0].GetState())
 					time.Sleep(time.Minute)
 				}
+
 				l.repair()
 				time.Sleep(time.Minute)
-				askEverything(t, s, 0).requireGood(t)
+				askEverything(t, s, 0).requireHealthy(t)
 			})
 		})
 	}
 }
 
-func TestLoginThatFailsAtTheCoordinator(t *testing.T) {
+func TestFailedLoginAtTheCoordinatorIsNotReportedAsAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute) // until shared reads have ended
 		network := kafkatest.NewNetwork()
@@ -204,15 +212,16 @@ func TestLoginThatFailsAtTheCoordinator(t *testing.T) {
 			cfg.Dial = network.DialContext
 			cfg.SASL = &pool.SASL{Mechanism: pool.MechanismPlain, Username: "alice", Credential: func(context.Context) (string, error) { return "right", nil }}
 		})
+
 		a := askEverything(t, s, 0)
-		a.requireNoAlarm(t)
+		a.requireNoOutageClaim(t)
 		requireQuietMetrics(t, s)
 		require.Contains(t, a.explanation().GetMessage(), "login failed")
 		require.NotRegexp(t, `does not respond|[Ww]ait`, a.explanation().GetMessage()+a.explanation().GetAdvice())
 	})
 }
 
-func TestSlowVerdictNamesItsWait(t *testing.T) {
+func TestSlowOkToStopCallRecordsWhichRequestTookLongest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("hidden-topic")
 		layout.Alter = func(_ int32, resp kafkawire.Response) {
@@ -230,7 +239,7 @@ func TestSlowVerdictNamesItsWait(t *testing.T) {
 	})
 }
 
-func TestThreeLostResponsesAreNoLostQuorum(t *testing.T) {
+func TestClusterIsHealthyDespiteThreeLostDescribeQuorumRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		s := l.service(t)
@@ -242,6 +251,6 @@ func TestThreeLostResponsesAreNoLostQuorum(t *testing.T) {
 			lost++
 			return lost <= 3
 		})
-		askEverything(t, s, 0).requireGood(t)
+		askEverything(t, s, 0).requireHealthy(t)
 	})
 }

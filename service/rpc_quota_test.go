@@ -18,14 +18,15 @@ import (
 
 const namesQuota = `the broker at broker-\d:9092 is throttling coordsvc because of a client quota`
 
-// withQuota runs a test on three brokers. Once throttle is true, each response to an API has a throttle time of 20
-// seconds. If silent is true, the brokers respond to no lookup.
+// withQuota runs a test on three brokers, and gives it two flags. While the flag throttle is set, each response of the
+// given API has a throttle time of 20 seconds. While the flag silent is set, FindCoordinator requests get no response.
 func withQuota(t *testing.T, api kafkawire.APIKey, test func(t *testing.T, c *trio, throttle, silent *atomic.Bool)) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute) // until shared reads have ended
 		c := startTrio(t, trioState{replicas: [][]int32{{1, 2, 3}}})
 		c.finder = NewFinder(c.cluster, FinderConfig{})
 		defer c.finder.Close(t.Context())
+
 		var throttle, silent atomic.Bool
 		for _, stub := range c.stubs {
 			stub.On(api, func(r *kafkatest.Request) {
@@ -46,11 +47,12 @@ func withQuota(t *testing.T, api kafkawire.APIKey, test func(t *testing.T, c *tr
 				r.Reply(resp)
 			})
 		}
+
 		test(t, c, &throttle, &silent)
 	})
 }
 
-func TestLookupNamesTheQuota(t *testing.T) {
+func TestLookupTimeoutMentionsTheClientQuotaWhileThrottled(t *testing.T) {
 	withQuota(t, kafkawire.APIKeyFindCoordinator, func(t *testing.T, c *trio, throttle, silent *atomic.Bool) {
 		lookUp := func() error {
 			_, err := c.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders", Timeout: durationpb.New(500 * time.Millisecond)})
@@ -70,12 +72,13 @@ func TestLookupNamesTheQuota(t *testing.T) {
 	})
 }
 
-func TestOtherCallsNameTheQuota(t *testing.T) {
+func TestListKeysIsWholeAndExplainErrorsMentionTheClientQuota(t *testing.T) {
 	timeout := durationpb.New(500 * time.Millisecond)
 	withQuota(t, kafkawire.APIKeyMetadata, func(t *testing.T, c *trio, throttle, _ *atomic.Bool) {
 		throttle.Store(true)
 		for _, stub := range c.stubs {
-			stub.OnConnect(func(conn *kafkatest.Conn) { conn.Sleep(time.Minute) }) // so only throttled connections remain
+			// Stall new connections, so that the pool can use only the throttled ones.
+			stub.OnConnect(func(conn *kafkatest.Conn) { conn.Sleep(time.Minute) })
 		}
 		_, err := c.ListKeys(t.Context(), &coordsvcv1.ListKeysRequest{Timeout: timeout})
 		require.Regexp(t, namesQuota, err)

@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestAllAnswersAgreeIfTwoOfThreeAreDown(t *testing.T) {
+func TestAllCallsGiveTheSameAdviceIfTwoOfThreeBrokersAreDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("frozen")
 		layout.Topics = []democluster.Topic{democluster.Orders, {Name: "scratch", Partitions: 12, Replicas: []int32{1, 2}, MinInSync: 1}}
@@ -50,14 +50,14 @@ func TestAllAnswersAgreeIfTwoOfThreeAreDown(t *testing.T) {
 	})
 }
 
-func TestStopOfABrokerThatIsDownHasANextStep(t *testing.T) {
+func TestOkToStopSaysWhatToDoIfTheBrokerIsAlreadyDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := askEverything(t, newLink(t, democluster.Scene("one-down"), time.Millisecond).service(t), 0)
 		require.Regexp(t, `broker 1 is already down.*[Ss]tart.*is hung`, status.Convert(a.errs[0]).Message())
 	})
 }
 
-func TestBrokerThatIsCutOffIsNotCalledDown(t *testing.T) {
+func TestBrokerCutOffFromTheControllersIsNotReportedAsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLink(t, democluster.Scene("cut-off"), time.Millisecond).service(t)
 		for range 10 { // the first broker that a call asks is random
@@ -69,7 +69,7 @@ func TestBrokerThatIsCutOffIsNotCalledDown(t *testing.T) {
 	})
 }
 
-func TestReassignmentToABrokerThatIsDown(t *testing.T) {
+func TestIsWholeReportsADownBrokerThatIsOnlyAReassignmentTarget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		moving := democluster.Topic{Name: "moving", Replicas: []int32{1, 2, 4}, Adding: []int32{4}, MinInSync: 1}
 		layout := democluster.Layout{Brokers: 4, Down: []int32{4}, Unused: true, Topics: []democluster.Topic{moving}}
@@ -80,7 +80,7 @@ func TestReassignmentToABrokerThatIsDown(t *testing.T) {
 	})
 }
 
-func TestReassignmentThatEndsDuringTheCall(t *testing.T) {
+func TestOkToStopIsSafeIfAReassignmentFinishesDuringTheCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var ended atomic.Bool
 		moving := democluster.Topic{Name: "moving", Replicas: []int32{1, 2, 3}, Adding: []int32{3}, MinInSync: 1}
@@ -100,13 +100,15 @@ func TestReassignmentThatEndsDuringTheCall(t *testing.T) {
 				}
 			}
 		}
+
 		stop := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).stop
+
 		require.True(t, ended.Load())
 		require.Equal(t, "SAFE", stop.GetVerdict().String(), stop.GetMessage())
 	})
 }
 
-func TestVerdictNamesAPartitionThatFailsElsewhere(t *testing.T) {
+func TestOkToStopWarnsAboutAFailingPartitionOnOtherBrokers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Layout{Brokers: 5, Damaged: []int32{1}}
 		stop := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).stop
@@ -115,8 +117,9 @@ func TestVerdictNamesAPartitionThatFailsElsewhere(t *testing.T) {
 	})
 }
 
-// Without a quorum, one broker may have dropped a dead broker that another one still lists.
-func TestDeadBrokerThatOnlySomeBrokersList(t *testing.T) {
+// Without a controller quorum, the brokers can disagree: broker 2 has removed the dead broker 1 from its Metadata, while
+// broker 3 still lists it.
+func TestIsWholeReportsADeadBrokerThatOnlySomeBrokersStillList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var broken atomic.Bool
 		layout := democluster.Scene("staging")
@@ -130,7 +133,8 @@ func TestDeadBrokerThatOnlySomeBrokersList(t *testing.T) {
 		}
 		l := newLink(t, layout, time.Millisecond)
 		s := l.service(t)
-		askEverything(t, s, 0).requireGood(t)
+		askEverything(t, s, 0).requireHealthy(t)
+
 		broken.Store(true)
 		l.kill(1)
 		for range 40 { // the pool and the call each take their list from a random broker
@@ -142,7 +146,8 @@ func TestDeadBrokerThatOnlySomeBrokersList(t *testing.T) {
 	})
 }
 
-// dropFirstBroker changes a response as if Kafka had fenced broker 1. It copies what the simulated brokers share.
+// dropFirstBroker edits a Metadata response as if Kafka had fenced broker 1. It clones the slices before it changes them,
+// because the simulated brokers share them.
 func dropFirstBroker(m *kafkawire.MetadataResponse) {
 	m.Brokers = m.Brokers[1:]
 	for t := range m.Topics {
@@ -156,8 +161,9 @@ func dropFirstBroker(m *kafkawire.MetadataResponse) {
 	}
 }
 
-// On a slow link, the call ends before coordsvc has repeated the request as often as it would like.
-func TestQuorumErrorCountsAlthoughTheRetriesRunOutOfTime(t *testing.T) {
+// On a slow network, the call times out before coordsvc has finished retrying DescribeQuorum. The errors that have arrived
+// by then must still count.
+func TestIsWholeReportsAQuorumErrorEvenIfItsRetriesTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLink(t, democluster.Scene("migration-frozen"), 250*time.Millisecond).service(t)
 		askEverything(t, s, 30*time.Second)
@@ -166,7 +172,7 @@ func TestQuorumErrorCountsAlthoughTheRetriesRunOutOfTime(t *testing.T) {
 	})
 }
 
-func TestNoBrokerTakesOverWithoutAQuorum(t *testing.T) {
+func TestCallsPredictNoLeaderFailoverWithoutAControllerQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLink(t, democluster.Scene("no-quorum"), time.Millisecond).service(t)
 		a := askEverything(t, s, 0)
@@ -175,7 +181,7 @@ func TestNoBrokerTakesOverWithoutAQuorum(t *testing.T) {
 
 		for _, p := range stop.GetPartitions() {
 			if p.GetLeader() != 2 {
-				require.Equal(t, coordsvcv1.Fate_COMMITS_FAIL, p.GetFate(), "no ISR shrinks")
+				require.Equal(t, coordsvcv1.Fate_COMMITS_FAIL, p.GetFate(), "without a quorum, Kafka can't shrink an ISR")
 			}
 		}
 		require.EqualValues(t, 20, stop.GetOutcomes()[0].GetGroups()+stop.GetOutcomes()[1].GetGroups())

@@ -14,8 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// newClusterWithBystander returns a cluster whose broker 4 shares only the fourth topic, and only with broker 3. The first
-// look of the next call takes a second. The given delay applies from just before its end.
+// newClusterWithBystander returns a cluster with an extra broker 4, whose only topic is also on broker 3 and no other. The
+// next call takes a second for its first read of the cluster. The given delay starts just before that read ends, so it
+// affects the call's final recheck.
 func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) time.Duration) *changingCluster {
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
@@ -26,7 +27,7 @@ func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) t
 	return c
 }
 
-func fourHangs(node int32, _ string) time.Duration {
+func broker4Hangs(node int32, _ string) time.Duration {
 	if node == 4 {
 		return 20 * time.Second
 	}
@@ -34,25 +35,26 @@ func fourHangs(node int32, _ string) time.Duration {
 	return 0
 }
 
-// fourHangsAfterTheRollCall makes broker 4 the quickest source, which gets the request for the ISRs.
-func fourHangsAfterTheRollCall(node int32, kind string) time.Duration {
+// broker4HangsOnISRRead lets broker 4 return its broker list first, so that coordsvc chooses it for reading the ISRs.
+// Broker 4 then hangs on that request.
+func broker4HangsOnISRRead(node int32, kind string) time.Duration {
 	switch {
 	case node != 4:
 		return 50 * time.Millisecond
 	case kind == allTopics:
-		return fourHangs(node, kind)
+		return broker4Hangs(node, kind)
 	default:
 		return 0
 	}
 }
 
-func TestHungBrokerSpoilsOnlyTheRowsThatRelyOnIt(t *testing.T) {
+func TestHungBrokerMakesOnlyTheVerdictsThatDependOnItUnknown(t *testing.T) {
 	for name, tc := range map[string]struct {
 		delay func(int32, string) time.Duration
 		want  []string
 	}{
-		"before the roll call": {fourHangs, []string{"SAFE", "SAFE", "UNKNOWN", "UNKNOWN"}},
-		"after the roll call":  {fourHangsAfterTheRollCall, []string{"SAFE", "SAFE", "SAFE", "SAFE"}},
+		"broker 4 hangs on every request":     {broker4Hangs, []string{"SAFE", "SAFE", "UNKNOWN", "UNKNOWN"}},
+		"broker 4 hangs only on the ISR read": {broker4HangsOnISRRead, []string{"SAFE", "SAFE", "SAFE", "SAFE"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newClusterWithBystander(t, tc.delay)
@@ -68,21 +70,22 @@ func TestHungBrokerSpoilsOnlyTheRowsThatRelyOnIt(t *testing.T) {
 	}
 }
 
-func TestSecondLookWaitsForABrokerThatBecomesNeeded(t *testing.T) {
+func TestOkToStopIsUnknownIfAReplicaMovesToAHungBrokerDuringTheCall(t *testing.T) {
 	for want, follower := range map[string]int32{"SAFE": 3, "UNKNOWN": 4} {
 		synctest.Test(t, func(t *testing.T) {
-			c := newClusterWithBystander(t, fourHangs)
-			reassign := reports(func(l *democluster.Layout) { l.Topics[0].Replicas = []int32{1, follower} })
+			c := newClusterWithBystander(t, broker4Hangs)
+			reassign := reportChange(func(l *democluster.Layout) { l.Topics[0].Replicas = []int32{1, follower} })
 			time.AfterFunc(changeAfter, func() { reassign(c.link) })
 
-			resp := c.stopOne(t)
+			resp := c.okToStopBroker1(t)
 			require.Equal(t, want, resp.GetVerdict().String(), resp.GetMessage())
 		})
 	}
 }
 
-// Both calls share their first look. One reads the ISRs again while the other still waits for broker 4, which restarts.
-func TestOverlappingCallSharesNoEarlierRead(t *testing.T) {
+// Both calls share their first read of the cluster. OkToStop then rereads the ISRs while IsWhole is still waiting for
+// broker 4, which leaves an ISR in the meantime. IsWhole would miss that if it reused the read of OkToStop.
+func TestConcurrentCallsEachRereadTheISRsForTheirFinalCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWithBystander(t, func(node int32, kind string) time.Duration {
 			if node == 4 && kind == brokerList {
@@ -91,7 +94,7 @@ func TestOverlappingCallSharesNoEarlierRead(t *testing.T) {
 
 			return 0
 		})
-		fourLeavesISR := reports(func(l *democluster.Layout) { l.Topics[3].Lagging = []int32{4} })
+		fourLeavesISR := reportChange(func(l *democluster.Layout) { l.Topics[3].Lagging = []int32{4} })
 
 		var other sync.WaitGroup
 		defer other.Wait()
@@ -102,12 +105,12 @@ func TestOverlappingCallSharesNoEarlierRead(t *testing.T) {
 			assert.Equal(t, 3, c.responses()[allTopics], "one shared read, and one more for each call")
 		})
 
-		require.Empty(t, c.stopOne(t).GetReasons())
+		require.Empty(t, c.okToStopBroker1(t).GetReasons())
 		fourLeavesISR(c.link)
 	})
 }
 
-func TestSecondLookUnderAShortDeadline(t *testing.T) {
+func TestFinalRecheckFinishesOrGivesUpWithinAShortDeadline(t *testing.T) {
 	const (
 		deadline  = 200 * time.Millisecond
 		firstRead = 100 * time.Millisecond // with the wait for other calls, this leaves about 40 ms

@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// withShareCode gives each probe of a share partition the same code.
+// withShareCode returns a function that sets the given error code for each partition in a ReadShareGroupStateSummary
+// response. coordsvc sends that request to test a share coordinator.
 func withShareCode(code kafkawire.ErrorCode) func(kafkawire.Response) {
 	return func(resp kafkawire.Response) {
 		if states, ok := resp.(*kafkawire.ReadShareGroupStateSummaryResponse); ok {
@@ -66,23 +67,23 @@ func withWaitingCommits(resp kafkawire.Response) {
 	}
 }
 
-func TestShareLeadersThatDoNotTell(t *testing.T) {
+func TestShareCoordinatorThatCannotBeCheckedIsNotReportedAsFailing(t *testing.T) {
 	type changes []func(kafkawire.Response)
 	const calls, brokers = 3, 3
 	for name, c := range map[string]struct {
 		changes   changes
-		cause     string // of the gap
-		maxProbes int32  // or -1
+		cause     string // why the check was skipped, or empty if it ran
+		maxProbes int32  // -1 means no limit
 		verdict   string
 	}{
-		"they serve":        {nil, "", -1, "SAFE"},
-		"no permission":     {changes{withoutClusterAction}, "only to brokers", 0, "SAFE"},
-		"denied after all":  {changes{withShareCode(kafkawire.ErrClusterAuthorizationFailed)}, "only to brokers", -1, "SAFE"},
-		"Kafka 4.1":         {changes{withKafka41}, "doesn't report it", 0, "SAFE"},
-		"commits wait":      {changes{withWaitingCommits}, "waiting for a commit", 2 * calls * brokers, "UNKNOWN"},
-		"a write timed out": {changes{withShareCode(kafkawire.ErrCoordinatorNotAvailable)}, "COORDINATOR_NOT_AVAILABLE", -1, "SAFE"},
-		"a new topic":       {changes{withFirstEpochs, withShareCode(kafkawire.ErrNotCoordinator)}, "still creating", -1, "SAFE"},
-		"a new topic loads": {changes{withFirstEpochs, withShareCode(kafkawire.ErrCoordinatorLoadInProgress)}, "still creating", -1, "SAFE"},
+		"the coordinators respond":      {nil, "", -1, "SAFE"},
+		"no permission":                 {changes{withoutClusterAction}, "only to brokers", 0, "SAFE"},
+		"denied despite the permission": {changes{withShareCode(kafkawire.ErrClusterAuthorizationFailed)}, "only to brokers", -1, "SAFE"},
+		"Kafka 4.1":                     {changes{withKafka41}, "doesn't report it", 0, "SAFE"},
+		"commits wait":                  {changes{withWaitingCommits}, "waiting for a commit", 2 * calls * brokers, "UNKNOWN"},
+		"a write timed out":             {changes{withShareCode(kafkawire.ErrCoordinatorNotAvailable)}, "COORDINATOR_NOT_AVAILABLE", -1, "SAFE"},
+		"a new topic":                   {changes{withFirstEpochs, withShareCode(kafkawire.ErrNotCoordinator)}, "still creating", -1, "SAFE"},
+		"a new topic loads":             {changes{withFirstEpochs, withShareCode(kafkawire.ErrCoordinatorLoadInProgress)}, "still creating", -1, "SAFE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -96,7 +97,7 @@ func TestShareLeadersThatDoNotTell(t *testing.T) {
 						change(resp)
 					}
 				}
-				s := farService(t, layout)
+				s := distantService(t, layout)
 				for range calls {
 					began := time.Now()
 					resp, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}, Strict: true}, (*CoordinatorService).OkToStop)
@@ -126,12 +127,12 @@ func TestShareLeadersThatDoNotTell(t *testing.T) {
 	}
 }
 
-func TestDeadFollowerExplainsASilentShareProbe(t *testing.T) {
+func TestIsWholeBlamesADeadFollowerIfAShareCoordinatorStalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("crashed")
 		layout.Alter = func(_ int32, resp kafkawire.Response) { withWaitingCommits(resp) }
 
-		resp, err := Call(t.Context(), farService(t, layout), &coordsvcv1.IsWholeRequest{Strict: true}, (*CoordinatorService).IsWhole)
+		resp, err := Call(t.Context(), distantService(t, layout), &coordsvcv1.IsWholeRequest{Strict: true}, (*CoordinatorService).IsWhole)
 
 		require.NoError(t, err)
 		require.Contains(t, fmt.Sprint(resp.GetGaps()), "waiting for a commit")
@@ -140,9 +141,9 @@ func TestDeadFollowerExplainsASilentShareProbe(t *testing.T) {
 	})
 }
 
-func TestTheWatchNoticesADamagedSharePartition(t *testing.T) {
+func TestHealthMetricsReportADamagedShareStatePartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := watchScene(t, democluster.Scene("damaged")).KeyPartitions()[kafkawire.KeyTypeShare]
+		k := startHealthWatch(t, democluster.Scene("damaged")).KeyPartitions()[kafkawire.KeyTypeShare]
 		require.EqualValues(t, 1, k.NotServed)
 		require.EqualValues(t, 49, k.Healthy)
 	})

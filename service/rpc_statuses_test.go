@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-func TestCausesOfOverloaded(t *testing.T) {
+func TestOverloadedErrorNamesTheLimitThatWasReached(t *testing.T) {
 	for cause, err := range map[string]error{
 		"CLUSTER_CALLS":   tooManyCalls(1, 2),
 		"WAITING_KEYS":    tooManyWaiting(1),

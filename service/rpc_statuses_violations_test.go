@@ -10,13 +10,13 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// TestManyInvalidKeysShareOneHint: the status must be short, because gRPC clients limit trailers.
-func TestManyInvalidKeysShareOneHint(t *testing.T) {
-	s := NewCoordinatorService(nil, nil, Limits{MaxKeys: 100}) // an invalid key never reaches them
+// The status must stay short, because gRPC sends it in the trailers, and clients limit their size.
+func TestErrorForManyInvalidKeysDoesNotRepeatTheHintForEachKey(t *testing.T) {
+	s := NewCoordinatorService(nil, nil, Limits{MaxKeys: 100}) // invalid keys need no Finder or pool
 	_, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{
 		KeyType: coordsvcv1.KeyType_SHARE, Keys: strings.Split(strings.Repeat("orders ", 59)+"orders", " "),
 	})
 	failed := status.Convert(err)
 	require.Contains(t, failed.Message(), "use key type GROUP (and 59 more)")
-	require.Equal(t, 2, strings.Count(failed.Proto().String(), "use key type GROUP"), "in the message, and in the first violation")
+	require.Equal(t, 2, strings.Count(failed.Proto().String(), "use key type GROUP"), "the hint appears only in the message and in the first violation")
 }

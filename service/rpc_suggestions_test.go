@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// suggestion returns the close name for a caller who sees the keys with a prefix.
+// suggestion explains a key that doesn't exist, and returns the similar key that coordsvc suggests ("Did you mean"). The
+// caller may see only the keys with the given prefix.
 func suggestion(ctx context.Context, t *testing.T, s *CoordinatorService, prefix, key string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
@@ -26,7 +27,7 @@ func suggestion(ctx context.Context, t *testing.T, s *CoordinatorService, prefix
 	return resp.GetResult().GetExplanation().GetDescription().GetSimilarKey()
 }
 
-func TestSuggestionsObeyThePolicy(t *testing.T) {
+func TestExplainDoesNotSuggestAKeyThatTheCallerMayNotSee(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 1, Groups: []string{"team-a-orders", "team-b-order"}})
 	ctx := WithKeyFilter(t.Context(), func(key string) bool { return key != "team-b-order" })
 	resp, err := s.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "team-b-ordre", Explain: true})
@@ -35,7 +36,7 @@ func TestSuggestionsObeyThePolicy(t *testing.T) {
 	require.NotContains(t, resp.String(), `team-b-order"`)
 }
 
-func TestHiddenNamesDoNotSuppressASuggestion(t *testing.T) {
+func TestExplainSuggestsAVisibleKeyEvenIfHiddenKeysAreMoreSimilar(t *testing.T) {
 	groups := []string{"z-billing-dialy"}
 	for team := 'a'; team < 'z'; team++ {
 		groups = append(groups, string(team)+"-billing-daily")
@@ -44,9 +45,9 @@ func TestHiddenNamesDoNotSuppressASuggestion(t *testing.T) {
 	require.Equal(t, "z-billing-dialy", suggestion(t.Context(), t, s, "z-", "z-billing-daily"))
 }
 
-func TestAKeptSuggestionIsForOneCaller(t *testing.T) {
+func TestCachedKeySuggestionIsNotSharedBetweenCallers(t *testing.T) {
 	groups := []string{"a-billing", "b-billing"}
-	for n := range 5_000 { // the service keeps only searches in long lists
+	for n := range 5_000 { // the service caches a suggestion only if the list of groups is long
 		groups = append(groups, fmt.Sprint("other-", n))
 	}
 	var lists atomic.Int32
@@ -57,13 +58,13 @@ func TestAKeptSuggestionIsForOneCaller(t *testing.T) {
 	}})
 	const key = "c-billing"
 	require.Empty(t, suggestion(t.Context(), t, s, "c-", key))
-	require.Equal(t, "a-billing", suggestion(t.Context(), t, s, "", key), "callers without an id share nothing")
+	require.Equal(t, "a-billing", suggestion(t.Context(), t, s, "", key), "callers without an id don't share cached suggestions")
 
 	ben := WithCallerID(t.Context(), "ben")
 	require.Equal(t, "b-billing", suggestion(ben, t, s, "b-", key))
 	require.Equal(t, "a-billing", suggestion(WithCallerID(t.Context(), "ops"), t, s, "", key))
 	before := lists.Load()
 	require.Equal(t, "b-billing", suggestion(ben, t, s, "b-", key))
-	require.Equal(t, before, lists.Load(), "the same question lists no keys again")
+	require.Equal(t, before, lists.Load(), "a repeated call uses the cache, and sends no ListGroups request")
 	require.Empty(t, suggestion(ben, t, s, "c-", key), "the policy has changed")
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-func TestAVerdictEndsWhenItsCallerLeaves(t *testing.T) {
+func TestVerdictComputationStopsWhenTheCallIsCanceled(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Topics: []democluster.Topic{{Name: "orders", Replicas: []int32{1}, MinInSync: 1}}})
 	patterns := []string{"order?"}
 	listPartitions := func(patterns []string) func(context.Context) error {
@@ -22,6 +22,7 @@ func TestAVerdictEndsWhenItsCallerLeaves(t *testing.T) {
 			return err
 		}
 	}
+
 	for name, call := range map[string]func(context.Context) error{
 		"OkToStop": func(ctx context.Context) error {
 			_, err := s.OkToStop(ctx, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, IgnoreTopics: patterns})
@@ -37,7 +38,9 @@ func TestAVerdictEndsWhenItsCallerLeaves(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			err := call(WithTopicFilter(ctx, func(string) bool { // only the computation uses the filter
+
+			// Only the computation of the verdict calls the filter, so this cancels the call during that computation.
+			err := call(WithTopicFilter(ctx, func(string) bool {
 				cancel()
 				return true
 			}))
@@ -46,7 +49,7 @@ func TestAVerdictEndsWhenItsCallerLeaves(t *testing.T) {
 	}
 }
 
-func TestAVerdictEndsAfterTheOvertime(t *testing.T) {
+func TestVerdictComputationStopsAfterTheTimeoutPlusAGracePeriod(t *testing.T) {
 	err := interruption(t.Context(), endOfOvertime(-time.Minute))()
 	require.Equal(t, codes.DeadlineExceeded, status.Code(err))
 	require.ErrorContains(t, err, "did not finish the check before the timeout")

@@ -16,7 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A zooKeeperOutage holds the requests of a trio that need ZooKeeper. Only the topic of groups exists.
+// A zooKeeperOutage simulates three brokers that have lost ZooKeeper: requests that need ZooKeeper get no response until
+// the outage ends. __consumer_offsets is the only internal topic that exists.
 type zooKeeperOutage struct {
 	*trio
 
@@ -32,6 +33,7 @@ func withoutZooKeeper(t *testing.T, test func(*testing.T, *zooKeeperOutage)) {
 			o.held.Add(1)
 			o.end.Hold(h)(r)
 		}
+
 		for _, stub := range o.stubs {
 			stub.SetAPI(4, kafkawire.VersionRange{Max: 7}) // LeaderAndIsr
 			stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
@@ -39,7 +41,7 @@ func withoutZooKeeper(t *testing.T, test func(*testing.T, *zooKeeperOutage)) {
 				return kafkawire.Coordinator{Key: key, NodeID: leader.NodeID, Host: leader.Host, Port: leader.Port}
 			})
 			stub.On(kafkawire.APIKeyDescribeConfigs, func(r *kafkatest.Request) {
-				if r.DefaultAnswer() != nil { // the settings of a broker
+				if r.DefaultAnswer() != nil { // broker configs don't need ZooKeeper
 					kafkatest.Default(r)
 				} else {
 					hold(o.settings, r)
@@ -56,8 +58,9 @@ func withoutZooKeeper(t *testing.T, test func(*testing.T, *zooKeeperOutage)) {
 					kafkatest.Default(r)
 				}
 			})
-			stub.Disconnect() // the pool learns the APIs again
+			stub.Disconnect() // makes the pool reconnect and learn the new API versions
 		}
+
 		time.Sleep(10 * time.Second)
 		o.finder = NewFinder(o.cluster, FinderConfig{})
 		t.Cleanup(func() { o.finder.Close(context.Background()) })
@@ -71,7 +74,7 @@ func (o *zooKeeperOutage) lookUp(t *testing.T, keyType coordsvcv1.KeyType, first
 	return resp.GetResults()[1].GetError()
 }
 
-func TestWatchWithoutZooKeeper(t *testing.T) {
+func TestHealthPollingSendsOnlyOneBlockingRequestWhileZooKeeperIsDown(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
 		go o.WatchKeyPartitions(t.Context(), 30*time.Second)
 		time.Sleep(20 * time.Minute)
@@ -85,7 +88,7 @@ func TestWatchWithoutZooKeeper(t *testing.T) {
 	})
 }
 
-func TestWatchDoesNotRepeatALostRequest(t *testing.T) {
+func TestHealthPollingDoesNotRepeatABlockedRequestAfterADisconnect(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
 		go o.WatchKeyPartitions(t.Context(), 30*time.Second)
 		for range 5 {
@@ -98,7 +101,7 @@ func TestWatchDoesNotRepeatALostRequest(t *testing.T) {
 	})
 }
 
-func TestVerdictWithoutZooKeeper(t *testing.T) {
+func TestOkToStopQuicklyReportsThatZooKeeperIsNotResponding(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
 		for range 3 {
 			began := time.Now()
@@ -113,24 +116,26 @@ func TestVerdictWithoutZooKeeper(t *testing.T) {
 	})
 }
 
-func TestLookupsWithoutZooKeeper(t *testing.T) {
+func TestLookupThatNeedsANewInternalTopicReportsThatZooKeeperIsDown(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
 		for _, first := range []string{"denied", "b", "c"} {
 			failure := o.lookUp(t, coordsvcv1.KeyType_TRANSACTION, first)
 			require.Equal(t, "COORDINATOR_NOT_AVAILABLE", failure.GetReason())
 			require.Contains(t, failure.GetMessage(), "ZooKeeper is probably down")
 		}
-		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_GROUP, "b"), "its topic exists")
+		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_GROUP, "b"), "group lookups work, because __consumer_offsets already exists")
 		require.EqualValues(t, 1, o.held.Load())
 
 		time.AfterFunc(3*time.Second, o.end.Open)
-		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_TRANSACTION, "b"), "a slow creation is no error")
+		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_TRANSACTION, "b"), "a lookup succeeds if the topic is only slow to be created")
 	})
 }
 
-func TestOnlyTheBrokerThatGotALostLookupEndsItsWait(t *testing.T) {
+// A lookup that would create __transaction_state gets no response, which suggests that ZooKeeper is down. Other brokers
+// list the topic, but coordsvc keeps reporting ZOOKEEPER_SILENT until the broker that received the lookup lists it too.
+func TestZooKeeperCountsAsDownUntilTheAskedBrokerListsTheNewTopic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var receiver atomic.Value // its address
+		var receiver atomic.Value // the address of the broker whose lookup was dropped
 		var showsTopic atomic.Bool
 		layout := democluster.Scene("staging")
 		layout.Alter = func(node int32, resp kafkawire.Response) {
