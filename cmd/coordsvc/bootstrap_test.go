@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// No broker advertises the address of the load balancer, so the service needs it only during an outage.
-func TestBootstrapAddressIsTriedAgain(t *testing.T) {
+// The bootstrap address is a load balancer that no broker advertises, so the service dials it again only during an outage.
+func TestServiceRetriesTheBootstrapAddressAfterAnOutage(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -38,7 +38,7 @@ func TestBootstrapAddressIsTriedAgain(t *testing.T) {
 
 		requireExitAfter := func(wait time.Duration, want int) {
 			time.Sleep(wait)
-			got := s.ask(t, "brokers")
+			got := s.runViaService(t, "brokers")
 			require.Equal(t, want, got.code, got)
 		}
 
@@ -57,6 +57,6 @@ func TestBootstrapAddressIsTriedAgain(t *testing.T) {
 
 		isDown.Store(false)
 		requireExitAfter(25*time.Second, exitOK)
-		requireExitAfter(5*time.Minute, exitOK) // the new connection has idled out
+		requireExitAfter(5*time.Minute, exitOK) // by now, the pool has closed the new connection as idle
 	})
 }

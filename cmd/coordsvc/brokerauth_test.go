@@ -10,9 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// A file that cannot be used stops each command before anything is dialled, and the
-// setting and the file are named.
-func TestWrongFilesForBrokers(t *testing.T) {
+// The error must name both the setting and the file.
+func TestUnusableTLSOrSASLFileStopsACommandBeforeItConnects(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	dir := t.TempDir()
 	authority := kafkatest.NewAuthority(t, "ca")
@@ -27,6 +26,7 @@ func TestWrongFilesForBrokers(t *testing.T) {
 	missing := filepath.Join(dir, "missing")
 	t.Setenv("AWS_CONFIG_FILE", empty)
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", missing)
+
 	for _, tc := range []struct {
 		flags []string
 		want  string
@@ -56,8 +56,7 @@ func TestWrongFilesForBrokers(t *testing.T) {
 	}
 }
 
-// A lookup with TLS and SASL against a stub, as the command line gives it.
-func TestLookupWithTLSAndSASL(t *testing.T) {
+func TestLookupLogsInWithSASLOverTLS(t *testing.T) {
 	authority := kafkatest.NewAuthority(t, "ca")
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: authority.Server(t, "127.0.0.1")})
 	stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"alice": "hunter2"}})
@@ -69,6 +68,7 @@ func TestLookupWithTLSAndSASL(t *testing.T) {
 		return coordsvc(t, "lookup", "--kafka-brokers", stub.Addr(), "--kafka-tls-enabled", "--kafka-tls-ca-file", ca, "--log-level=debug",
 			"--kafka-sasl-mechanism", mechanism, "--kafka-sasl-username", user, "--kafka-sasl-password-file", password, "group")
 	}
+
 	for _, mechanism := range []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"} {
 		got := lookup(mechanism, "alice")
 		require.Zero(t, got.code, got.err)
@@ -80,8 +80,8 @@ func TestLookupWithTLSAndSASL(t *testing.T) {
 	}
 }
 
-// A lookup with the AWS credentials of the environment.
-func TestLookupAtAmazonMSK(t *testing.T) {
+// The AWS credentials come from environment variables.
+func TestLookupLogsInToAmazonMSKWithIAM(t *testing.T) {
 	authority := kafkatest.NewAuthority(t, "ca")
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: authority.Server(t, "127.0.0.1")})
 	stub.RequireSASL(&kafkatest.SASL{Region: "eu-west-1", Users: map[string]string{kafkatest.AWSAccessKeyID: kafkatest.AWSSecretAccessKey}})
@@ -91,9 +91,11 @@ func TestLookupAtAmazonMSK(t *testing.T) {
 		return coordsvc(t, "lookup", "--kafka-brokers", "SASL_SSL://"+stub.Addr(), "--kafka-tls-ca-file", ca, "--log-level=debug",
 			"--kafka-sasl-mechanism", "aws-msk-iam", "--kafka-sasl-aws-region", region, "group")
 	}
+
 	got := lookup("eu-west-1")
 	require.Zero(t, got.code, got.err)
 	require.Contains(t, got.out, "127.0.0.1")
+
 	got = lookup("us-east-1")
 	require.Equal(t, exitUnreachable, got.code)
 	require.Contains(t, got.err, "rejected the credentials (AWS_MSK_IAM)")

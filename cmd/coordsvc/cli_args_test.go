@@ -8,9 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestArgumentsLast(t *testing.T) {
+func TestArgumentsLastMovesFlagsBeforePositionalArguments(t *testing.T) {
 	app, err := kong.New(newCLI())
 	require.NoError(t, err)
+
 	for in, want := range map[string]string{
 		"":                                    "",
 		"--version":                           "--version",
@@ -34,10 +35,11 @@ func TestArgumentsLast(t *testing.T) {
 	}
 }
 
-func TestJoinBooleans(t *testing.T) {
+func TestJoinBooleansAttachesAValueToItsBooleanFlag(t *testing.T) {
 	app, err := kong.New(newCLI())
 	require.NoError(t, err)
-	for in, want := range map[string]string{ // "": refused
+
+	for in, want := range map[string]string{ // an empty result means that joinBooleans returns an error
 		"serve --http-docs false":                                   "serve --http-docs=false",
 		"serve --http-docs TRUE --log-level info":                   "serve --http-docs=true --log-level info",
 		"serve --http-docs no":                                      "serve --http-docs=false",
@@ -62,9 +64,10 @@ func TestJoinBooleans(t *testing.T) {
 	}
 }
 
-func TestTranslate(t *testing.T) {
+func TestCommandAndFlagSynonymsAreReplacedByTheirRealNames(t *testing.T) {
 	app, err := kong.New(newCLI())
 	require.NoError(t, err)
+
 	for in, want := range map[string]string{
 		"run --log-level info":  "serve --log-level info",
 		"lookup run --json":     "lookup run --output=json",

@@ -18,38 +18,38 @@ import (
 var update = flag.Bool("update", false, "rewrite the files in testdata")
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // with a heap this small, the default spends a third of the time on collections
+	debug.SetGCPercent(400) // with the default, garbage collection takes a third of the time, because the heap is so small
 	goleak.VerifyTestMain(m)
 }
 
-// outcome is what a person sees of a command.
+// An outcome holds the exit code, the standard output and the standard error of a command.
 type outcome struct {
 	code     int
 	out, err string
 }
 
-// coordsvc runs a command to its end, on real sockets.
+// coordsvc runs a command on real sockets, and waits for it to finish.
 func coordsvc(t *testing.T, args ...string) outcome {
 	t.Helper()
-	return call{args: args}.run(t)
+	return commandLine{args: args}.run(t)
 }
 
-type call struct {
+type commandLine struct {
 	network network // real sockets by default
 	args    []string
 	stdin   string
 	env     []string
 }
 
-func (c call) run(t *testing.T) outcome {
+func (c commandLine) run(t *testing.T) outcome {
 	t.Helper()
 	var out, stderr bytes.Buffer
 	code := run(t.Context(), append([]string{"coordsvc"}, c.args...), streams{strings.NewReader(c.stdin), &out, &stderr}, c.env, c.network.Network)
 	return outcome{code, out.String(), stderr.String()}
 }
 
-// requireFile compares with a file in testdata.
-func requireFile(t *testing.T, name, got string) {
+// requireGoldenFile checks that got equals a file in testdata. With -update, it rewrites the file first.
+func requireGoldenFile(t *testing.T, name, got string) {
 	t.Helper()
 	path := filepath.Join("testdata", name)
 	if *update {
@@ -61,7 +61,7 @@ func requireFile(t *testing.T, name, got string) {
 	require.Equal(t, string(want), got, "run go test ./cmd/coordsvc -update and look at the difference")
 }
 
-func TestHelp(t *testing.T) {
+func TestHelpTextsMatchTheGoldenFiles(t *testing.T) {
 	t.Setenv("COLUMNS", "100")
 	for _, command := range []string{"", "serve", "demo", "lookup", "brokers", "healthcheck", "config", "version", "completion", "man"} {
 		t.Run(command, func(t *testing.T) {
@@ -69,14 +69,15 @@ func TestHelp(t *testing.T) {
 			require.Zero(t, got.code)
 			require.Empty(t, got.err)
 			require.Contains(t, got.out, "Examples:\n\n    coordsvc "+command)
-			requireFile(t, filepath.Join("help", "coordsvc "+command+".txt"), got.out)
+			requireGoldenFile(t, filepath.Join("help", "coordsvc "+command+".txt"), got.out)
 		})
 	}
 }
 
-func TestWrongUsage(t *testing.T) {
+func TestInvalidCommandLinePrintsAUsageError(t *testing.T) {
 	t.Parallel()
 	brokers := "--kafka-brokers=127.0.0.1:1"
+
 	for _, tc := range []struct {
 		args []string
 		want string
@@ -123,15 +124,16 @@ func TestWrongUsage(t *testing.T) {
 	}
 }
 
-// Words that people know from other programs mean the same as coordsvc's own.
-func TestFamiliarWords(t *testing.T) {
+// The synonyms are command and flag names that users know from other programs, such as --bootstrap-server.
+func TestCommandLineAcceptsSynonymsAndAnyCaseInValues(t *testing.T) {
 	const file = "COORDSVC_KAFKA_BROKERS=a:1"
 	shown := func(args ...string) string {
 		t.Helper()
-		got := call{args: args, env: []string{file}}.run(t)
+		got := commandLine{args: args, env: []string{file}}.run(t)
 		require.Zero(t, got.code, got.err)
 		return got.out
 	}
+
 	for _, flag := range []string{"--kafka-brokers", "--bootstrap-server", "--bootstrap-servers", "--broker-list", "--brokers"} {
 		require.Regexp(t, `(?m)^kafka.brokers +b:2,c:3 +flag --kafka-brokers$`, shown("config", flag, "b:2 c:3"))
 	}
@@ -143,11 +145,12 @@ func TestFamiliarWords(t *testing.T) {
 	require.Equal(t, coordsvc(t, "serve", "--help"), coordsvc(t, "run", "--help"))
 }
 
-func TestVersion(t *testing.T) {
+func TestVersionPrintsTheBuildAndTheSupportedKafkaAPIs(t *testing.T) {
 	got := coordsvc(t, "version")
 	require.Zero(t, got.code)
 	first, rest, _ := strings.Cut(got.out, "\n")
 	require.Regexp(t, `^coordsvc \S+ \(commit .+, go1\.\d+.*, \w+/\w+\)$`, first)
+
 	require.Equal(t, `
 KAFKA API                   KEY  VERSIONS
 Metadata                    3    0-12
@@ -171,30 +174,34 @@ ShareGroupDescribe          77   0-1
 StreamsGroupDescribe        89   0-1
 ReadShareGroupStateSummary  87   1-1
 `, rest)
+
 	require.Equal(t, outcome{exitOK, first + "\n", ""}, coordsvc(t, "--version"))
 	require.Equal(t, outcome{exitOK, first + "\n", ""}, coordsvc(t, "serve", "--version"))
 }
 
-func TestConfig(t *testing.T) {
+func TestConfigPrintsTheSettingsAsATableJSONOrYAML(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "coordsvc.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("kafka:\n  brokers:\n    - kafka-1.example:9092\n    - '[2001:db8::1]:9092'\n  client-id: \"a: #b\\\\\"\n"), 0o600))
-	c := call{
+	c := commandLine{
 		args: []string{"config", "--config", file, "--log-format=json", "--kafka-discover-brokers=false"},
 		env:  []string{"COORDSVC_POOL_MAX_IDLE_TIME=90s", "COORDSVC_LOG_LEVEL=", "HOME=/root"},
 	}
+
 	t.Run("table", func(t *testing.T) {
 		got := c.run(t)
 		require.Zero(t, got.code, got.err)
-		requireFile(t, "config.txt", strings.ReplaceAll(got.out, file, "FILE"))
+		requireGoldenFile(t, "config.txt", strings.ReplaceAll(got.out, file, "FILE"))
 	})
+
 	t.Run("json", func(t *testing.T) {
 		c := c
 		c.args = append([]string{}, append(c.args, "-o", "json")...)
 		got := c.run(t)
 		require.Zero(t, got.code, got.err)
-		requireFile(t, "config.json", strings.ReplaceAll(got.out, file, "FILE"))
+		requireGoldenFile(t, "config.json", strings.ReplaceAll(got.out, file, "FILE"))
 	})
-	t.Run("the yaml is a settings file with the same values", func(t *testing.T) {
+
+	t.Run("the YAML output loads as a settings file with the same values", func(t *testing.T) {
 		values := func(table string) []string {
 			var values []string
 			for line := range strings.Lines(table) {
@@ -202,7 +209,7 @@ func TestConfig(t *testing.T) {
 			}
 			return values
 		}
-		yaml := call{args: append(append([]string{}, c.args...), "-o", "yaml"), env: c.env}.run(t)
+		yaml := commandLine{args: append(append([]string{}, c.args...), "-o", "yaml"), env: c.env}.run(t)
 		require.Zero(t, yaml.code, yaml.err)
 		written := filepath.Join(t.TempDir(), "written.yaml")
 		require.NoError(t, os.WriteFile(written, []byte(yaml.out), 0o600))
@@ -210,7 +217,8 @@ func TestConfig(t *testing.T) {
 		require.Zero(t, again.code, again.err)
 		require.Equal(t, values(c.run(t).out), values(again.out))
 	})
-	t.Run("shown beside what is wrong", func(t *testing.T) {
+
+	t.Run("the settings are printed even if one is invalid", func(t *testing.T) {
 		got := coordsvc(t, "config", "--log-level=loud", "--kafka-brokers=a:1")
 		require.Equal(t, exitUsage, got.code)
 		require.Regexp(t, `(?m)^kafka.brokers +a:1 `, got.out)
@@ -218,7 +226,7 @@ func TestConfig(t *testing.T) {
 	})
 }
 
-func TestErrorsWithoutACodeAreFailures(t *testing.T) {
+func TestErrorWithoutAnExitCodeExitsWithOne(t *testing.T) {
 	var stderr bytes.Buffer
 	inv := &invocation{ctx: context.Background(), streams: streams{err: &stderr}}
 	require.Equal(t, exitFailed, inv.fail(os.ErrClosed))
@@ -226,7 +234,7 @@ func TestErrorsWithoutACodeAreFailures(t *testing.T) {
 	require.Equal(t, exitInterrupted, inv.fail(errInterrupted))
 }
 
-func TestHelpAsACommand(t *testing.T) {
+func TestHelpCommandPrintsTheSameAsTheHelpFlag(t *testing.T) {
 	for _, words := range [][]string{nil, {"lookup"}} {
 		want := coordsvc(t, append(slices.Clone(words), "--help")...)
 		require.Equal(t, exitOK, want.code)

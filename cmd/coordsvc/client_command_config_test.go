@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// A settings file of Kafka's own tools is enough for a lookup.
-func TestCommandConfig(t *testing.T) {
+// --command-config takes the same properties file as Kafka's own command-line tools.
+func TestLookupReadsTLSAndSASLSettingsFromAKafkaPropertiesFile(t *testing.T) {
 	authority := kafkatest.NewAuthority(t, "ca")
 	encrypted := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: authority.Server(t, "127.0.0.1")})
 	otherName := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: authority.Server(t, "elsewhere.example")})
@@ -19,6 +19,7 @@ func TestCommandConfig(t *testing.T) {
 	for _, stub := range []*kafkatest.Stub{encrypted, otherName, plaintext} {
 		stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"alice": "hunter2"}})
 	}
+
 	dir := t.TempDir()
 	write := func(name, content string) string {
 		path := filepath.Join(dir, name)
@@ -30,17 +31,18 @@ func TestCommandConfig(t *testing.T) {
 	trust := "ssl.truststore.type=PEM\nssl.truststore.location=" + write("ca.pem", string(authority.PEM)) + "\n"
 	stranger := "ssl.truststore.location=" + write("stranger.pem", string(kafkatest.NewAuthority(t, "stranger").PEM)) + "\n"
 	const anyName = "ssl.endpoint.identification.algorithm=\n"
+
 	for name, tc := range map[string]struct {
 		stub *kafkatest.Stub
 		file string
 		code int
 		says string
 	}{
-		"SASL_PLAINTEXT":                {plaintext, "security.protocol=SASL_PLAINTEXT\n" + login, exitOK, ""},
-		"SASL_SSL":                      {encrypted, "security.protocol=SASL_SSL\n" + login + trust, exitOK, ""},
-		"other host name":               {otherName, "security.protocol=SASL_SSL\n" + login + trust, exitUnreachable, "kafka.tls.server-name"},
-		"any host name":                 {otherName, "security.protocol=SASL_SSL\n" + login + trust + anyName, exitOK, ""},
-		"any host name, but not any CA": {otherName, "security.protocol=SASL_SSL\n" + login + stranger + anyName, exitUnreachable, "is not trusted here"},
+		"SASL_PLAINTEXT":               {plaintext, "security.protocol=SASL_PLAINTEXT\n" + login, exitOK, ""},
+		"SASL_SSL":                     {encrypted, "security.protocol=SASL_SSL\n" + login + trust, exitOK, ""},
+		"certificate for another host": {otherName, "security.protocol=SASL_SSL\n" + login + trust, exitUnreachable, "kafka.tls.server-name"},
+		"host name check is off":       {otherName, "security.protocol=SASL_SSL\n" + login + trust + anyName, exitOK, ""},
+		"host name check is off, but the CA is untrusted": {otherName, "security.protocol=SASL_SSL\n" + login + stranger + anyName, exitUnreachable, "is not trusted here"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := coordsvc(t, "lookup", "--bootstrap-server", tc.stub.Addr(), "--command-config", write("client.properties", tc.file), "--timeout=5s", "orders")

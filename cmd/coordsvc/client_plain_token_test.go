@@ -13,12 +13,13 @@ import (
 )
 
 // config --terminal does not connect, so these hosts need not exist.
-func TestWhenAPlainTokenGetsAWarning(t *testing.T) {
+func TestCLIWarnsIfATokenWouldBeSentUnencryptedToARemoteHost(t *testing.T) {
 	kafkatest.SetProxy(t, "HTTP_PROXY", "")
 	const server = "--server=http://coordsvc.example:8080"
 	const token = "COORDSVC_TOKEN=hunter2"
 	const warning = "warning: the token is sent unencrypted to coordsvc.example:8080; use https://, or add --allow-plain-token to hide this warning\n"
 	allowed := "--config=" + consoletest.File(t, "server: http://coordsvc.example:8080\nallow-plain-token: true")
+
 	for _, c := range []struct{ flags, env, want string }{
 		{server, token, warning},
 		{server + " --token-file=" + consoletest.File(t, "hunter2"), "", warning},
@@ -36,27 +37,29 @@ func TestWhenAPlainTokenGetsAWarning(t *testing.T) {
 		{allowed, token, ""},
 		{allowed + " --server=http://other.example", token, "unencrypted to other.example;"},
 	} {
-		got := call{args: strings.Fields("config --terminal " + c.flags), env: strings.Fields(c.env)}.run(t)
+		got := commandLine{args: strings.Fields("config --terminal " + c.flags), env: strings.Fields(c.env)}.run(t)
 		require.Equal(t, exitOK, got.code, "%v: %v", c, got)
 		require.Contains(t, got.err, c.want, c)
 		require.Equal(t, c.want != "", strings.Contains(got.err, "warning"), "%v: %v", c, got)
 	}
-	got := call{args: []string{"keys", "--server=http://" + kafkatest.ReserveAddr(t)}, env: []string{"COORDSVC_ALLOW_PLAIN_TOKEN=perhaps"}}.run(t)
+
+	got := commandLine{args: []string{"keys", "--server=http://" + kafkatest.ReserveAddr(t)}, env: []string{"COORDSVC_ALLOW_PLAIN_TOKEN=perhaps"}}.run(t)
 	require.Equal(t, exitUsage, got.code, got)
 	require.Contains(t, got.err, "neither true nor false")
 }
 
-func TestPlainTokenThroughAProxy(t *testing.T) {
+func TestUnencryptedTokenWarningNamesTheHTTPProxy(t *testing.T) {
 	proxy := realSockets.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"whole":true}`) })
 	kafkatest.SetProxy(t, "HTTP_PROXY", proxy)
 	server := kafkatest.BehindProxy(t, "http")
 	route := "unencrypted to " + strings.TrimPrefix(server, "http://") + " (through the proxy " + proxy + " in HTTP_PROXY)"
-	got := call{args: strings.Fields("is-whole -o json --server=" + server), env: []string{"COORDSVC_TOKEN=hunter2"}}.run(t)
+
+	got := commandLine{args: strings.Fields("is-whole -o json --server=" + server), env: []string{"COORDSVC_TOKEN=hunter2"}}.run(t)
 	require.Equal(t, exitOK, got.code, got)
 	require.Equal(t, 1, strings.Count(got.err, route), got.err)
 	require.NotContains(t, got.out, "unencrypted")
 
-	// Without a service, the tokens are those of the token endpoint.
+	// When a command connects to Kafka directly, the warning is about the OAuth token endpoint.
 	simulate(t, func(t *testing.T, n network) {
 		oauth := " --timeout=100ms --kafka-brokers=" + n.freeAddress(t) +
 			" --kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-client-id=orders --kafka-sasl-oauth-token-endpoint-url=" + server +

@@ -29,14 +29,15 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestLookupTable(t *testing.T) {
+func TestLookupPrintsATableOfKeysAndTheirCoordinators(t *testing.T) {
 	cluster := kafkatest.Fake(t, 3)
 	addresses := cluster.ListenAddrs()
-	got := call{
+	got := commandLine{
 		args:  []string{"lookup", "--kafka-brokers", strings.Join(addresses, ","), "orders", "2147483646", "-", "--", "-odd"},
 		stdin: "payments\r\n\norders\n",
 	}.run(t)
 	require.Equal(t, exitOK, got.code, got.err)
+
 	lines := strings.Split(got.out, "\n")
 	require.Equal(t, "KEY         COORDINATOR", lines[0])
 	for i, key := range []string{"orders", "2147483646", "payments", "orders", "-odd"} {
@@ -49,7 +50,7 @@ func TestLookupTable(t *testing.T) {
 	require.Equal(t, "hint: "+coordinatorIDHint(2147483646)+"\n", got.err)
 }
 
-func TestLookupJSON(t *testing.T) {
+func TestLookupPrintsJSONInTheRESTFormatForEveryKeyType(t *testing.T) {
 	addresses := kafkatest.Fake(t, 3).ListenAddrs()
 	for _, keyType := range []string{"group", "TRANSACTION", "share"} {
 		t.Run(keyType, func(t *testing.T) {
@@ -62,13 +63,13 @@ func TestLookupJSON(t *testing.T) {
 			require.Equal(t, keys[1], response.GetResults()[1].GetKey())
 			again, err := apicodec.MarshalJSON(&response)
 			require.NoError(t, err)
-			require.Equal(t, string(again)+"\n", got.out, "the JSON of REST, byte for byte")
+			require.Equal(t, string(again)+"\n", got.out, "the output must equal the REST response byte for byte")
 		})
 	}
 }
 
-// What is silent to all three questions is reported as that, not as untried.
-func TestBrokersOfASilentCluster(t *testing.T) {
+// The address accepts connections but never responds. The command must say so, and not show the broker as untried.
+func TestBrokersCommandReportsAnUnresponsiveBrokerAsDown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		silent := n.listen(t)
@@ -78,22 +79,22 @@ func TestBrokersOfASilentCluster(t *testing.T) {
 	})
 }
 
-func TestLookupOfManyKeys(t *testing.T) {
+func TestLookupSucceedsWithMoreKeysThanOneCallAllows(t *testing.T) {
 	addresses := kafkatest.Fake(t, 3).ListenAddrs()
 	var in strings.Builder
 	for i := range 2500 {
 		fmt.Fprintf(&in, "group-%d\n", i)
 	}
-	got := call{args: []string{"lookup", "--kafka-brokers", addresses[0], "--lookup-max-keys=1000", "-o", "json", "-"}, stdin: in.String()}.run(t)
+	got := commandLine{args: []string{"lookup", "--kafka-brokers", addresses[0], "--lookup-max-keys=1000", "-o", "json", "-"}, stdin: in.String()}.run(t)
 	require.Equal(t, exitOK, got.code, got.err)
 	var response coordsvcv1.FindCoordinatorsResponse
 	require.NoError(t, protojson.Unmarshal([]byte(got.out), &response))
 	require.Len(t, response.GetResults(), 2500)
 	require.Equal(t, "group-2499", response.GetResults()[2499].GetKey())
-	require.Empty(t, got.err, "no progress where nobody looks")
+	require.Empty(t, got.err, "progress must be printed only on a terminal")
 }
 
-func TestLookupWithAFailedKey(t *testing.T) {
+func TestLookupPrintsAllResultsAndExitsWithOneIfAKeyFails(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{Node: 7})
 	stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
 		if key == "secret" {
@@ -108,7 +109,7 @@ func TestLookupWithAFailedKey(t *testing.T) {
 	require.Contains(t, got.out, "secret  GROUP_AUTHORIZATION_FAILED\n")
 	require.Contains(t, got.out, ": coordsvc explain secret\n")
 	require.Contains(t, got.out, "\n   1  failed\n")
-	require.Empty(t, got.err, "the table has said it")
+	require.Empty(t, got.err, "stderr must not repeat the error in the table")
 
 	got = coordsvc(t, "lookup", brokers, "-o", "json", "orders", "secret")
 	require.Equal(t, exitFailed, got.code)
@@ -116,26 +117,26 @@ func TestLookupWithAFailedKey(t *testing.T) {
 	require.Contains(t, got.out, "grant coordsvc's principal DESCRIBE on GROUP")
 }
 
-func TestLookupWithoutACluster(t *testing.T) {
+func TestLookupReportsAnUnreachableCluster(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		got := n.coordsvc(t, "lookup", "--kafka-brokers=127.0.0.1:1", "--timeout=1s", "orders")
 		require.Equal(t, exitUnreachable, got.code)
 		require.Empty(t, got.out)
 		require.Contains(t, got.err, "127.0.0.1:1")
-		require.Equal(t, 1, strings.Count(got.err, "\n"), "one plain sentence")
+		require.Equal(t, 1, strings.Count(got.err, "\n"), "the error must be a single line")
 
 		got = n.coordsvc(t, "lookup", "--kafka-brokers=127.0.0.1:1", "--timeout=1s", "-o", "json", "orders", "payments")
 		require.Equal(t, exitUnreachable, got.code)
 		var response coordsvcv1.FindCoordinatorsResponse
-		require.NoError(t, protojson.Unmarshal([]byte(got.out), &response), "what programs read is healthy in any case")
+		require.NoError(t, protojson.Unmarshal([]byte(got.out), &response), "the output must be valid JSON even after a failure")
 		require.Len(t, response.GetResults(), 2)
 		require.EqualValues(t, 2, response.GetFailed())
 		require.Equal(t, "BROKER_UNREACHABLE", response.GetResults()[1].GetError().GetReason())
 	})
 }
 
-func TestLookupOfSomethingElse(t *testing.T) {
+func TestLookupFailsIfTheBrokerAddressIsAWebServer(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		web := http.Server{Handler: http.NotFoundHandler(), ReadHeaderTimeout: time.Second}
@@ -148,8 +149,8 @@ func TestLookupOfSomethingElse(t *testing.T) {
 	})
 }
 
-// The port of a KRaft controller answers ApiVersions, and offers no lookup.
-func TestLookupOfAController(t *testing.T) {
+// A KRaft controller responds to ApiVersions, but doesn't support FindCoordinator.
+func TestLookupExplainsThatTheAddressMayBeAKRaftController(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.RemoveAPI(kafkawire.APIKeyFindCoordinator)
 	got := coordsvc(t, "lookup", "--kafka-brokers", stub.Addr(), "orders", "payments")
@@ -158,12 +159,12 @@ func TestLookupOfAController(t *testing.T) {
 	require.Regexp(t, `^coordsvc: UNSUPPORTED_VERSION: .*probably a KRaft controller or a proxy; set kafka.brokers.*\n$`, got.err)
 }
 
-func TestLookupIsInterruptedAtOnce(t *testing.T) {
+func TestCtrlCEndsALookupWithoutWaitingForTheBroker(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		stub := n.stub(t, kafkatest.StubConfig{})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) { cancel() }) // and no answer
+		stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) { cancel() }) // the broker never responds
 		var out, stderr bytes.Buffer
 		began := time.Now()
 		code := run(ctx, []string{"coordsvc", "lookup", "--kafka-brokers", kafkatest.Addrs(stub)[0], "--timeout=30s", "k"}, streams{strings.NewReader(""), &out, &stderr}, nil, n.Network)
@@ -174,16 +175,16 @@ func TestLookupIsInterruptedAtOnce(t *testing.T) {
 	})
 }
 
-// background runs a command until the test stops it.
-type background struct {
+// A backgroundCommand is a command that runs in a goroutine until the test stops it.
+type backgroundCommand struct {
 	out, err testenv.Buffer
 	stop     context.CancelFunc
 	code     chan int
 }
 
-func (n network) start(t *testing.T, args ...string) *background {
+func (n network) start(t *testing.T, args ...string) *backgroundCommand {
 	t.Helper()
-	b := &background{code: make(chan int, 1)}
+	b := &backgroundCommand{code: make(chan int, 1)}
 	var ctx context.Context
 	ctx, b.stop = context.WithCancel(t.Context())
 	t.Cleanup(b.stop)
@@ -193,8 +194,8 @@ func (n network) start(t *testing.T, args ...string) *background {
 	return b
 }
 
-// waitFor returns what the pattern captures in what the command has printed.
-func (b *background) waitFor(t *testing.T, pattern string) []string {
+// waitFor waits until the command's output matches the pattern, and returns the match and its submatches.
+func (b *backgroundCommand) waitFor(t *testing.T, pattern string) []string {
 	t.Helper()
 	re := regexp.MustCompile(pattern)
 	var match []string
@@ -205,7 +206,7 @@ func (b *background) waitFor(t *testing.T, pattern string) []string {
 	return match
 }
 
-func (b *background) end(t *testing.T) int {
+func (b *backgroundCommand) end(t *testing.T) int {
 	t.Helper()
 	b.stop()
 	select {
@@ -217,7 +218,7 @@ func (b *background) end(t *testing.T) int {
 	}
 }
 
-func TestServe(t *testing.T) {
+func TestServeAnswersLookupsOverRESTAndGRPC(t *testing.T) {
 	brokers := strings.Join(kafkatest.Fake(t, 3).ListenAddrs(), ",")
 	b := realSockets.start(t, "serve", "--kafka-brokers", brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0",
 		"--shutdown-drain-delay=0s", "--log-format=json")
@@ -232,7 +233,7 @@ func TestServe(t *testing.T) {
 	status, body := realSockets.get(t, "http://"+rest+"/v1/coordinators?keys=orders&keys=payments")
 	require.Equal(t, http.StatusOK, status)
 	lookup := coordsvc(t, "lookup", "--kafka-brokers", brokers, "-o", "json", "orders", "payments")
-	require.Equal(t, withoutBroker(t, lookup.out), withoutBroker(t, body), "lookup prints what REST answers")
+	require.Equal(t, withoutAnsweredBy(t, lookup.out), withoutAnsweredBy(t, body), "lookup must print the same JSON as the REST API")
 
 	conn, err := grpc.NewClient(grpcAddress, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	require.NoError(t, err)
@@ -246,8 +247,8 @@ func TestServe(t *testing.T) {
 	require.Equal(t, 1, strings.Count(b.err.String(), "reached Kafka"))
 }
 
-// withoutBroker leaves out which of the brokers answered: any may.
-func withoutBroker(t *testing.T, text string) any {
+// withoutAnsweredBy parses a lookup response and removes the field answeredBy, because any broker may have answered.
+func withoutAnsweredBy(t *testing.T, text string) any {
 	t.Helper()
 	var answer struct {
 		Results []map[string]any
@@ -261,10 +262,10 @@ func withoutBroker(t *testing.T, text string) any {
 	return answer
 }
 
-// coordsvc config refuses what serve refuses, and says the same.
-func TestConfigRefusesWhatServeRefuses(t *testing.T) {
+func TestConfigAndServeRejectTheSameInvalidSettings(t *testing.T) {
 	empty := filepath.Join(t.TempDir(), "empty")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
+
 	for args, says := range map[string]string{
 		"--kafka-tls-enabled --kafka-tls-ca-file=" + empty:                                                        "kafka.tls.ca-file (flag --kafka-tls-ca-file)",
 		"--auth-token-file=" + empty:                                                                              "auth.token-file (flag --auth-token-file)",
@@ -283,6 +284,7 @@ func TestConfigRefusesWhatServeRefuses(t *testing.T) {
 				t.Setenv("OTEL"+variable, file)
 			}
 			flags := append([]string{"--kafka-brokers=127.0.0.1:1", "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0"}, strings.Fields(args)...)
+
 			serve, config := coordsvc(t, append([]string{"serve"}, flags...)...), coordsvc(t, append([]string{"config"}, flags...)...)
 			require.NotZero(t, serve.code)
 			require.Equal(t, exitUsage, config.code)
@@ -292,15 +294,15 @@ func TestConfigRefusesWhatServeRefuses(t *testing.T) {
 	}
 }
 
-// People check the settings of a server on their own machine, which lacks its addresses.
-func TestConfigOfAnotherMachine(t *testing.T) {
+// Users validate a server's settings on their own machine, which doesn't have the server's IP addresses.
+func TestConfigOnlyWarnsAboutAListenAddressOfAnotherMachine(t *testing.T) {
 	got := coordsvc(t, "config", "--kafka-brokers=127.0.0.1:1", "--http-address=192.0.2.1:8080", "--grpc-address=127.0.0.1:0", "--admin-address=127.0.0.1:0")
 	require.Equal(t, exitOK, got.code)
 	require.Contains(t, got.err, "warning: http.address (flag --http-address): serve cannot start on this machine: listen tcp 192.0.2.1:0")
 	require.NotContains(t, got.err, "grpc.address")
 }
 
-func TestServeOnATakenPort(t *testing.T) {
+func TestServeFailsIfItsPortIsInUse(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer listener.Close()
@@ -310,29 +312,30 @@ func TestServeOnATakenPort(t *testing.T) {
 	require.Contains(t, got.err, "address already in use")
 }
 
-// The service starts while Kafka is down.
-func TestServeWithoutKafka(t *testing.T) {
+func TestServeIsLiveButNotReadyWhileKafkaIsDown(t *testing.T) {
 	b := realSockets.start(t, "serve", "--kafka-brokers=127.0.0.1:1", "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
 	admin := b.waitFor(t, `protocol=admin address=(\S+)`)[1]
 	require.Equal(t, exitOK, coordsvc(t, "healthcheck", "--admin-address", admin).code)
 	require.Equal(t, exitFailed, coordsvc(t, "healthcheck", "--ready", "--admin-address", admin).code)
+
 	require.Equal(t, exitOK, b.end(t))
 	require.NotContains(t, b.err.String(), "reached Kafka")
 }
 
-// Each line that demo prints is run as it stands.
-func TestDemo(t *testing.T) {
+// The test runs each example command exactly as the demo prints it.
+func TestDemoPrintsCommandsAndURLsThatWork(t *testing.T) {
 	busy, err := net.Listen("tcp", "127.0.0.1:8080")
 	if err == nil {
 		defer busy.Close()
-	} // else something else has the port, which is as good
-	file := filepath.Join(t.TempDir(), "coordsvc.yaml") // of a real service, whose cluster needs more to connect to
+	} // if Listen failed, another program has the port, which works just as well
+	file := filepath.Join(t.TempDir(), "coordsvc.yaml") // the demo must ignore this file's brokers, TLS and SASL
 	require.NoError(t, os.WriteFile(file, []byte("kafka: {brokers: ['a:1'], tls: {enabled: true}, sasl: {mechanism: PLAIN}}\nlookup: {max-keys: 2}\n"), 0o600))
+
 	b := realSockets.start(t, "demo", "--config", file, "--grpc-address=127.0.0.1:0", "--admin-address=127.0.0.1:0")
 	b.waitFor(t, "Press Ctrl-C")
 	printed := b.out.String()
 	require.Contains(t, printed, "REST does not use its default port, because 127.0.0.1:8080 is in use.")
-	require.LessOrEqual(t, strings.Count(printed, "\n"), 24, "the greeting fits a terminal")
+	require.LessOrEqual(t, strings.Count(printed, "\n"), 24, "the startup message must fit on one screen")
 
 	_, commands, _ := strings.Cut(printed, "Or look up a coordinator:\n\n")
 	commands, _, _ = strings.Cut(commands, "\n\n")
@@ -341,16 +344,19 @@ func TestDemo(t *testing.T) {
 	for _, line := range lines {
 		t.Run(strings.Fields(line)[0], func(t *testing.T) { runDemoLine(t, strings.TrimSpace(line)) })
 	}
+
 	docs := regexp.MustCompile(`in a browser: (http://\S+/docs)\n`).FindStringSubmatch(printed)
 	require.NotNil(t, docs, printed)
 	status, page := realSockets.get(t, docs[1])
 	require.Equal(t, http.StatusOK, status)
 	require.Contains(t, page, "<html")
+
 	console := regexp.MustCompile(`http://\S+/console`).FindString(printed)
 	_, page = realSockets.get(t, console+"/brokers")
 	require.Contains(t, page, "of 120 groups")
 	_, page = realSockets.get(t, console+"/explain?key=orders")
 	require.Contains(t, page, "__consumer_offsets-31")
+
 	require.Equal(t, exitOK, b.end(t))
 	require.Empty(t, b.err.String())
 }
@@ -363,7 +369,7 @@ func runDemoLine(t *testing.T, line string) {
 		require.Contains(t, got.out, "orders")
 		return
 	}
-	if _, flags, ok := strings.Cut(arguments, "grpcurl@latest "); ok { // tests download nothing
+	if _, flags, ok := strings.Cut(arguments, "grpcurl@latest "); ok { // "go run" would download grpcurl
 		program, arguments = "grpcurl", flags
 	}
 	path, err := exec.LookPath(program)
@@ -371,10 +377,10 @@ func runDemoLine(t *testing.T, line string) {
 		path, err = built, nil
 	}
 	if err != nil {
-		t.Skipf("%s is not here to run the line that demo prints: %s", program, line)
+		t.Skipf("%s is not installed, so the demo's example command can't run: %s", program, line)
 	}
 	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip("the line that demo prints needs sh")
+		t.Skip("the demo's example command needs sh")
 	}
 
 	out, err := exec.Command("sh", "-c", path+" "+arguments).Output()
@@ -388,17 +394,17 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-func TestOwnCommand(t *testing.T) {
+func TestOwnCommandReturnsTheShellCommandThatStartsCoordsvc(t *testing.T) {
 	require.Equal(t, "coordsvc", ownCommand("coordsvc"))
 	require.Equal(t, "./coordsvc", ownCommand("./coordsvc"))
 	require.Equal(t, "go run ./cmd/coordsvc", ownCommand(filepath.Join(os.TempDir(), "go-build123", "b001", "exe", "coordsvc")))
 	cached := filepath.Join("/ci cache", "77", strings.Repeat("77151fae", 8)+"-d", "coordsvc")
-	require.Equal(t, "go run ./cmd/coordsvc", ownCommand(cached), "the second go run")
+	require.Equal(t, "go run ./cmd/coordsvc", ownCommand(cached), "a repeated go run starts the binary from the build cache")
 	require.Equal(t, "'./my tools/coordsvc'", ownCommand("./my tools/coordsvc"))
 }
 
-// The demo names a command that runs grpcurl as typed, whether it is installed or not.
-func TestGrpcurlCommand(t *testing.T) {
+// The grpcurl command that the demo prints must work whether or not grpcurl is installed.
+func TestGrpcurlCommandFallsBackToGoIfGrpcurlIsNotInstalled(t *testing.T) {
 	tools := t.TempDir()
 	install := func(name string) {
 		require.NoError(t, os.WriteFile(filepath.Join(tools, name), []byte("#!/bin/sh\n"), 0o755))
@@ -413,8 +419,7 @@ func TestGrpcurlCommand(t *testing.T) {
 	require.Equal(t, "grpcurl", grpcurlCommand())
 }
 
-// Every setting that is a secret is set, and seen nowhere.
-func TestSecretsAreNotShown(t *testing.T) {
+func TestConfigHidesSecretsInEveryOutputFormat(t *testing.T) {
 	const secret = "hunter2"
 	env := []string{"COORDSVC_KAFKA_BROKERS=127.0.0.1:1"}
 	for s := range config.All() {
@@ -423,18 +428,19 @@ func TestSecretsAreNotShown(t *testing.T) {
 		}
 	}
 	for _, format := range []string{"table", "json", "yaml"} {
-		got := call{args: []string{"config", "-o", format}, env: env}.run(t)
+		got := commandLine{args: []string{"config", "-o", format}, env: env}.run(t)
 		require.NotContains(t, got.out+got.err, secret)
 		require.Contains(t, got.out, "127.0.0.1:1")
 	}
 }
 
-// The ends of the certificates that callers and brokers are shown.
-func TestCertificatesAreSeen(t *testing.T) {
+// The service has two certificates: it presents one to its clients, and the other to the brokers.
+func TestMetricsReportWhenTheTLSCertificatesExpire(t *testing.T) {
 	authority := kafkatest.NewAuthority(t, "ca")
 	ends := func(days int) time.Time {
 		return time.Now().Add(time.Duration(days) * 24 * time.Hour).Truncate(time.Second)
 	}
+
 	args := []string{"serve", "--kafka-brokers=127.0.0.1:1", "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0",
 		"--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s", "--log-format=json"}
 	for setting, days := range map[string]int{"tls": 3, "kafka-tls": 5} {
@@ -446,9 +452,11 @@ func TestCertificatesAreSeen(t *testing.T) {
 		}
 		args = append(args, "--"+setting+"-enabled")
 	}
+
 	b := realSockets.start(t, args...)
 	admin := b.waitFor(t, `"protocol":"admin","address":"([^"]+)"`)[1]
 	_, metrics := realSockets.get(t, "http://"+admin+"/metrics")
+
 	for name, days := range map[string]int{"server": 3, "kafka": 5} {
 		found := regexp.MustCompile(`coordsvc_certificate_not_after_seconds\{certificate="` + name + `"\} (\S+)`).FindStringSubmatch(metrics)
 		require.NotNil(t, found, name)
@@ -458,8 +466,8 @@ func TestCertificatesAreSeen(t *testing.T) {
 	}
 }
 
-// What serve shows of itself on the admin port; spans that cannot be delivered do not hold up its end.
-func TestServeIsSeen(t *testing.T) {
+// The test also checks that an unreachable trace collector doesn't hold up the shutdown.
+func TestAdminPortServesMetricsSettingsAndProfiles(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		brokers := n.fakeBrokers(t)
 		collector := "http://" + kafkatest.ReserveAddr(t) // the exporter of spans always uses real sockets
@@ -490,7 +498,7 @@ func TestServeIsSeen(t *testing.T) {
 }
 
 // The broker works for other clients, so "down" would be a false alarm.
-func TestBrokerThatRefusesTheLoginIsNotCalledDown(t *testing.T) {
+func TestBrokerThatRejectsTheLoginIsShownAsUnusableNotDown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		stub := n.stub(t, kafkatest.StubConfig{})

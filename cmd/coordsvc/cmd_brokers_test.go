@@ -16,8 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A broker that lets clients in and then says nothing does not hide the others.
-func TestBrokersOfWhichOneIsStuck(t *testing.T) {
+// Broker 1 accepts connections, but never responds to Metadata. The command repeats until it happens to ask that broker.
+func TestBrokersCommandListsAllBrokersEvenIfOneHangs(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		stubs := n.stubs(t, 3)
@@ -35,8 +35,8 @@ func TestBrokersOfWhichOneIsStuck(t *testing.T) {
 	})
 }
 
-// Such a listener answers ApiVersions to anybody, which does not make it up.
-func TestBrokersWhereSASLIsWanted(t *testing.T) {
+// A SASL listener responds to ApiVersions without a login, so that response alone must not mark the broker as up.
+func TestBrokersCommandExplainsThatTheListenerRequiresSASL(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		stub := n.stub(t, kafkatest.StubConfig{})
@@ -49,12 +49,12 @@ func TestBrokersWhereSASLIsWanted(t *testing.T) {
 	})
 }
 
-func TestBrokers(t *testing.T) {
+func TestBrokersCommandShowsEachBrokersStateAndAPIVersions(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		stubs := n.stubs(t, 3)
 		stubs[1].SetAPI(kafkawire.APIKeyFindCoordinator, kafkawire.VersionRange{Min: 0, Max: 3})
 		seed := kafkatest.Addrs(stubs[0])[0]
-		for key, highest := range map[kafkawire.APIKey]kafkawire.Version{1: 18, 2: 11, 3: 13, 11: 9, 16: 5, 19: 7, 24: 5, 27: 2, 35: 5} { // as Kafka 4.4
+		for key, highest := range map[kafkawire.APIKey]kafkawire.Version{1: 18, 2: 11, 3: 13, 11: 9, 16: 5, 19: 7, 24: 5, 27: 2, 35: 5} { // the API versions of Kafka 4.4
 			stubs[0].SetAPI(key, kafkawire.VersionRange{Max: highest})
 		}
 
@@ -64,7 +64,7 @@ func TestBrokers(t *testing.T) {
 		require.NoError(t, protojson.Unmarshal([]byte(got.out), &list))
 		require.Len(t, list.GetBrokers(), 3)
 		require.Equal(t, "4.4 or later", list.GetBrokers()[0].GetRelease())
-		require.Empty(t, list.GetBrokers()[1].GetRelease(), "no release offers the APIs of a stub")
+		require.Empty(t, list.GetBrokers()[1].GetRelease(), "the stub's API versions match no Kafka version")
 		for i, b := range list.GetBrokers() {
 			want := int32(6)
 			if i == 1 {
@@ -78,7 +78,7 @@ func TestBrokers(t *testing.T) {
 			require.WithinDuration(t, time.Now(), b.GetStateSince().AsTime(), time.Minute)
 		}
 
-		// Whichever address is tried first, all are, and nothing waits for the time to end.
+		// The command tries every bootstrap address, whichever comes first, and finishes before its timeout.
 		alias := n.stub(t, kafkatest.StubConfig{Node: 1}) // a second address of broker 1
 		alias.SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker())
 		given := strings.Join([]string{seed, alias.Addr(), "127.0.0.1:1"}, ",")
@@ -92,25 +92,26 @@ func TestBrokers(t *testing.T) {
 
 		stubs[2].Down()
 		got = n.coordsvc(t, "brokers", "--kafka-brokers", seed)
-		require.Equal(t, exitFailed, got.code, "one is down")
+		require.Equal(t, exitFailed, got.code, "one broker is down")
 		require.Regexp(t, `1 +\S+ +up +up +v6 of 0-6 +0-5 +4\.4 or later +-`, got.out)
 		require.Regexp(t, `2 +\S+ +up +up +v3 of 0-3`, got.out)
 		require.Regexp(t, `(?s)3 +\S+ +down +silent +- +- +- +- +0\n.*BROKER_UNREACHABLE: .*refused.*check that broker 3 is running`, got.out)
 
 		stubs[0].Down()
 		got = n.coordsvc(t, "brokers", "--kafka-brokers", seed, "--timeout", "1s")
-		require.Equal(t, exitUnreachable, got.code, "none is up")
+		require.Equal(t, exitUnreachable, got.code, "the only bootstrap broker is down")
 		require.Contains(t, got.out, "refused")
 	})
 }
 
-func TestBrokersOmitsTheAdviceAfterARecovery(t *testing.T) {
+func TestBrokersCommandOmitsAdviceOnceABrokerHasRecovered(t *testing.T) {
 	failedAt := time.Date(2026, time.March, 1, 12, 0, 0, 0, time.Local)
 	const (
 		up         = coordsvcv1.BrokerState_BROKER_STATE_UP
 		down       = coordsvcv1.BrokerState_BROKER_STATE_DOWN
 		withAdvice = "BROKER_UNREACHABLE: k1:9092: refused: start Kafka (2026-03-01 12:00:00)"
 	)
+
 	for name, c := range map[string]struct {
 		state       coordsvcv1.BrokerState
 		since       time.Time
@@ -123,6 +124,7 @@ func TestBrokersOmitsTheAdviceAfterARecovery(t *testing.T) {
 	} {
 		last := &coordsvcv1.BrokerError{Reason: "BROKER_UNREACHABLE", Message: "k1:9092: refused: start Kafka", Cause: c.cause, Time: timestamppb.New(failedAt)}
 		broker := &coordsvcv1.Broker{State: c.state, StateSince: timestamppb.New(c.since), LastError: last}
+
 		var out strings.Builder
 		require.NoError(t, printBrokers(&out, &coordsvcv1.ListBrokersResponse{Brokers: []*coordsvcv1.Broker{broker}}))
 		require.Contains(t, out.String(), c.want, name)

@@ -11,7 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// twoClusters returns the environment of a user whose settings file has the clusters Prod-EU, which runs, and gone.
+// twoClusters writes a settings file with two clusters: "Prod-EU" is up, and "gone" is unreachable. It returns the
+// environment variables that make coordsvc find the file.
 func (n network) twoClusters(t *testing.T) []string {
 	t.Helper()
 	folder := t.TempDir()
@@ -22,13 +23,14 @@ func (n network) twoClusters(t *testing.T) []string {
 	return []string{"XDG_CONFIG_HOME=" + folder}
 }
 
-func TestClustersAtTheTerminal(t *testing.T) {
+func TestCLIListsAndSelectsNamedClusters(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		env := n.twoClusters(t)
+
 		for _, c := range []struct {
 			args     string
 			code     int
-			out, err string // patterns
+			out, err string // regular expressions
 		}{
 			{"clusters --names", exitOK, `^Prod-EU\ngone\n$`, "^$"},
 			{"clusters --timeout 5s", exitFailed, `(?m)^Prod-EU +up +kfake +-\ngone +down +- +BROKER_UNREACHABLE: 127.0.0.1:1: `, "^$"},
@@ -39,7 +41,7 @@ func TestClustersAtTheTerminal(t *testing.T) {
 			{"lookup --cluster gone --bootstrap-server b:1 orders", exitUsage, "^$", "^coordsvc: --kafka-brokers can't be combined with the cluster gone from the settings file; give --kafka-brokers without --cluster\n$"},
 			{"brokers --cluster gone --timeout 5s", exitUnreachable, "127.0.0.1:1 +down", "^$"},
 		} {
-			got := call{network: n, args: strings.Fields(c.args), env: env}.run(t)
+			got := commandLine{network: n, args: strings.Fields(c.args), env: env}.run(t)
 			require.Equal(t, c.code, got.code, c.args)
 			require.Regexp(t, c.out, got.out, c.args)
 			require.Regexp(t, c.err, got.err, c.args)
@@ -47,7 +49,7 @@ func TestClustersAtTheTerminal(t *testing.T) {
 	})
 }
 
-func TestServeClusters(t *testing.T) {
+func TestServeHandlesSeveralClustersWhileOneIsDown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		file := filepath.Join(strings.TrimPrefix(n.twoClusters(t)[0], "XDG_CONFIG_HOME="), "coordsvc", "config.yaml")
@@ -56,6 +58,7 @@ func TestServeClusters(t *testing.T) {
 		rest := b.waitFor(t, `"protocol":"REST","address":"([^"]+)"`)[1]
 		admin := b.waitFor(t, `"protocol":"admin","address":"([^"]+)"`)[1]
 		b.waitFor(t, `"msg":"reached Kafka; ready for lookups","cluster":"Prod-EU","brokers":3`)
+
 		for _, c := range []struct {
 			url    string
 			status int
@@ -74,12 +77,12 @@ func TestServeClusters(t *testing.T) {
 			require.Equal(t, c.status, status, "%s: %s", c.url, body)
 			require.Contains(t, body, c.says, c.url)
 		}
+
 		require.Equal(t, exitOK, b.end(t), b.err.String())
 	})
 }
 
-// A mistake in one cluster stops the service, and names this cluster.
-func TestWrongFileOfACluster(t *testing.T) {
+func TestErrorForAMissingCAFileNamesItsCluster(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "coordsvc.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("clusters:\n  eu:\n    brokers: 'a:1'\n    tls:\n      enabled: true\n      ca-file: /missing\n"), 0o600))
 	for _, command := range []string{"serve", "config"} {

@@ -10,14 +10,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// Whether the shells understand the scripts is tested where the packages are.
-func TestCompletion(t *testing.T) {
+// This test checks only the text of the scripts. The tests of the release packages load them into real shells.
+func TestCompletionScriptsListCommandsFlagsAndValues(t *testing.T) {
 	commands := []string{"serve", "demo", "lookup", "brokers", "healthcheck", "config", "version", "completion", "man"}
 	for shell, flag := range map[string]string{"bash": "--%", "zsh": "--%", "fish": " -l %"} {
 		t.Run(shell, func(t *testing.T) {
 			got := coordsvc(t, "completion", shell)
 			require.Zero(t, got.code)
 			require.Empty(t, got.err)
+
 			for _, command := range commands {
 				require.Regexp(t, `\b`+command+`\b`, got.out)
 			}
@@ -30,6 +31,7 @@ func TestCompletion(t *testing.T) {
 					require.Contains(t, got.out, strings.Join(s.Limit.OneOf, " "), s.Path)
 				}
 			}
+
 			require.Contains(t, got.out, "group transaction share")
 			require.Contains(t, got.out, "table json yaml")
 			require.Contains(t, got.out, "bash zsh fish")
@@ -37,10 +39,11 @@ func TestCompletion(t *testing.T) {
 	}
 }
 
-func TestMan(t *testing.T) {
+func TestManPageDescribesCommandsAndSettings(t *testing.T) {
 	got := coordsvc(t, "man")
 	require.Zero(t, got.code)
 	require.Empty(t, got.err)
+
 	plain := strings.NewReplacer(`\-`, "-", `\(aq`, "'", `\(dq`, `"`).Replace(got.out)
 	for _, command := range []string{"serve", "demo", "lookup", "brokers", "healthcheck", "config", "version", "completion", "man"} {
 		require.Contains(t, plain, `.SS "coordsvc `+command+`"`)
@@ -49,9 +52,10 @@ func TestMan(t *testing.T) {
 		require.Contains(t, plain, "\n.B \"--"+s.Flag()+"\"\n"+s.Doc+"\n.br\n"+s.Env()+", "+s.Path+". Type: "+s.Type())
 	}
 	require.Contains(t, plain, "\n.B \"-t, --type=TYPE\"\n")
+
 	for line := range strings.Lines(got.out) {
-		require.NotContains(t, strings.TrimPrefix(line, "'"), "'", "roff would take the quote for its own")
-		require.NotEqual(t, "\n", line, "roff sets an empty line as a gap")
+		require.NotContains(t, strings.TrimPrefix(line, "'"), "'", "roff would interpret an unescaped quote")
+		require.NotEqual(t, "\n", line, "roff would render an empty line as extra space")
 	}
 
 	require.Equal(t, `\&.i\(aqs \ee`, roff(`.i's \e`))

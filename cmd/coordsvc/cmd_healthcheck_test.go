@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestHealthcheck(t *testing.T) {
+func TestHealthcheckReportsLivenessAndReadiness(t *testing.T) {
 	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/livez":
@@ -23,7 +23,7 @@ func TestHealthcheck(t *testing.T) {
 	address := admin.Listener.Addr().String()
 
 	require.Equal(t, outcome{exitOK, `{"status":"live"}` + "\n", ""}, coordsvc(t, "healthcheck", "--admin-address", address))
-	require.Equal(t, outcome{exitOK, `{"status":"live"}` + "\n", ""}, call{
+	require.Equal(t, outcome{exitOK, `{"status":"live"}` + "\n", ""}, commandLine{
 		args: []string{"healthcheck"},
 		env:  []string{"COORDSVC_ADMIN_ADDRESS=" + address, "http_proxy=http://127.0.0.1:1"},
 	}.run(t))
@@ -31,7 +31,7 @@ func TestHealthcheck(t *testing.T) {
 		coordsvc(t, "healthcheck", "--ready", "--admin-address", address))
 }
 
-func TestHealthcheckOfSomethingElse(t *testing.T) {
+func TestHealthcheckEscapesControlCharactersInTheResponse(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
@@ -49,7 +49,7 @@ func TestHealthcheckOfSomethingElse(t *testing.T) {
 		coordsvc(t, "healthcheck", "--admin-address", address))
 }
 
-func TestHealthcheckOfNothing(t *testing.T) {
+func TestHealthcheckFailsIfNothingListensOnTheAdminPort(t *testing.T) {
 	got := coordsvc(t, "healthcheck", "--admin-address=127.0.0.1:1")
 	require.Equal(t, exitFailed, got.code)
 	require.Contains(t, got.err, "coordsvc: the service does not respond: ")
@@ -57,7 +57,7 @@ func TestHealthcheckOfNothing(t *testing.T) {
 	require.Contains(t, got.err, "check that it is running, and that it has the same admin.address (--admin-address)")
 }
 
-func TestHealthcheckDoesNotWaitForEver(t *testing.T) {
+func TestHealthcheckFailsAtItsTimeout(t *testing.T) {
 	done := make(chan struct{})
 	admin := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-done }))
 	t.Cleanup(admin.Close)
@@ -68,10 +68,10 @@ func TestHealthcheckDoesNotWaitForEver(t *testing.T) {
 	live := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(live.Close)
 	got = coordsvc(t, "healthcheck", "--timeout=1ns", "--admin-address", live.Listener.Addr().String())
-	require.Equal(t, exitFailed, got.code, "the default timeout would be enough")
+	require.Equal(t, exitFailed, got.code, "--timeout must apply instead of the default timeout")
 }
 
-func TestLocalAddress(t *testing.T) {
+func TestLocalAddressReplacesAWildcardHostWithLoopback(t *testing.T) {
 	for listen, want := range map[string]string{
 		":8081": "127.0.0.1:8081", "0.0.0.0:8081": "127.0.0.1:8081", "[::]:8081": "[::1]:8081", "10.0.0.1:80": "10.0.0.1:80", "localhost:1": "localhost:1",
 	} {

@@ -19,7 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// finderFunc is a service for tests.
+// A finderFunc is a fake service that implements FindCoordinators with a function.
 type finderFunc func(ctx context.Context, keys []string) (*coordsvcv1.FindCoordinatorsResponse, error)
 
 func (f finderFunc) FindCoordinators(ctx context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
@@ -42,7 +42,7 @@ func statusWith(code codes.Code, reason, retriable string) error {
 	return s.Err()
 }
 
-func keysTo(n int) []askedKey {
+func numberedKeys(n int) []askedKey {
 	keys := make([]askedKey, 0, n)
 	for i := range n {
 		keys = append(keys, askedKey{fmt.Sprintf("key-%d", i), i + 1})
@@ -58,14 +58,15 @@ func newBulk(f finderFunc, out *bytes.Buffer, maxKeys int) bulkLookup {
 	}
 }
 
-func TestBulkLookupIsCutIntoCalls(t *testing.T) {
+func TestBulkLookupSplitsTheKeysIntoSeveralCalls(t *testing.T) {
 	var calls []int
 	var out bytes.Buffer
 	bulk := newBulk(func(ctx context.Context, keys []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
 		calls = append(calls, len(keys))
 		return answerAll(ctx, keys)
 	}, &out, 10)
-	failures, err := bulk.do(t.Context(), keysTo(25))
+
+	failures, err := bulk.do(t.Context(), numberedKeys(25))
 	require.NoError(t, err)
 	require.Zero(t, failures)
 	require.Equal(t, []int{10, 10, 5}, calls)
@@ -73,8 +74,8 @@ func TestBulkLookupIsCutIntoCalls(t *testing.T) {
 	require.True(t, strings.HasSuffix(out.String(), `],"failed":0}`+"\n"))
 }
 
-// Once there are answers, a call that fails costs its own keys only.
-func TestBulkLookupGoesOnAfterALaterFailure(t *testing.T) {
+// After the first call has succeeded, a failed call affects only its own keys.
+func TestBulkLookupContinuesIfACallAfterTheFirstFails(t *testing.T) {
 	calls := 0
 	var out bytes.Buffer
 	bulk := newBulk(func(ctx context.Context, keys []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
@@ -83,7 +84,8 @@ func TestBulkLookupGoesOnAfterALaterFailure(t *testing.T) {
 		}
 		return answerAll(ctx, keys)
 	}, &out, 10)
-	failures, err := bulk.do(t.Context(), keysTo(25))
+
+	failures, err := bulk.do(t.Context(), numberedKeys(25))
 	require.NoError(t, err)
 	require.Equal(t, 10, failures)
 	require.Equal(t, 15, strings.Count(out.String(), `"coordinator":`))
@@ -91,8 +93,8 @@ func TestBulkLookupGoesOnAfterALaterFailure(t *testing.T) {
 	require.True(t, strings.HasSuffix(out.String(), `],"failed":10}`+"\n"))
 }
 
-// A cluster that has gone is not waited for with each of a million keys, and that is said.
-func TestBulkLookupOfAClusterThatGoesAway(t *testing.T) {
+// If the cluster goes away, a bulk lookup stops early and says why, instead of waiting for each remaining key.
+func TestBulkLookupGivesUpAfterSeveralFailedCallsInARow(t *testing.T) {
 	calls := 0
 	var out, said bytes.Buffer
 	bulk := newBulk(func(ctx context.Context, keys []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
@@ -102,7 +104,8 @@ func TestBulkLookupOfAClusterThatGoesAway(t *testing.T) {
 		return answerAll(ctx, keys)
 	}, &out, 10)
 	bulk.progress = newProgress(&said, false, 0)
-	failures, err := bulk.do(t.Context(), keysTo(95))
+
+	failures, err := bulk.do(t.Context(), numberedKeys(95))
 	require.NoError(t, err)
 	require.Equal(t, 85, failures)
 	require.Equal(t, 1+maxFailedCalls, calls)
@@ -111,15 +114,16 @@ func TestBulkLookupOfAClusterThatGoesAway(t *testing.T) {
 		"coordsvc: 3 calls in a row failed; the remaining 65 keys fail without a lookup\n", said.String())
 }
 
-// Of many keys, slow brokers are waited for as long as they answer some, unless the user has set a time.
-func TestBulkLookupOfSlowBrokers(t *testing.T) {
+// Keys that timed out are retried for as long as each call resolves some of them. This applies only to batches of at least
+// 100 keys, and only if the user didn't pass --timeout.
+func TestBulkLookupRetriesTimedOutKeysWhileItMakesProgress(t *testing.T) {
 	for _, c := range []struct {
 		keys   int
 		strict bool
-		calls  []int // how many keys each is for
+		calls  []int // the number of keys in each call
 		failed int
 	}{
-		{keys: 100, calls: []int{100, 60, 20, 1}, failed: 1}, // 40 a call are answered, and the last key never
+		{keys: 100, calls: []int{100, 60, 20, 1}, failed: 1}, // each call resolves up to 40 keys, but never the last key
 		{keys: 100, strict: true, calls: []int{100}, failed: 60},
 		{keys: 99, calls: []int{99}, failed: 59},
 	} {
@@ -137,17 +141,18 @@ func TestBulkLookupOfSlowBrokers(t *testing.T) {
 			return response, err
 		}, &out, 1000)
 		bulk.strictTimeout = c.strict
-		failures, err := bulk.do(t.Context(), keysTo(c.keys))
+
+		failures, err := bulk.do(t.Context(), numberedKeys(c.keys))
 		require.NoError(t, err)
 		require.Equal(t, c.calls, calls)
 		require.Equal(t, c.failed, failures)
 		require.Equal(t, c.keys-c.failed, strings.Count(out.String(), `"coordinator":`))
 		require.Equal(t, c.keys, strings.Count(out.String(), `"key":`))
-		require.Less(t, strings.Index(out.String(), `"key-7"`), strings.Index(out.String(), `"key-70"`), "in the order asked")
+		require.Less(t, strings.Index(out.String(), `"key-7"`), strings.Index(out.String(), `"key-70"`), "the results must be in the order of the keys")
 	}
 }
 
-func TestBulkLookupOfAFirstFailurePrintsNothing(t *testing.T) {
+func TestBulkLookupPrintsNoResultsIfTheFirstCallFails(t *testing.T) {
 	for _, tc := range []struct {
 		err  error
 		code int
@@ -164,19 +169,20 @@ func TestBulkLookupOfAFirstFailurePrintsNothing(t *testing.T) {
 		t.Run(tc.err.Error(), func(t *testing.T) {
 			var out bytes.Buffer
 			bulk := newBulk(func(context.Context, []string) (*coordsvcv1.FindCoordinatorsResponse, error) { return nil, tc.err }, &out, 10)
-			_, err := bulk.do(t.Context(), keysTo(25))
+
+			_, err := bulk.do(t.Context(), numberedKeys(25))
 			var f *failure
 			require.ErrorAs(t, err, &f)
 			require.Equal(t, tc.code, f.code)
 			require.Empty(t, out.String())
 			if tc.code == exitUnreachable {
-				require.Equal(t, errorInfo(tc.err).GetReason()+": what happened", f.Error(), "errors.md has a section of that name")
+				require.Equal(t, errorInfo(tc.err).GetReason()+": what happened", f.Error(), "the error must begin with its reason, which is a heading in errors.md")
 			}
 		})
 	}
 }
 
-func TestBulkLookupIsInterrupted(t *testing.T) {
+func TestBulkLookupStopsWhenItsContextIsCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var out bytes.Buffer
 	bulk := newBulk(func(ctx context.Context, _ []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
@@ -184,30 +190,30 @@ func TestBulkLookupIsInterrupted(t *testing.T) {
 		<-ctx.Done()
 		return nil, status.FromContextError(ctx.Err()).Err()
 	}, &out, 10)
-	_, err := bulk.do(ctx, keysTo(1))
+	_, err := bulk.do(ctx, numberedKeys(1))
 	require.ErrorIs(t, err, errInterrupted)
 }
 
-func TestBulkLookupSaysThatItCannotWrite(t *testing.T) {
+func TestBulkLookupFailsIfItCannotWriteItsOutput(t *testing.T) {
 	bulk := newBulk(answerAll, new(bytes.Buffer), 10)
 	bulk.flush = func() error { return errors.New("no space left on device") }
-	_, err := bulk.do(t.Context(), keysTo(1))
+	_, err := bulk.do(t.Context(), numberedKeys(1))
 	require.EqualError(t, err, "cannot write the output: no space left on device")
 }
 
-func TestProgress(t *testing.T) {
+func TestProgressLineAppearsAfterADelayAndIsErasedAtTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w testenv.Buffer
 		p := newProgress(&w, true, 20_000)
 		stop := p.showWhileWaiting(0, 0)
 		time.Sleep(450 * time.Millisecond)
 		synctest.Wait()
-		require.Empty(t, w.String(), "a quick answer needs no progress")
+		require.Empty(t, w.String(), "a quick lookup must not show progress")
 		time.Sleep(800 * time.Millisecond)
 		synctest.Wait()
 		require.Equal(t, strings.Repeat("\r\x1b[K0 of 20,000 keys looked up, 0s", 2)+strings.Repeat("\r\x1b[K0 of 20,000 keys looked up, 1s", 2), w.String())
 		stop()
-		require.True(t, strings.HasSuffix(w.String(), "\r\x1b[K"), "the line is gone before an answer is printed")
+		require.True(t, strings.HasSuffix(w.String(), "\r\x1b[K"), "the progress line must be erased before results are printed")
 
 		w.Reset()
 		stop = p.showWhileWaiting(10_000, 3)
@@ -217,7 +223,7 @@ func TestProgress(t *testing.T) {
 	})
 }
 
-func TestProgressOfFewKeys(t *testing.T) {
+func TestProgressLineOmitsTheKeyCountForASingleKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w testenv.Buffer
 		stop := newProgress(&w, true, 1).showWhileWaiting(0, 0)
@@ -227,7 +233,7 @@ func TestProgressOfFewKeys(t *testing.T) {
 	})
 }
 
-func TestNoProgressWithoutATerminal(t *testing.T) {
+func TestProgressLineIsNotPrintedWithoutATerminal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w bytes.Buffer
 		stop := newProgress(&w, false, 20_000).showWhileWaiting(0, 0)

@@ -21,9 +21,9 @@ func failedCall(t *testing.T, retriable string) error {
 	return s.Err()
 }
 
-// A script has what each question returns: S safe, W wait, N not safe for good, L wait after a slow
-// read, E an error that may pass, X one that does not. The last one repeats.
-func TestGate(t *testing.T) {
+// Each letter of a script is the result of one call, and the last letter repeats: S is SAFE, N is NOT_SAFE, W is WAIT, L is
+// WAIT after a slow call, P is WAIT for a partition that is not served, E is a retriable error, and X is a permanent error.
+func TestWaitFlagPollsUntilTheStopHasBeenSafeForLongEnough(t *testing.T) {
 	const second = time.Second
 	for name, c := range map[string]struct {
 		script           string
@@ -31,35 +31,37 @@ func TestGate(t *testing.T) {
 		took             time.Duration
 		code             int // exit code; 0 if the brokers may stop
 	}{
-		"safe from the start":       {"S", time.Minute, 30 * second, 30 * second, exitOK},
-		"safe later":                {"WWWWS", time.Minute, 30 * second, 42 * second, exitOK},
-		"interrupted after 12 s":    {"SSSSWS", time.Minute, 30 * second, 45 * second, exitOK},
-		"an error starts again":     {"SSES", time.Minute, 30 * second, 39 * second, exitOK},
-		"never safe":                {"W", time.Minute, 30 * second, time.Minute, exitFailed},
-		"not long enough":           {"WWWWWWWWWWWWWWWS", time.Minute, 30 * second, time.Minute, exitFailed},
-		"no broker until the end":   {"E", time.Minute, 30 * second, time.Minute, exitUnreachable},
-		"a question that is no use": {"WX", time.Minute, 30 * second, 3 * second, exitUnreachable},
-		"both times are the same":   {"S", 10 * second, 10 * second, 10 * second, exitOK},
-		"the first good answer":     {"WS", time.Minute, 0, 3 * second, exitOK},
-		"waiting cannot help":       {"N", time.Minute, 30 * second, 0, exitFailed},
-		"a partition is not served": {"P", time.Minute, 30 * second, 12 * second, exitFailed},
-		"only for a moment":         {"WPPS", time.Minute, 0, 9 * second, exitOK},
-		"a longer pause":            {"LS", time.Minute, 0, 8 * second, exitOK},
+		"safe from the start":               {"S", time.Minute, 30 * second, 30 * second, exitOK},
+		"safe later":                        {"WWWWS", time.Minute, 30 * second, 42 * second, exitOK},
+		"unsafe again after 12 s":           {"SSSSWS", time.Minute, 30 * second, 45 * second, exitOK},
+		"an error restarts the timer":       {"SSES", time.Minute, 30 * second, 39 * second, exitOK},
+		"never safe":                        {"W", time.Minute, 30 * second, time.Minute, exitFailed},
+		"not safe for long enough":          {"WWWWWWWWWWWWWWWS", time.Minute, 30 * second, time.Minute, exitFailed},
+		"no broker is ever reachable":       {"E", time.Minute, 30 * second, time.Minute, exitUnreachable},
+		"a permanent error":                 {"WX", time.Minute, 30 * second, 3 * second, exitUnreachable},
+		"--wait equals --stable-for":        {"S", 10 * second, 10 * second, 10 * second, exitOK},
+		"--stable-for is zero":              {"WS", time.Minute, 0, 3 * second, exitOK},
+		"waiting cannot help":               {"N", time.Minute, 30 * second, 0, exitFailed},
+		"a partition is not served":         {"P", time.Minute, 30 * second, 12 * second, exitFailed},
+		"a partition is briefly not served": {"WPPS", time.Minute, 0, 9 * second, exitOK},
+		"a slow call lengthens the pause":   {"LS", time.Minute, 0, 8 * second, exitOK},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				script := c.script
 				var progress bytes.Buffer
 				g := gate{limit: c.limit, stableFor: c.stableFor, progress: &progress}
+
 				began := time.Now()
 				answer, err := g.poll(t.Context(), func() (gateAnswer, error) {
 					next := script[0]
 					if len(script) > 1 {
 						script = script[1:]
 					}
-					return play(t, next)
+					return scriptedResponse(t, next)
 				})
 				require.Equal(t, c.took, time.Since(began))
+
 				code := exitOK
 				switch {
 				case err != nil:
@@ -74,7 +76,7 @@ func TestGate(t *testing.T) {
 	}
 }
 
-func play(t *testing.T, step byte) (*coordsvcv1.OkToStopResponse, error) {
+func scriptedResponse(t *testing.T, step byte) (*coordsvcv1.OkToStopResponse, error) {
 	switch step {
 	case 'S':
 		return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_SAFE}, nil
@@ -92,10 +94,11 @@ func play(t *testing.T, step byte) (*coordsvcv1.OkToStopResponse, error) {
 	return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_WAIT, WaitingHelps: true}, nil
 }
 
-func TestWrongQuestionsAboutStops(t *testing.T) {
+func TestOkToStopAndIsWholeRejectInvalidArguments(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
+
 		for command, want := range map[string]string{
 			"ok-to-stop":                              `name a broker by its id or host, or give --rack`,
 			`ok-to-stop ""`:                           `the argument "" names no broker`,
@@ -110,18 +113,19 @@ func TestWrongQuestionsAboutStops(t *testing.T) {
 			"ok-to-stop 2 --stable-for=5s":            `--stable-for needs --wait`,
 			"ok-to-stop " + strings.Repeat("1,", 257): `exceeds the limit of 256 entries`,
 		} {
-			got := s.run(t, wordsOf(command)...)
+			got := s.run(t, splitArgs(command)...)
 			require.Equal(t, exitUsage, got.code, "%s: %v", command, got)
 			require.Regexp(t, "^coordsvc: "+want, got.err, command)
 		}
 	})
 }
 
-func TestBrokersByHostAndRack(t *testing.T) {
+func TestBrokersCanBeSelectedByIDHostOrRack(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
 		second := strings.Split(s.brokers, ",")[1]
+
 		for command, want := range map[string]string{
 			"ok-to-stop " + second:  "It is safe to stop broker 2 in cluster coordsvc-demo:",
 			"ok-to-stop --rack B":   "It is safe to stop broker 2 in",
@@ -130,12 +134,12 @@ func TestBrokersByHostAndRack(t *testing.T) {
 			"is-whole " + second:    "Cluster coordsvc-demo is healthy: all 3 brokers are up",
 			"is-whole 7 kafka-8":    "Cluster coordsvc-demo is not healthy, because broker 7 is down.\n  - No running broker has the host \"kafka-8\".",
 		} {
-			require.Contains(t, s.run(t, wordsOf(command)...).out, want, command)
+			require.Contains(t, s.run(t, splitArgs(command)...).out, want, command)
 		}
 	})
 }
 
-func TestWaitEndsIfWaitingCannotHelp(t *testing.T) {
+func TestOkToStopEndsEarlyIfWaitingCannotHelp(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "scratch").run(t, "ok-to-stop", "2", "--wait", "1h")
@@ -146,13 +150,13 @@ func TestWaitEndsIfWaitingCannotHelp(t *testing.T) {
 	})
 }
 
-func TestWaitOutlastsTheStartOfTheOnlyOtherBroker(t *testing.T) {
+func TestOkToStopKeepsWaitingWhileTheOnlyOtherBrokerStarts(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		args := []string{"ok-to-stop", "2", "--wait", "100ms", "--stable-for", "0s"}
 		got := n.startStage(t, "starting").run(t, args...)
 		require.Equal(t, exitUsage, got.code, got)
-		require.Greater(t, strings.Count(got.err, "wait until another broker is back"), 1, "as progress, and at the end")
+		require.Greater(t, strings.Count(got.err, "wait until another broker is back"), 1, "the advice must appear in the progress output and in the final error")
 
 		got = n.startStage(t, "staging").run(t, "ok-to-stop", "1,2,3", "--wait", "1h")
 		require.Equal(t, exitUsage, got.code, got)
@@ -167,9 +171,10 @@ func exitCode(err error) int {
 	return inv.fail(err)
 }
 
-func TestStopTable(t *testing.T) {
+func TestOkToStopTableShowsWhatWouldHappenToThePartitions(t *testing.T) {
 	next := int32(3)
 	groups := []coordsvcv1.KeyType{coordsvcv1.KeyType_GROUP}
+
 	var out bytes.Buffer
 	require.NoError(t, printOutcomes(&out, &coordsvcv1.OkToStopResponse{
 		Verdict: coordsvcv1.OkToStopResponse_SAFE, NodeIds: []int32{2}, Outcomes: []*coordsvcv1.StopOutcome{
@@ -177,6 +182,7 @@ func TestStopTable(t *testing.T) {
 			{Fate: coordsvcv1.Fate_MOVES, NextLeader: &next, Partitions: make([]string, 2), Groups: 15, NotCounted: groups},
 			{Fate: coordsvcv1.Fate_STAYS, Partitions: make([]string, 1), NotCounted: groups},
 		}}))
+
 	lines := strings.Split(out.String(), "\n")
 	for i := range lines {
 		lines[i] = strings.TrimRight(lines[i], " ")
@@ -191,7 +197,7 @@ func TestStopTable(t *testing.T) {
 	}, lines)
 }
 
-func TestUncheckedFactsAppearOnceAndKeepTheirWarning(t *testing.T) {
+func TestSkippedChecksAreReportedOnceWithTheirWarning(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "no-quorum-api").run(t, "is-whole")

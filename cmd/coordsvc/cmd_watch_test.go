@@ -16,19 +16,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// A script has the node that each lookup returns: 1 or 2, W for 1 with a warning, 0 for no coordinator, E for a call
-// that failed as a whole. The last one repeats.
-func TestWatch(t *testing.T) {
+// Each character of a script is the result of one lookup, and the last character repeats: 1 and 2 are the coordinator's node
+// id, W is node 1 with a warning, 0 is no coordinator, and E is a failed call.
+func TestWatchPrintsEachChangeUntilTheCoordinatorIsStable(t *testing.T) {
 	for name, c := range map[string]struct {
 		script string
 		lines  string
 		took   time.Duration
 	}{
-		"stable from the start": {"1", "orders  a:1 (1)\n", 10 * time.Second},
-		"it moves twice":        {"1110221", "orders  a:1 (1)\norders  COORDINATOR_NOT_AVAILABLE\norders  a:1 (2)\norders  a:1 (1)\n", 16 * time.Second},
-		"a warning":             {"11WW1", "orders  a:1 (1)\norders  a:1 (1)  unreachable. To find out why, run: coordsvc explain orders\n" + "orders  a:1 (1)\n", 10 * time.Second},
-		"two failed calls":      {"11E1E1", "orders  a:1 (1)\n" + strings.Repeat("BROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 2), 14 * time.Second},
-		"a long outage":         {"1EEE1", "orders  a:1 (1)\nBROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 13 * time.Second},
+		"stable from the start":       {"1", "orders  a:1 (1)\n", 10 * time.Second},
+		"the coordinator moves twice": {"1110221", "orders  a:1 (1)\norders  COORDINATOR_NOT_AVAILABLE\norders  a:1 (2)\norders  a:1 (1)\n", 16 * time.Second},
+		"a warning":                   {"11WW1", "orders  a:1 (1)\norders  a:1 (1)  unreachable. To find out why, run: coordsvc explain orders\n" + "orders  a:1 (1)\n", 10 * time.Second},
+		"two failed calls":            {"11E1E1", "orders  a:1 (1)\n" + strings.Repeat("BROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 2), 14 * time.Second},
+		"a long outage":               {"1EEE1", "orders  a:1 (1)\nBROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 13 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -52,6 +52,7 @@ func TestWatch(t *testing.T) {
 							Coordinator: &coordsvcv1.Coordinator{NodeId: int32(next - '0'), Host: "a", Port: 1}}}}, nil
 					}
 				}}
+
 				began := time.Now()
 				require.NoError(t, w.run(t.Context(), 10*time.Second))
 				require.Equal(t, c.took, time.Since(began))
@@ -79,7 +80,8 @@ func TestWatchPrintsEveryKeyAgainAfterAnOutage(t *testing.T) {
 		got := s.run(t, "watch", "orders", "payments", "--wait=1m", "-o", "json")
 		require.Equal(t, exitOK, got.code, got)
 
-		// The results can repeat, because the first ones warn if the pool has yet to reconnect to the coordinator.
+		// After the outage, the results may be printed more than once, because they carry a warning until the pool has
+		// reconnected to the coordinator.
 		const results = `.*"key":"orders","coordinator".*\n.*"key":"payments","coordinator".*\n`
 		require.Regexp(t, `^`+results+`(.*"error":.*\n)+(`+results+`)+$`, got.out)
 	})
@@ -94,7 +96,7 @@ func TestWatchFailsIfItCannotWriteItsOutput(t *testing.T) {
 		for _, format := range []string{"table", "json"} {
 			var stderr bytes.Buffer
 			began := time.Now()
-			code := run(t.Context(), wordsOf("coordsvc watch orders --wait=1m -o "+format+" "+s.brokers), streams{strings.NewReader(""), closed, &stderr}, nil, n.Network)
+			code := run(t.Context(), splitArgs("coordsvc watch orders --wait=1m -o "+format+" "+s.brokers), streams{strings.NewReader(""), closed, &stderr}, nil, n.Network)
 
 			require.Equal(t, exitFailed, code, format)
 			require.Contains(t, stderr.String(), "cannot write the output")

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns/dnstest"
 )
 
-// namedBrokers starts three healthy brokers, kafka-1:9092 to kafka-3:9092. The names that begin with prefix take as long
-// as lookup does, and fail if it fails.
+// namedBrokers starts three healthy brokers, kafka-1:9092 to kafka-3:9092. Resolving a host name that begins with prefix
+// calls the lookup function, which can delay the resolution or make it fail.
 func (n network) namedBrokers(t *testing.T, prefix string, lookup dns.LookupFunc) network {
 	t.Helper()
 
@@ -31,7 +31,7 @@ func (n network) namedBrokers(t *testing.T, prefix string, lookup dns.LookupFunc
 			_, err = lookup(ctx, host)
 		}
 
-		return []string{host}, err // the network in memory takes names as addresses
+		return []string{host}, err // the in-memory network accepts host names as addresses
 	}
 
 	return n
@@ -60,7 +60,7 @@ func TestCommandsWorkWithSlowDNS(t *testing.T) {
 	}
 }
 
-func TestCommandsEndAtTheirTimeoutAndNameDNS(t *testing.T) {
+func TestCommandsTimeOutAndBlameDNSIfItDoesNotRespond(t *testing.T) {
 	for _, command := range []string{"lookup orders", "explain orders", "brokers", "clusters", "partitions", "is-whole", "ok-to-stop 1"} {
 		t.Run(command, func(t *testing.T) {
 			simulate(t, func(t *testing.T, n network) {
@@ -76,7 +76,7 @@ func TestCommandsEndAtTheirTimeoutAndNameDNS(t *testing.T) {
 	}
 }
 
-func TestDeadDNSIsNotTheFaultOfABroker(t *testing.T) {
+func TestIsWholeDoesNotBlameABrokerForADNSFailure(t *testing.T) {
 	for _, c := range []struct {
 		lookup               dns.LookupFunc
 		timeout, says, omits string
@@ -95,7 +95,7 @@ func TestDeadDNSIsNotTheFaultOfABroker(t *testing.T) {
 	}
 }
 
-func TestBrokersTellsDeadDNSFromAMissingName(t *testing.T) {
+func TestBrokersCommandDistinguishesADNSOutageFromAnUnknownHost(t *testing.T) {
 	for state, lookup := range map[string]dns.LookupFunc{"unresolved": dnstest.Dead, "down": dnstest.Slow(0)} {
 		simulate(t, func(t *testing.T, n network) {
 			n = n.namedBrokers(t, "kafka-2", lookup)

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// exitCodes has commands for each scene of package democluster. The numbers are written out,
-// because scripts depend on them.
+// exitCodes lists commands and their expected exit codes, by the scene (simulated cluster state) that they run in. The codes
+// are literal numbers instead of constants, because users' scripts depend on the values.
 var exitCodes = map[string]map[string]int{
 	"staging": {
 		"lookup orders": 0, "lookup -t share orders": 2,
@@ -39,7 +39,7 @@ var exitCodes = map[string]map[string]int{
 	},
 }
 
-func TestExitCodes(t *testing.T) {
+func TestCommandsReturnTheExpectedExitCodesWithAndWithoutAServer(t *testing.T) {
 	t.Parallel()
 	for scene, commands := range exitCodes {
 		t.Run(scene, func(t *testing.T) {
@@ -48,11 +48,11 @@ func TestExitCodes(t *testing.T) {
 				s := n.startStage(t, scene)
 				s.serve(t)
 				for command, want := range commands {
-					got := s.run(t, wordsOf(command)...)
+					got := s.run(t, splitArgs(command)...)
 					require.Equal(t, want, got.code, "%s: %v", command, got)
 					require.NotRegexp(t, `node_ids|not_seen|acquire:`, got.out+got.err, command)
 					if !strings.HasPrefix(command, "config") {
-						got = s.ask(t, wordsOf(command)...)
+						got = s.runViaService(t, splitArgs(command)...)
 						require.Equal(t, want, got.code, "%s with --server: %v", command, got)
 					}
 				}
@@ -61,27 +61,27 @@ func TestExitCodes(t *testing.T) {
 	}
 }
 
-func TestCtrlCEndsEveryQuestion(t *testing.T) {
+func TestCtrlCEndsEveryClientCommandWithExitCode130(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "gone")
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		for _, command := range []string{"lookup k", "explain k", "watch k", "brokers", "clusters", "partitions", "keys", "ok-to-stop 2", "ok-to-stop 2 --wait=1m", "is-whole"} {
-			args := append(wordsOf("coordsvc "+command), s.brokers)
+			args := append(splitArgs("coordsvc "+command), s.brokers)
 			require.Equal(t, 130, run(ctx, args, streams{strings.NewReader(""), io.Discard, io.Discard}, nil, n.Network), command)
 		}
 	})
 }
 
-// A new command, or a new exit code in its help, needs a row in exitCodes.
-func TestEveryExitCodeOfTheHelpIsTested(t *testing.T) {
+// If you add a command, or an exit code to a help text, add a row for it to exitCodes.
+func TestEveryExitCodeInTheHelpTextsHasATest(t *testing.T) {
 	tested := map[string]bool{
-		"clusters 1": true, "watch 130": true, // TestClustersAtTheTerminal and TestCtrlCEndsEveryQuestion
-		"healthcheck 0": true, "healthcheck 1": true, "healthcheck 2": true, // TestHealthcheck and TestWrongUsage
+		"clusters 1": true, "watch 130": true, // see TestCLIListsAndSelectsNamedClusters and TestCtrlCEndsEveryClientCommandWithExitCode130
+		"healthcheck 0": true, "healthcheck 1": true, "healthcheck 2": true, // see TestHealthcheckReportsLivenessAndReadiness and TestInvalidCommandLinePrintsAUsageError
 	}
 	for _, commands := range exitCodes {
 		for command, code := range commands {
-			tested[wordsOf(command)[0]+" "+strconv.Itoa(code)] = true
+			tested[splitArgs(command)[0]+" "+strconv.Itoa(code)] = true
 		}
 	}
 	commands := regexp.MustCompile(`(?m)^  ([a-z][a-z-]+) +[A-Z]`).FindAllStringSubmatch(coordsvc(t, "--help").out, -1)

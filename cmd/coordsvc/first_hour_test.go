@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestOffsetsTopicCannotBeCreated(t *testing.T) {
+func TestCommandsWarnIfTheOffsetsTopicNeedsMoreBrokers(t *testing.T) {
 	t.Parallel()
 
 	const setting = "offsets.topic.replication.factor"
@@ -19,9 +19,9 @@ func TestOffsetsTopicCannotBeCreated(t *testing.T) {
 		code   kafkawire.ErrorCode
 		warns  bool
 	}{
-		"too few brokers":       {factor: "3", warns: true},
-		"only for transactions": {factor: "2"},
-		"denied":                {factor: "3", code: kafkawire.ErrClusterAuthorizationFailed},
+		"too few brokers": {factor: "3", warns: true},
+		"too few brokers only for the transaction log": {factor: "2"},
+		"broker configs are not readable":              {factor: "3", code: kafkawire.ErrClusterAuthorizationFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T, n network) {
@@ -35,7 +35,7 @@ func TestOffsetsTopicCannotBeCreated(t *testing.T) {
 
 				outputs := []string{s.page(t, "lookup"), s.page(t, "keys"), s.page(t, "brokers")}
 				for command, exit := range map[string]int{"is-whole --strict": exitOK, "keys": exitFailed, "partitions": exitOK, "partitions -t group": exitOK} {
-					got := s.ask(t, wordsOf(command)...)
+					got := s.runViaService(t, splitArgs(command)...)
 					require.Equal(t, exit, got.code, got)
 					require.NotContains(t, got.out+got.err, "could not check")
 					outputs = append(outputs, got.out+got.err)
@@ -54,18 +54,18 @@ func TestOffsetsTopicCannotBeCreated(t *testing.T) {
 	}
 }
 
-// Broker 2 leads partition 43, which has the group billing-daily, and broker 1 leads partition 0.
-func TestAdviceNamesTheLeaderThatFollowersHaveLost(t *testing.T) {
+// In these clusters, broker 2 leads partition 43, which stores the group billing-daily. Broker 1 leads partition 0.
+func TestAdviceSuspectsTheLeaderIfSeveralOfItsFollowersLag(t *testing.T) {
 	t.Parallel()
 
 	for name, tc := range map[string]struct {
 		layout democluster.Layout
 		names  bool
 	}{
-		"two followers":      {democluster.Layout{Lagging: map[int32][]int32{43: {1, 3}}}, true},
-		"one follower":       {democluster.Layout{Lagging: map[int32][]int32{43: {1}}}, false},
-		"two leaders":        {democluster.Layout{Lagging: map[int32][]int32{43: {1, 3}, 0: {3}}}, false},
-		"a follower is down": {democluster.Layout{Lagging: map[int32][]int32{43: {1}}, Down: []int32{3}}, false},
+		"two followers lag":            {democluster.Layout{Lagging: map[int32][]int32{43: {1, 3}}}, true},
+		"one follower lags":            {democluster.Layout{Lagging: map[int32][]int32{43: {1}}}, false},
+		"followers of two leaders lag": {democluster.Layout{Lagging: map[int32][]int32{43: {1, 3}, 0: {3}}}, false},
+		"a follower is down":           {democluster.Layout{Lagging: map[int32][]int32{43: {1}}, Down: []int32{3}}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T, n network) {
@@ -73,7 +73,7 @@ func TestAdviceNamesTheLeaderThatFollowersHaveLost(t *testing.T) {
 				s := n.startLayout(t, tc.layout)
 
 				for _, command := range []string{"is-whole", "ok-to-stop 2", "explain billing-daily"} {
-					got := s.run(t, wordsOf(command)...)
+					got := s.run(t, splitArgs(command)...)
 					require.Equal(t, tc.names, strings.Contains(got.out, "they can connect to broker 2"), got)
 				}
 			})

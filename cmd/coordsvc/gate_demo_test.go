@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestGateRejectsAForgottenDemo(t *testing.T) {
+func TestChecksRefuseTheDemoClusterIfARealOneIsAlsoConfigured(t *testing.T) {
 	t.Parallel()
 	const (
 		demo    = "COORDSVC_SERVER=$url "
@@ -25,25 +25,25 @@ func TestGateRejectsAForgottenDemo(t *testing.T) {
 		env, flags, file string
 		says             string // empty if the check passes
 	}{
-		"brokers in a variable":        {env: demo + brokers + "$other", says: "COORDSVC_KAFKA_BROKERS names other brokers; to check your cluster, unset COORDSVC_SERVER"},
-		"a flag beside that variable":  {env: brokers + "$other", flags: "--server $url", says: "to check the demo, unset COORDSVC_KAFKA_BROKERS"},
-		"only some are the demo's":     {env: demo + brokers + "$own,$other", says: "names other brokers"},
-		"a properties file":            {env: demo + "COORDSVC_KAFKA_PROPERTIES_FILE=$file", file: "bootstrap.servers=$other", says: inFile},
-		"a settings file":              {env: demo + "COORDSVC_CONFIG=$file", file: "kafka: {brokers: '$other'}", says: inFile},
-		"a settings file as a flag":    {env: demo, flags: "--config $file", file: "kafka: {brokers: '$other'}", says: inFile},
-		"the personal file":            {env: demo + "XDG_CONFIG_HOME=$dir", file: "kafka: {brokers: '$other'}", says: inFile},
-		"a named cluster":              {env: demo + "COORDSVC_CONFIG=$file", file: "clusters: {prod: {brokers: '$other'}}", says: inFile},
-		"a current cluster":            {env: demo + "COORDSVC_CLUSTER=prod", says: `there is no cluster "prod"`},
-		"another service":              {env: demo + "COORDSVC_CONFIG=$file", file: "server: http://$other", says: "names another service"},
-		"the demo in the file":         {flags: "--config $file", file: "{server: '$url', kafka: {brokers: '$other'}}", says: "remove the demo from the file"},
-		"the demo's brokers left over": {env: brokers + "$own", flags: "--command-config $file", file: "bootstrap.servers=$other", says: "unset COORDSVC_KAFKA_BROKERS"},
+		"brokers in a variable":           {env: demo + brokers + "$other", says: "COORDSVC_KAFKA_BROKERS names other brokers; to check your cluster, unset COORDSVC_SERVER"},
+		"--server and a brokers variable": {env: brokers + "$other", flags: "--server $url", says: "to check the demo, unset COORDSVC_KAFKA_BROKERS"},
+		"demo brokers mixed with others":  {env: demo + brokers + "$own,$other", says: "names other brokers"},
+		"a properties file":               {env: demo + "COORDSVC_KAFKA_PROPERTIES_FILE=$file", file: "bootstrap.servers=$other", says: inFile},
+		"a settings file":                 {env: demo + "COORDSVC_CONFIG=$file", file: "kafka: {brokers: '$other'}", says: inFile},
+		"a settings file as a flag":       {env: demo, flags: "--config $file", file: "kafka: {brokers: '$other'}", says: inFile},
+		"the personal file":               {env: demo + "XDG_CONFIG_HOME=$dir", file: "kafka: {brokers: '$other'}", says: inFile},
+		"a named cluster":                 {env: demo + "COORDSVC_CONFIG=$file", file: "clusters: {prod: {brokers: '$other'}}", says: inFile},
+		"a current cluster":               {env: demo + "COORDSVC_CLUSTER=prod", says: `there is no cluster "prod"`},
+		"another service":                 {env: demo + "COORDSVC_CONFIG=$file", file: "server: http://$other", says: "names another service"},
+		"the demo in the file":            {flags: "--config $file", file: "{server: '$url', kafka: {brokers: '$other'}}", says: "remove the demo from the file"},
+		"the demo's brokers left over":    {env: brokers + "$own", flags: "--command-config $file", file: "bootstrap.servers=$other", says: "unset COORDSVC_KAFKA_BROKERS"},
 
-		"only the export line":         {env: demo},
+		"only COORDSVC_SERVER":         {env: demo},
 		"an empty variable":            {env: demo + brokers},
 		"a file without brokers":       {env: demo + "COORDSVC_CONFIG=$file", file: "server: $url/"},
 		"only the demo's brokers":      {env: brokers + "$own"},
 		"the demo and its brokers":     {env: demo + brokers + "$own"},
-		"its brokers in another form":  {env: demo + brokers + "PLAINTEXT://localhost:$port"},
+		"the demo's brokers as a URL":  {env: demo + brokers + "PLAINTEXT://localhost:$port"},
 		"the demo as a flag":           {env: demo + "COORDSVC_CONFIG=$file", flags: "--server $url", file: "kafka: {brokers: '$other'}"},
 		"the demo's brokers as a flag": {env: brokers + "$other", flags: "--kafka-brokers $own"},
 		"the demo as a named cluster":  {flags: "--config $file --cluster demo", file: "clusters: {demo: {brokers: '$own'}, prod: {brokers: '$other'}}"},
@@ -61,15 +61,16 @@ func TestGateRejectsAForgottenDemo(t *testing.T) {
 				require.NoError(t, os.Mkdir(filepath.Dir(file), 0o700))
 				require.NoError(t, os.WriteFile(file, []byte(fill(c.file)), 0o600))
 
-				// The last command would wait until its timeout, because the demo has no broker 7.
+				// The demo has no broker 7, so the last command would wait until its timeout. It runs only in the cases that
+				// are rejected.
 				commands := []string{"ok-to-stop 2", "is-whole -o json", "ok-to-stop 2 --wait 10m -o json", "is-whole 7 --wait 10m"}
 				if c.says == "" {
 					commands = commands[:3]
 				}
 				for _, command := range commands {
 					began := time.Now()
-					args := slices.Concat(wordsOf(command), strings.Fields(fill(c.flags)))
-					got := call{network: n, args: args, env: strings.Fields(fill(c.env))}.run(t)
+					args := slices.Concat(splitArgs(command), strings.Fields(fill(c.flags)))
+					got := commandLine{network: n, args: args, env: strings.Fields(fill(c.env))}.run(t)
 					if c.says == "" {
 						require.Equal(t, exitOK, got.code, got.err)
 						continue
@@ -86,7 +87,7 @@ func TestGateRejectsAForgottenDemo(t *testing.T) {
 	}
 }
 
-func TestRealServiceOverridesBrokersInTheEnvironment(t *testing.T) {
+func TestServerVariableOverridesBrokersVariableOutsideTheDemo(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		layout := democluster.Scene("staging")
 		layout.Alter = func(_ int32, resp kafkawire.Response) {
@@ -99,19 +100,19 @@ func TestRealServiceOverridesBrokersInTheEnvironment(t *testing.T) {
 
 		env := []string{"COORDSVC_SERVER=" + s.url, "COORDSVC_KAFKA_BROKERS=" + n.freeAddress(t)}
 		for _, command := range []string{"ok-to-stop 2", "is-whole"} {
-			got := call{network: n, args: wordsOf(command), env: env}.run(t)
+			got := commandLine{network: n, args: splitArgs(command), env: env}.run(t)
 			require.Equal(t, exitOK, got.code, got.err)
 		}
 	})
 }
 
-// A repair passes --kafka-brokers "$BROKER", and the user may have forgotten to set that variable.
+// The documented repair steps pass --kafka-brokers "$BROKER", and the user may have forgotten to set that variable.
 func TestEmptyBrokersFlagDoesNotFallBackToTheEnvironment(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
 		s.serve(t)
 
-		got := s.ask(t, "is-whole", "--kafka-brokers", "")
+		got := s.runViaService(t, "is-whole", "--kafka-brokers", "")
 		require.Equal(t, exitUsage, got.code, got.err)
 	})
 }

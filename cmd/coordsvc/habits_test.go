@@ -15,20 +15,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-func TestHelpOfAQuestionFitsAScreen(t *testing.T) {
+func TestHelpOfEachClientCommandFitsInFiftyLines(t *testing.T) {
 	for _, command := range strings.Fields("lookup explain watch brokers clusters partitions keys groups ok-to-stop is-whole") {
 		help := coordsvc(t, command, "--help").out
 		require.LessOrEqual(t, strings.Count(help, "\n"), 50, help)
 		require.Regexp(t, `^Usage: .*\n\n(.+\n)+\nExamples:`, help)
 		require.Contains(t, help, waysToConnect)
 	}
+
 	shared := coordsvc(t, "help", "settings").out
 	for _, flag := range []string{"--server=", "--token-file=", "--config=", "--kafka-sasl-mechanism=", "--log-level="} {
 		require.Contains(t, shared, flag)
 	}
 }
 
-func TestListsAndFilters(t *testing.T) {
+func TestCommandsApplyTheirFiltersAndOutputFormats(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "healing")
@@ -45,26 +46,28 @@ func TestListsAndFilters(t *testing.T) {
 			"ok-to-stop 2147483645":            `means broker 2`,
 			"watch --wait=1500ms -o json a b":  `^({"time":"[^"]+","key":"[ab]","coordinator":.*}\n){2}$`,
 		} {
-			got := s.run(t, wordsOf(command)...)
+			got := s.run(t, splitArgs(command)...)
 			require.Regexp(t, want, got.out+got.err, command)
 		}
+
 		s = n.startStage(t, "staging")
 		names := s.run(t, "keys", "-b", "2", "-o", "name").out
-		got := call{network: n, args: []string{"explain", s.brokers, "-"}, stdin: names}.run(t)
+		got := commandLine{network: n, args: []string{"explain", s.brokers, "-"}, stdin: names}.run(t)
 		require.Equal(t, exitOK, got.code, got.err)
 		require.Equal(t, 9, strings.Count(got.out, "Broker 2 is the coordinator for"))
+
 		require.True(t, json.Valid([]byte(n.coordsvc(t, "version", "-o", "json").out)))
 	})
 }
 
-func TestKeysSendsItsFilters(t *testing.T) {
+func TestKeysCommandSendsItsFiltersToTheService(t *testing.T) {
 	server := realSockets.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"keys":[{"key":"%s %s"}]}`, r.URL.Query()["contains"], r.URL.Query()["states"])
 	})
 	require.Equal(t, outcome{0, "[a&b] [Empty Dead]\n", ""}, coordsvc(t, "keys", "--contains=a&b", "--state=Empty,Dead", "-o", "name", "--server", server))
 }
 
-func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
+func TestCLIPrintsTheDetailsAndWarningsInAServiceResponse(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		const (
@@ -74,6 +77,7 @@ func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 			group    = `{"results":[{"key":"k","explanation":{"finding":"SERVING","message":"Served.",` + gap + `,"description":{"exists":true,"summary":"Stable, 3 members",` +
 				`"memberCount":3,"members":[{"clientId":"c\u001b","host":"10.0.3.7"}],"openSince":"2026-01-02T12:00:00Z"}}}],"warning":"mixed"}`
 		)
+
 		for _, c := range []struct {
 			command, body string
 			code          int
@@ -94,22 +98,22 @@ func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 			{"keys -o name", `{"keys":[{"key":"a\nb"},{"key":"c "}]}`, 1, `^c \ncoordsvc: the list omits 1 key`},
 			{"partitions", `{"incomplete":true,"partitions":[{"leader":1,"keysNotCounted":true},{"leader":1,"keys":15,"keysNotCounted":true}]}`, 1, `( +-){5}\n.* 15\+ `},
 		} {
-			got := n.coordsvc(t, append(wordsOf(c.command), "--server", n.responding(t, http.StatusOK, c.body))...)
+			got := n.coordsvc(t, append(splitArgs(c.command), "--server", n.serverRespondingWith(t, http.StatusOK, c.body))...)
 			require.Equal(t, c.code, got.code, "%s: %v", c.command, got)
 			require.Regexp(t, c.want, got.out+got.err)
 		}
 	})
 }
 
-func TestWatchIgnoresKeysThatWereNotChecked(t *testing.T) {
+func TestWatchDoesNotCountATimeoutAsACoordinatorChange(t *testing.T) {
 	w := watcher{out: io.Discard, last: map[string]watched{}}
 	require.True(t, w.show(w.out, time.Now(), found("k", 1, "a")))
 	require.False(t, w.show(w.out, time.Now(), failed("k", "DEADLINE_EXCEEDED", "")))
 	require.False(t, w.show(w.out, time.Now(), found("k", 1, "a")))
 }
 
-// Package shell tests that shells read its words as they were.
-func TestCommandsArePrintedUndamaged(t *testing.T) {
+// This test covers only the printing. The tests of package shell check that real shells parse the quoted words correctly.
+func TestSuggestedShellCommandIsPrintedUnchangedOrNotAtAll(t *testing.T) {
 	for r := range rune(0x10000) {
 		var out strings.Builder
 		command := "kafka-acls.sh --group " + shell.Quote(`'\`+string(r))
@@ -122,7 +126,7 @@ func TestCommandsArePrintedUndamaged(t *testing.T) {
 }
 
 // This test needs real sockets, because the demo reopens the port of a broker itself.
-func TestOutagesOfTheDemo(t *testing.T) {
+func TestExplainReportsEachStepOfTheDemosSimulatedOutage(t *testing.T) {
 	s := realSockets.startStage(t, "staging")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

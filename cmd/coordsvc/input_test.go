@@ -13,13 +13,13 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestScanKeys(t *testing.T) {
+func TestScanKeysReadsOneKeyPerLine(t *testing.T) {
 	for _, tc := range []struct {
 		name, in string
 		want     []askedKey
 	}{
-		{"nothing", "", nil},
-		{"one", "a\n", []askedKey{{"a", 1}}},
+		{"empty input", "", nil},
+		{"one key", "a\n", []askedKey{{"a", 1}}},
 		{"no newline at the end", "a\nb", []askedKey{{"a", 1}, {"b", 2}}},
 		{"blank lines", "\na\n\n\r\nb\n\n", []askedKey{{"a", 2}, {"b", 5}}},
 		{"carriage return at the end", "a\r\nb\r", []askedKey{{"a", 1}, {"b", 2}}},
@@ -34,20 +34,21 @@ func TestScanKeys(t *testing.T) {
 			require.Equal(t, tc.want, got)
 		})
 	}
+
 	_, err := scanKeys(strings.NewReader("a\n" + strings.Repeat("x", maxLine+1)))
 	require.EqualError(t, err, "line 2 of standard input is longer than any key; give one key per line")
 	_, err = scanKeys(iotest.ErrReader(errors.New("the disk is gone")))
 	require.EqualError(t, err, "reading standard input: the disk is gone")
 }
 
-func TestCollectKeys(t *testing.T) {
+func TestCollectKeysReplacesADashWithTheKeysFromStdin(t *testing.T) {
 	got, err := collectKeys(t.Context(), []string{"a", "-", ""}, strings.NewReader("b\nc\n"))
 	require.NoError(t, err)
 	require.Equal(t, []askedKey{{"a", 0}, {"b", 1}, {"c", 2}, {"", 0}}, got)
 }
 
-// Ctrl-C does not wait for a standard input that says nothing.
-func TestReadingKeysIsInterrupted(t *testing.T) {
+// Standard input stays open, but delivers no data.
+func TestCtrlCInterruptsReadingKeysFromStdin(t *testing.T) {
 	in, held := io.Pipe()
 	t.Cleanup(func() { held.Close() })
 	ctx, cancel := context.WithCancel(t.Context())
@@ -56,14 +57,14 @@ func TestReadingKeysIsInterrupted(t *testing.T) {
 	require.ErrorIs(t, err, errInterrupted)
 }
 
-func TestCheckKeys(t *testing.T) {
+func TestCheckKeysRejectsOverlongAndMalformedKeys(t *testing.T) {
 	long := strings.Repeat("k", kafkawire.MaxKeyLength)
 	require.NoError(t, checkKeys(kafkawire.KeyTypeGroup, []askedKey{{"", 0}, {"\t", 1}, {long, 2}}))
 
 	err := checkKeys(kafkawire.KeyTypeGroup, []askedKey{{"fine", 1}, {long + "k", 2}})
 	require.ErrorContains(t, err, "line 2 of standard input: key \"kkkk")
 	require.ErrorContains(t, err, "(32768 bytes) is too long; Kafka accepts at most 32767 bytes")
-	require.Less(t, len(err.Error()), 300, "a long key is not printed whole")
+	require.Less(t, len(err.Error()), 300, "the error must truncate a long key")
 	err = checkKeys(kafkawire.KeyTypeGroup, []askedKey{{"\xff", 0}, {"\xfe", 0}})
 	require.EqualError(t, err, "2 keys are wrong:\n  key \"\\xff\" is not valid UTF-8\n  key \"\\xfe\" is not valid UTF-8")
 
@@ -77,7 +78,7 @@ func TestCheckKeys(t *testing.T) {
 	require.ErrorContains(t, checkKeys(kafkawire.KeyTypeShare, many[:1]), "to look up a share group, use key type GROUP") // franz-go#1330
 }
 
-func TestCoordinatorIDs(t *testing.T) {
+func TestKeyThatLooksLikeANodeIDFromAClientLogGetsAHint(t *testing.T) {
 	keys := []askedKey{{key: "2147483646"}, {key: "2147483647"}, {key: "2147483646"}, {key: "2147483648"}, {key: "2146483646"}, {key: "orders-2147483646"}, {key: "1"}}
 	require.Equal(t, []int{2147483646, 2147483647}, coordinatorIDs(keys))
 	require.Equal(t, "2147483646 in client logs means broker 1: it is the connection to that broker as coordinator (2147483647 minus the broker's id), not a key",

@@ -12,13 +12,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-const described = `
+const describeGroupsOutput = `
 GROUP           TOPIC           PARTITION  CURRENT-OFFSET  LOG-END-OFFSET  LAG             CONSUMER-ID     HOST            CLIENT-ID
 orders          purchases       0          4               4               0               -               -               -
 orders          purchases       1          2               2               0               -               -               -
 `
 
-func TestKeyWarning(t *testing.T) {
+func TestKeyWarningDetectsInputThatIsProbablyNotAKey(t *testing.T) {
 	const table = "; coordsvc treats it as one key. To look up several keys, pass them as separate arguments or on separate lines"
 	for in, want := range map[string]string{
 		"orders\npayments\n":      "",
@@ -35,7 +35,7 @@ func TestKeyWarning(t *testing.T) {
 		"orders\ngroup\n":         "",
 		"group_id,lag\norders,4":  `line 1 of standard input: "group_id,lag" looks like a list (and 1 more)` + table,
 		"\"orders\"\n\"billing\"": `line 1 of standard input: "\"orders\"" has quotes (and 1 more); coordsvc looks up the keys as they are; remove the quotes unless they are part of the key`,
-		described:                 `line 2 of standard input: "GROUP           TOPIC           PARTITION  CURRENT-OFFSET  L…" looks like a list (and 2 more)` + table,
+		describeGroupsOutput:      `line 2 of standard input: "GROUP           TOPIC           PARTITION  CURRENT-OFFSET  L…" looks like a list (and 2 more)` + table,
 		"a\rb\rc":                 `line 1 of standard input: "a\rb\rc" has a carriage return; coordsvc looks up the keys as they are; end the lines with a line feed`,
 		"a\x00b\x00\n":            `line 1 of standard input: "a\x00b\x00" contains a NUL byte, as UTF-16 text does; coordsvc looks up the keys as they are; save the list as UTF-8`,
 	} {
@@ -43,24 +43,26 @@ func TestKeyWarning(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, keyWarning(keys), in)
 	}
+
 	require.Equal(t, `"orders,payments" looks like a list`, strings.SplitN(keyWarning([]askedKey{{key: "orders,payments"}}), ";", 2)[0])
 	require.Empty(t, keyWarning([]askedKey{{key: "group"}, {key: "orders"}}), "an argument is never a header")
 	require.Empty(t, keyWarning([]askedKey{{key: "#orders"}}), "an argument is never a comment")
 }
 
-// Strange keys are looked up as they are, with one warning.
-func TestLookupOfATable(t *testing.T) {
+func TestLookupUsesSuspiciousKeysUnchangedAndWarnsOnce(t *testing.T) {
 	brokers := "--kafka-brokers=" + kafkatest.Fake(t, 3).ListenAddrs()[0]
 	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String("größe\r\norders\r\n")
 	require.NoError(t, err)
 	const blanks = "orders \r\npayments "
+
 	for in, want := range map[string][]string{
-		described: strings.Split(strings.TrimSpace(described), "\n"),
-		blanks:    {"orders ", "payments "},
-		utf16:     {"größe", "orders"},
+		describeGroupsOutput: strings.Split(strings.TrimSpace(describeGroupsOutput), "\n"),
+		blanks:               {"orders ", "payments "},
+		utf16:                {"größe", "orders"},
 	} {
-		got := call{args: []string{"lookup", brokers, "--json", "-"}, stdin: in}.run(t)
+		got := commandLine{args: []string{"lookup", brokers, "--json", "-"}, stdin: in}.run(t)
 		require.Zero(t, got.code, got.err)
+
 		var response coordsvcv1.FindCoordinatorsResponse
 		require.NoError(t, protojson.Unmarshal([]byte(got.out), &response))
 		var keys []string
@@ -69,6 +71,7 @@ func TestLookupOfATable(t *testing.T) {
 			require.NotEmpty(t, result.GetCoordinator().GetHost())
 		}
 		require.Equal(t, want, keys)
+
 		warnings := 1
 		if in == utf16 {
 			warnings = 0

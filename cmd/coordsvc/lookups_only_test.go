@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestLookupsOnlyNeedsNoACLWhileIdle(t *testing.T) {
+func TestIdleLookupsOnlyServiceSendsNoRequestThatNeedsAnACL(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)
 		i.poll(t, 3*time.Minute)
@@ -28,7 +28,7 @@ func TestLookupsOnlyNeedsNoACLWhileIdle(t *testing.T) {
 	})
 }
 
-func TestBackgroundChecksNeedACLs(t *testing.T) {
+func TestBackgroundChecksSendRequestsThatNeedACLs(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t, "--admin-key-partitions-interval=30s")
 		i.poll(t, time.Minute)
@@ -36,12 +36,13 @@ func TestBackgroundChecksNeedACLs(t *testing.T) {
 	})
 }
 
-// A scrape assumes that ACLs hide __consumer_offsets if it can't see the topic. A call must not repeat that assumption.
-func TestBrokersAdvisesNoACLWithoutAuthorizer(t *testing.T) {
+// If a metrics scrape can't see __consumer_offsets, it assumes that ACLs hide the topic. An API call must check that
+// assumption instead of reusing it.
+func TestListBrokersSuggestsNoACLIfKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)
 		for _, stub := range i.stubs {
-			stub.RemoveAPI(kafkawire.APIKeyDescribeCluster) // as before Kafka 4.0, no list of fenced brokers
+			stub.RemoveAPI(kafkawire.APIKeyDescribeCluster) // before Kafka 4.0, brokers can't list the fenced brokers
 			stub.On(kafkawire.APIKeyDescribeACLs, func(r *kafkatest.Request) {
 				r.Reply(&kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled})
 			})
@@ -59,15 +60,15 @@ func TestBrokersAdvisesNoACLWithoutAuthorizer(t *testing.T) {
 	})
 }
 
-// lookupsOnly is an instance with the settings of docs/lookups-only.md. Its three brokers have an authorizer, and show
-// it no topics.
-type lookupsOnly struct {
+// A lookupsOnlyService is a running service with the settings from docs/lookups-only.md. Its three brokers have an
+// authorizer, which hides all topics from the service.
+type lookupsOnlyService struct {
 	network     network
 	stubs       []*kafkatest.Stub
 	rest, admin string // URLs
 }
 
-func (n network) startLookupsOnly(t *testing.T, flags ...string) *lookupsOnly {
+func (n network) startLookupsOnly(t *testing.T, flags ...string) *lookupsOnlyService {
 	t.Helper()
 	stubs := n.stubs(t, 3)
 	for _, stub := range stubs {
@@ -83,7 +84,7 @@ func (n network) startLookupsOnly(t *testing.T, flags ...string) *lookupsOnly {
 	page, err := os.ReadFile("../../docs/lookups-only.md")
 	require.NoError(t, err)
 	block := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(page))
-	require.NotNil(t, block, "the page has no settings")
+	require.NotNil(t, block, "docs/lookups-only.md has no YAML block")
 	settings := strings.ReplaceAll(block[1], "kafka-1.example:9092", stubs[0].Addr())
 	file := filepath.Join(t.TempDir(), "coordsvc.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(settings), 0o600))
@@ -94,10 +95,10 @@ func (n network) startLookupsOnly(t *testing.T, flags ...string) *lookupsOnly {
 	b := n.start(t, append(args, flags...)...)
 	t.Cleanup(func() { require.Equal(t, exitOK, b.end(t), b.err.String()) })
 	b.waitFor(t, "ready for lookups")
-	return &lookupsOnly{network: n, stubs: stubs, rest: "http://" + rest, admin: "http://" + admin}
+	return &lookupsOnlyService{network: n, stubs: stubs, rest: "http://" + rest, admin: "http://" + admin}
 }
 
-func (i *lookupsOnly) stopThirdBroker() {
+func (i *lookupsOnlyService) stopThirdBroker() {
 	i.stubs[2].Down()
 	fenced := kafkawire.ClusterBroker{MetadataBroker: i.stubs[2].Broker(), Fenced: true}
 	for _, stub := range i.stubs {
@@ -108,9 +109,9 @@ func (i *lookupsOnly) stopThirdBroker() {
 	}
 }
 
-// poll requests the pages that Prometheus and a kubelet request. It returns the series of coordsvc_broker_reachable
-// in the last scrape.
-func (i *lookupsOnly) poll(t *testing.T, duration time.Duration) []string {
+// poll requests /readyz and /metrics every 15 seconds, as a kubelet and Prometheus do. It returns the series of
+// coordsvc_broker_reachable from the last scrape.
+func (i *lookupsOnlyService) poll(t *testing.T, duration time.Duration) []string {
 	t.Helper()
 	var metrics string
 	const interval = 15 * time.Second
@@ -124,8 +125,8 @@ func (i *lookupsOnly) poll(t *testing.T, duration time.Duration) []string {
 	return regexp.MustCompile(`(?m)^coordsvc_broker_reachable.*`).FindAllString(metrics, -1)
 }
 
-// requestsThatNeedACLs names the requests so far for which Kafka would log a denial.
-func (i *lookupsOnly) requestsThatNeedACLs(t *testing.T) (names []string) {
+// requestsThatNeedACLs lists the requests that the brokers have received and that Kafka would log as denied.
+func (i *lookupsOnlyService) requestsThatNeedACLs(t *testing.T) (names []string) {
 	t.Helper()
 	const apiKeys = 128 // more than Kafka has
 	for _, stub := range i.stubs {

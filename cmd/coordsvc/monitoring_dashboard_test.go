@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A panel has the parts of a Grafana panel that decide what it shows.
+// A panel holds the fields of a Grafana panel that determine what it displays.
 type panel struct {
 	Type, Title string
-	Panels      []panel // of a folded row
+	Panels      []panel // the panels inside a collapsed row
 	Targets     []struct {
 		Expr    string
 		Instant bool
@@ -33,7 +33,8 @@ type panel struct {
 	}
 }
 
-// readDashboard returns the shipped panels, with all variables set to All. jobs matches the jobs that Grafana would offer.
+// readDashboard returns the panels of the Grafana dashboard in deploy/, with all dashboard variables set to "All". The
+// argument jobs is a regular expression for the Prometheus jobs that "All" stands for.
 func readDashboard(t *testing.T, jobs string) []panel {
 	content, err := os.ReadFile("../../deploy/grafana/coordsvc.json")
 	require.NoError(t, err)
@@ -55,8 +56,8 @@ func readDashboard(t *testing.T, jobs string) []panel {
 	return dashboard.Panels
 }
 
-// shows returns the text and the color of a tile for a value.
-func (p *panel) shows(value float64) string {
+// display returns the text and the color that a stat panel displays for a value.
+func (p *panel) display(value float64) string {
 	config := p.FieldConfig.Defaults
 	if value == noSeries {
 		return config.NoValue

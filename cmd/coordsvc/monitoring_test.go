@@ -21,7 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A tile has the result of a query on the dashboard's first screen, and the text and color that it gets.
+// A tile is the expected state of a stat panel on the dashboard: its query result, and the text and color that it displays.
 type tile struct {
 	value float64
 	shows string
@@ -35,7 +35,7 @@ var (
 	unknownTile = tile{-1, "Unknown"}
 	emptyTile   = tile{noSeries, "Unknown"}
 
-	calmTiles = tiles{
+	healthyTiles = tiles{
 		"Reachable brokers":              {3, "3 green"},
 		"Unreachable brokers":            {0, "0 green"},
 		"Controller quorum":              {1, "Up green"},
@@ -48,12 +48,13 @@ var (
 	}
 )
 
-// A monitoredScene is watched by the job "prod". Its Prometheus also has a healthy coordsvc, and two other programs.
+// A monitoredScene is a cluster state, with the alerts and tiles that it should produce. Prometheus scrapes its coordsvc as
+// the job "prod", and also has data from a healthy coordsvc and two unrelated programs.
 type monitoredScene struct {
 	layout democluster.Layout
 	alias  bool   // no broker advertises the bootstrap address
-	lastUp string // if set, the instance ends after 10 minutes, and the series up goes on like this
-	tiles  tiles  // those that differ from calmTiles
+	lastUp string // if set, coordsvc stops after 10 minutes, and the metric "up" continues with these values
+	tiles  tiles  // only the tiles that differ from healthyTiles
 	alerts string
 }
 
@@ -71,8 +72,8 @@ func monitoredScenes() map[string]monitoredScene {
 	}
 
 	return map[string]monitoredScene{
-		"healthy":         {layout: healthy},
-		"behind an alias": {layout: healthy, alias: true},
+		"healthy":                {layout: healthy},
+		"behind a load balancer": {layout: healthy, alias: true},
 		"a broker is down": {
 			layout: democluster.Scene("one-down"), alerts: "BrokerUnreachable",
 			tiles: tiles{"Reachable brokers": {2, "2 green"}, "Unreachable brokers": {1, "1 red"}},
@@ -85,7 +86,7 @@ func monitoredScenes() map[string]monitoredScene {
 			layout: democluster.Scene("no-quorum"), alerts: "NoQuorum PartitionsNotChecked",
 			tiles: tiles{"Controller quorum": {0, "Lost red"}, "Failing coordinator partitions": unknownTile},
 		},
-		"nothing is checked": {
+		"advertised addresses are wrong": {
 			layout: unreachable, alias: true, alerts: "BrokerUnreachable PartitionsNotChecked",
 			tiles: tiles{"Reachable brokers": {1, "1 green"}, "Unreachable brokers": {3, "3 red"}, "Failing coordinator partitions": unknownTile},
 		},
@@ -111,10 +112,11 @@ func advertiseWrongPorts(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// A promObject is a part of a test file for promtool.
+// A promObject is a YAML mapping in a test file for promtool.
 type promObject = map[string]any
 
-// TestMonitoring runs the shipped alerts and the dashboard's queries on what the program reports in each scene.
+// TestMonitoring checks the alert rules and dashboard queries in deploy/. It collects coordsvc's real metrics in several
+// cluster states, and has promtool evaluate the rules and queries on them.
 func TestMonitoring(t *testing.T) {
 	promtool := os.Getenv("COORDSVC_TEST_PROMTOOL")
 	if promtool == "" {
@@ -144,7 +146,8 @@ func TestMonitoring(t *testing.T) {
 	}
 }
 
-// scrape makes a lookup and reads the metrics once per simulated minute.
+// scrape runs a service, and once per simulated minute makes a lookup and reads the metrics. It returns the samples as input
+// series for promtool.
 func (scene monitoredScene) scrape(t *testing.T, job string) (series []promObject) {
 	minutes, end := 20, ""
 	if scene.lastUp != "" {
@@ -197,7 +200,7 @@ func (s *stage) useAlias() {
 	}
 }
 
-// checks returns the queries for promtool, with their right results.
+// checks returns the queries that promtool should evaluate, with their expected results.
 func (scene monitoredScene) checks(t *testing.T) (checks []promObject) {
 	expect := func(query string, samples ...promObject) {
 		checks = append(checks, promObject{"expr": query, "eval_time": "20m", "exp_samples": samples})
@@ -212,7 +215,7 @@ func (scene monitoredScene) checks(t *testing.T) (checks []promObject) {
 	shown := 0
 	for _, p := range readDashboard(t, "prod|staging") {
 		for _, each := range append(p.Panels, p) {
-			for _, target := range each.Targets { // every query is valid, and shows no other program
+			for _, target := range each.Targets { // each query must be valid, and must not match the unrelated programs
 				expect("(" + target.Expr + `) and on (job) up{job=~"prometheus|node"}`)
 			}
 		}
@@ -221,14 +224,14 @@ func (scene monitoredScene) checks(t *testing.T) (checks []promObject) {
 		}
 
 		shown++
-		want := cmp.Or(scene.tiles[p.Title], calmTiles[p.Title])
-		assert.Equal(t, want.shows, p.shows(want.value), p.Title)
-		assert.True(t, p.Targets[0].Instant, "%s would keep its last value", p.Title)
+		want := cmp.Or(scene.tiles[p.Title], healthyTiles[p.Title])
+		assert.Equal(t, want.shows, p.display(want.value), p.Title)
+		assert.True(t, p.Targets[0].Instant, "%s needs an instant query, or it would keep showing its last value", p.Title)
 
 		query := "sum((" + p.Targets[0].Expr + `) unless on (job) up{job="staging"})`
 		expect(fmt.Sprintf("%s or vector(%d)", query, noSeries), promObject{"labels": "{}", "value": want.value})
 	}
-	assert.Len(t, calmTiles, shown)
+	assert.Len(t, healthyTiles, shown)
 
 	return checks
 }

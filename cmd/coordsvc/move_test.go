@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A balancer is a bootstrap address that no broker advertises. It sends each new connection to its next target.
+// A balancer simulates a load balancer: a bootstrap address that no broker advertises. It sends new connections to its
+// targets in round-robin order.
 type balancer struct {
 	targets atomic.Pointer[[]string]
 	dials   atomic.Int64
@@ -46,8 +47,9 @@ func (s *stage) insertBalancer(t *testing.T) *balancer {
 	return b
 }
 
-// startGreen starts a new cluster with one broker and the id "green". The result counts its lookups of coordinators.
-func (n network) startGreen(t *testing.T) (addr string, lookups *atomic.Int32) {
+// startGreenCluster starts a second cluster, which has one broker and the cluster id "green". It returns the broker's
+// address and a counter of its FindCoordinator responses.
+func (n network) startGreenCluster(t *testing.T) (addr string, lookups *atomic.Int32) {
 	t.Helper()
 
 	lookups = new(atomic.Int32)
@@ -63,69 +65,69 @@ func (n network) startGreen(t *testing.T) (addr string, lookups *atomic.Int32) {
 	return green.cluster.Addrs()[0], lookups
 }
 
-func TestServiceWarnsAfterAMove(t *testing.T) {
+func TestServiceWarnsIfTheBootstrapAddressMovesToAnotherCluster(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
-		name := s.insertBalancer(t)
-		green, _ := n.startGreen(t)
+		lb := s.insertBalancer(t)
+		green, _ := n.startGreenCluster(t)
 		s.serve(t, "--admin-key-partitions-interval=0s")
-		before := s.ask(t, "lookup", "orders")
+		before := s.runViaService(t, "lookup", "orders")
 
 		requireState := func(gauge string, isWhole bool) {
 			_, metrics := n.get(t, s.admin+"/metrics")
 			require.Contains(t, metrics, "\ncoordsvc_mixed_clusters "+gauge+"\n")
-			require.Equal(t, isWhole, s.ask(t, "is-whole").code == exitOK)
+			require.Equal(t, isWhole, s.runViaService(t, "is-whole").code == exitOK)
 		}
 		requireState("0", true)
 
-		name.pointTo(green)
+		lb.pointTo(green)
 		time.Sleep(time.Minute)
 		requireState("1", false)
-		require.Contains(t, s.ask(t, "ok-to-stop", "1", "-o", "json").out, "MIXED_CLUSTERS")
+		require.Contains(t, s.runViaService(t, "ok-to-stop", "1", "-o", "json").out, "MIXED_CLUSTERS")
 
-		verdict := s.ask(t, "ok-to-stop", "1")
+		verdict := s.runViaService(t, "ok-to-stop", "1")
 		require.Equal(t, 1, strings.Count(verdict.out+verdict.err, `"green"`), verdict)
 
 		_, page := n.get(t, s.url+"/console/ok-to-stop?nodeIds=1")
 		require.Contains(t, copyAs.ReplaceAllString(page, ""), "now lead to another cluster")
 
-		after := s.ask(t, "lookup", "orders")
+		after := s.runViaService(t, "lookup", "orders")
 		require.Equal(t, before.out, after.out)
 		require.Regexp(t, `"green" .* "coordsvc-demo" .* restart coordsvc to switch`, after.err)
 
-		name.pointTo(s.cluster.Addrs()...)
+		lb.pointTo(s.cluster.Addrs()...)
 		time.Sleep(25 * time.Second)
 		requireState("0", true)
-		require.Equal(t, before, s.ask(t, "lookup", "orders"))
+		require.Equal(t, before, s.runViaService(t, "lookup", "orders"))
 	})
 }
 
-func TestServiceForgetsTheOldCluster(t *testing.T) {
+func TestServiceDropsItsCachedStateWhenItSwitchesClusters(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
-		name := s.insertBalancer(t)
-		green, lookups := n.startGreen(t)
+		lb := s.insertBalancer(t)
+		green, lookups := n.startGreenCluster(t)
 		s.serve(t)
-		require.Equal(t, exitOK, s.ask(t, "lookup", "orders", "--read-only").code)
-		require.Equal(t, "1\n2\n3\n", s.ask(t, "brokers", "-o", "name").out)
+		require.Equal(t, exitOK, s.runViaService(t, "lookup", "orders", "--read-only").code)
+		require.Equal(t, "1\n2\n3\n", s.runViaService(t, "brokers", "-o", "name").out)
 
-		name.pointTo(green)
+		lb.pointTo(green)
 		require.NoError(t, s.cluster.Change(democluster.State{Crashed: []int32{1, 2, 3}}))
 		for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 			n.get(t, s.url+"/v1/coordinators?keys=orders&readOnly=true")
 		}
 
-		require.Contains(t, s.ask(t, "lookup", "orders", "--read-only", "-o", "json").out, "INTERNAL_TOPIC_MISSING")
-		require.Zero(t, lookups.Load(), "a lookup would have created the topic")
-		require.NotRegexp(t, `"nodeId":\s*[23]`, s.ask(t, "brokers", "-o", "json").out)
+		require.Contains(t, s.runViaService(t, "lookup", "orders", "--read-only", "-o", "json").out, "INTERNAL_TOPIC_MISSING")
+		require.Zero(t, lookups.Load(), "FindCoordinator must not be sent, because it would create the topic")
+		require.NotRegexp(t, `"nodeId":\s*[23]`, s.runViaService(t, "brokers", "-o", "json").out)
 	})
 }
 
-func TestServiceForgetsNothingAfterAnOutage(t *testing.T) {
+func TestServiceKeepsItsCachedStateAfterAnOutage(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -137,7 +139,7 @@ func TestServiceForgetsNothingAfterAnOutage(t *testing.T) {
 		}})
 		s.insertBalancer(t)
 		s.serve(t, "--admin-key-partitions-interval=0s")
-		require.Equal(t, exitOK, s.ask(t, "lookup", "orders", "--read-only").code)
+		require.Equal(t, exitOK, s.runViaService(t, "lookup", "orders", "--read-only").code)
 		time.Sleep(time.Second)
 
 		require.NoError(t, s.cluster.Change(democluster.State{Crashed: []int32{1, 2, 3}}))
@@ -146,50 +148,51 @@ func TestServiceForgetsNothingAfterAnOutage(t *testing.T) {
 		time.Sleep(10 * time.Second)
 
 		topicReads.Store(0)
-		require.Equal(t, exitOK, s.ask(t, "lookup", "orders", "--read-only").code)
+		require.Equal(t, exitOK, s.runViaService(t, "lookup", "orders", "--read-only").code)
 		require.Zero(t, topicReads.Load())
-		require.Regexp(t, `"departed":\s*\[\s*\{\s*"nodeId":\s*3`, s.ask(t, "brokers", "-o", "json").out)
+		require.Regexp(t, `"departed":\s*\[\s*\{\s*"nodeId":\s*3`, s.runViaService(t, "brokers", "-o", "json").out)
 	})
 }
 
-// requireSameAnswers compares the service behind a balancer with a service that needs no visits, for several rounds.
-func requireSameAnswers(t *testing.T, visiting, direct *stage) {
+// requireSameAnswers checks three times that a service behind a load balancer gives the same results as a service that
+// connects directly. Only the first service has a separate bootstrap address to check in the background.
+func requireSameAnswers(t *testing.T, balanced, direct *stage) {
 	t.Helper()
 
 	for range 3 {
 		time.Sleep(25 * time.Second)
 
 		for _, path := range []string{"lookup orders", "is-whole", "ok-to-stop 2"} {
-			want := direct.ask(t, wordsOf(path)...)
-			got := visiting.ask(t, wordsOf(path)...)
+			want := direct.runViaService(t, splitArgs(path)...)
+			got := balanced.runViaService(t, splitArgs(path)...)
 
 			require.Equal(t, want.code, got.code, got)
-			require.Equal(t, want.out+want.err, strings.ReplaceAll(got.out+got.err, visiting.url, direct.url))
+			require.Equal(t, want.out+want.err, strings.ReplaceAll(got.out+got.err, balanced.url, direct.url))
 		}
 	}
 }
 
-func TestVisitsChangeNoAnswerInARollingRestart(t *testing.T) {
+func TestLoadBalancerDoesNotChangeResultsDuringARollingRestart(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
 		direct := n.startStage(t, "staging")
-		visiting := *direct
-		visiting.insertBalancer(t)
+		balanced := *direct
+		balanced.insertBalancer(t)
 		direct.serve(t)
-		visiting.serve(t)
+		balanced.serve(t)
 		time.Sleep(time.Second)
 
 		for _, down := range [][]int32{{1}, nil, {2}, nil, {3}, nil} {
 			require.NoError(t, direct.cluster.Change(democluster.State{Down: down}))
-			requireSameAnswers(t, &visiting, direct)
+			requireSameAnswers(t, &balanced, direct)
 		}
 
-		require.Equal(t, exitOK, visiting.ask(t, "brokers").code)
+		require.Equal(t, exitOK, balanced.runViaService(t, "brokers").code)
 	})
 }
 
-func TestVisitsToACutOffBrokerChangeNoAnswer(t *testing.T) {
+func TestLoadBalancerPointingAtAnIsolatedBrokerDoesNotChangeResults(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -199,17 +202,17 @@ func TestVisitsToACutOffBrokerChangeNoAnswer(t *testing.T) {
 				m.Brokers = slices.DeleteFunc(slices.Clone(m.Brokers), func(b kafkawire.MetadataBroker) bool { return b.NodeID == 3 })
 			}
 		}})
-		visiting := *direct
-		name := visiting.insertBalancer(t)
+		balanced := *direct
+		lb := balanced.insertBalancer(t)
 		direct.serve(t)
-		visiting.serve(t)
+		balanced.serve(t)
 		time.Sleep(time.Second)
 
 		isCutOff.Store(true)
-		name.pointTo(direct.cluster.Addrs()[2])
-		requireSameAnswers(t, &visiting, direct)
+		lb.pointTo(direct.cluster.Addrs()[2])
+		requireSameAnswers(t, &balanced, direct)
 
 		isCutOff.Store(false)
-		requireSameAnswers(t, &visiting, direct)
+		requireSameAnswers(t, &balanced, direct)
 	})
 }

@@ -24,16 +24,16 @@ type network struct {
 	memory *kafkatest.Network // nil for real sockets
 }
 
-// realSockets is the network of the operating system. A test that uses it runs in real time, so it must not depend on a
-// short timeout. It should not be parallel either, because the other parallel tests keep all CPUs busy.
+// realSockets is the operating system's network. A test that uses it runs in real time, so the test must not depend on a
+// short timeout. It should not call t.Parallel either, because the parallel tests keep all CPUs busy.
 var realSockets network
 
-// simulate runs a test in simulated time, on a network in memory, so that the load of the machine can't change its
-// result. The test must use IP addresses or set LookupHost, because the pool would otherwise ask the real resolver.
+// simulate runs a test in simulated time on an in-memory network, so that the machine's load can't change the result. The
+// test must use IP addresses or set LookupHost, because the pool would otherwise query the real DNS resolver.
 func simulate(t *testing.T, test func(*testing.T, network)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		// The clock stops when the test ends, but work that outlives its call needs time to end.
+		// The simulated clock stops when the test ends, so give background goroutines time to finish first.
 		t.Cleanup(func() { time.Sleep(time.Hour) })
 		memory := kafkatest.NewNetwork()
 		test(t, network{app.Network{Dial: memory.DialContext, Listen: memory.Listen}, memory})
@@ -46,7 +46,7 @@ func (n network) freeAddress(t *testing.T) string {
 	if n.memory == nil {
 		return kafkatest.ReserveAddr(t)
 	}
-	listener, err := n.listenOn("127.0.0.1:0") // the network in memory hands out each port only once
+	listener, err := n.listenOn("127.0.0.1:0") // the in-memory network never assigns a port twice
 	require.NoError(t, err)
 	require.NoError(t, listener.Close())
 	return listener.Addr().String()
@@ -59,7 +59,7 @@ func (n network) listenOn(address string) (net.Listener, error) {
 	return n.memory.Listen("tcp", address)
 }
 
-// listen opens a free port until the end of the test.
+// listen listens on a free port, and closes the listener when the test ends.
 func (n network) listen(t *testing.T) net.Listener {
 	t.Helper()
 	listener, err := n.listenOn(n.freeAddress(t))
@@ -68,7 +68,7 @@ func (n network) listen(t *testing.T) net.Listener {
 	return listener
 }
 
-// stub starts a scripted broker.
+// stub starts a fake broker whose responses the test can script.
 func (n network) stub(t *testing.T, config kafkatest.StubConfig) *kafkatest.Stub {
 	t.Helper()
 	config.Network = n.memory
@@ -76,7 +76,7 @@ func (n network) stub(t *testing.T, config kafkatest.StubConfig) *kafkatest.Stub
 	return kafkatest.NewStub(t, config)
 }
 
-// stubs starts a cluster of scripted brokers, whose node ids begin at 1.
+// stubs starts a cluster of fake brokers whose responses the test can script. Their node ids begin at 1.
 func (n network) stubs(t *testing.T, count int32) []*kafkatest.Stub {
 	t.Helper()
 	var stubs []*kafkatest.Stub
@@ -99,17 +99,17 @@ func (n network) fakeBrokers(t *testing.T) string {
 	return strings.Join(kafkatest.Fake(t, 3, listen).ListenAddrs(), ",")
 }
 
-// coordsvc runs a command to its end.
+// coordsvc runs a command on this network, and waits for it to finish.
 func (n network) coordsvc(t *testing.T, args ...string) outcome {
 	t.Helper()
-	return call{network: n, args: args}.run(t)
+	return commandLine{network: n, args: args}.run(t)
 }
 
 func (n network) httpClient() *http.Client {
 	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: n.Dial}}
 }
 
-// get returns the status and the body of a page.
+// get sends an HTTP GET request, and returns the status code and the body of the response.
 func (n network) get(t *testing.T, url string) (int, string) {
 	t.Helper()
 	response, err := n.httpClient().Get(url)

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-func TestNumbersAreDecimal(t *testing.T) {
+func TestNumericArgumentsAreDecimalEvenWithALeadingZero(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -18,7 +18,9 @@ func TestNumbersAreDecimal(t *testing.T) {
 		s.serve(t)
 
 		for _, command := range []string{"is-whole --ignore-broker #", "keys -b 1,#", "keys -p #", "partitions -b #"} {
-			with := func(number string) outcome { return s.ask(t, wordsOf(strings.ReplaceAll(command, "#", number))...) }
+			with := func(number string) outcome {
+				return s.runViaService(t, splitArgs(strings.ReplaceAll(command, "#", number))...)
+			}
 
 			require.Equal(t, with("10"), with("010"), command)
 			require.Equal(t, with("8"), with("08"), command)

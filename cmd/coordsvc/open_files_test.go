@@ -17,7 +17,8 @@ import (
 
 const outOfFiles = "coordsvc itself has too many open files"
 
-// failDials makes the dials to the addresses fail with errno, until the test sets the result to false.
+// failDials makes every dial to the given addresses fail with errno. It returns a switch, which the test can set to false to
+// let the dials succeed.
 func (s *stage) failDials(errno syscall.Errno, addrs ...string) *atomic.Bool {
 	isFailing := new(atomic.Bool)
 	isFailing.Store(true)
@@ -34,7 +35,8 @@ func (s *stage) failDials(errno syscall.Errno, addrs ...string) *atomic.Bool {
 	return isFailing
 }
 
-// startWithUnreadableQuorum starts a cluster in which only a connection can show that a broker is up, as with ZooKeeper.
+// startWithUnreadableQuorum starts a cluster whose controller quorum coordsvc can't read. As on a ZooKeeper cluster,
+// coordsvc then has to connect to a broker to know that it is up.
 func (n network) startWithUnreadableQuorum(t *testing.T, brokers int32) *stage {
 	t.Helper()
 
@@ -43,14 +45,14 @@ func (n network) startWithUnreadableQuorum(t *testing.T, brokers int32) *stage {
 	return n.startLayout(t, layout)
 }
 
-func TestTooManyOpenFilesIsNotTheFaultOfABroker(t *testing.T) {
+func TestCommandsDoNotBlameBrokersForTooManyOpenFiles(t *testing.T) {
 	for _, command := range []string{"is-whole", "ok-to-stop 1", "brokers", "partitions", "keys", "explain group-0 group-1 group-2 group-3 group-4"} {
 		for _, brokers := range []int32{3, 150} {
 			simulate(t, func(t *testing.T, n network) {
 				s := n.startWithUnreadableQuorum(t, brokers)
 				s.failDials(syscall.EMFILE, s.cluster.Addrs()[1:]...)
 
-				got := s.run(t, wordsOf(command)...)
+				got := s.run(t, splitArgs(command)...)
 				require.NotEqual(t, exitOK, got.code, got)
 				require.Contains(t, got.out+got.err, outOfFiles, command)
 				require.NotRegexp(t, `(?i)\b(down|silent|restart|start|hung|crashed|not responding|address-map)\b`, got.out+got.err, command)
@@ -59,7 +61,7 @@ func TestTooManyOpenFilesIsNotTheFaultOfABroker(t *testing.T) {
 	}
 }
 
-func TestServiceRaisesTheAlarmOnlyForARefusedConnection(t *testing.T) {
+func TestRefusedConnectionIsAnOutageButTooManyOpenFilesIsNot(t *testing.T) {
 	for errno, wantOutage := range map[syscall.Errno]bool{syscall.EMFILE: false, syscall.ENFILE: false, syscall.ECONNREFUSED: true} {
 		simulate(t, func(t *testing.T, n network) {
 			s := n.startWithUnreadableQuorum(t, 3)
@@ -72,8 +74,8 @@ func TestServiceRaisesTheAlarmOnlyForARefusedConnection(t *testing.T) {
 			time.Sleep(3 * time.Minute)
 
 			_, metrics := n.get(t, s.admin+"/metrics")
-			got := s.ask(t, "is-whole", "--ignore-quorum", "-o", "json")
-			lookup := s.ask(t, append([]string{"lookup", "-o", "json"}, democluster.Names(20)...)...)
+			got := s.runViaService(t, "is-whole", "--ignore-quorum", "-o", "json")
+			lookup := s.runViaService(t, append([]string{"lookup", "-o", "json"}, democluster.Names(20)...)...)
 			require.Equal(t, exitOK, lookup.code, lookup)
 			if wantOutage {
 				require.Regexp(t, `"outage":\s*true`, got.out)
@@ -88,25 +90,25 @@ func TestServiceRaisesTheAlarmOnlyForARefusedConnection(t *testing.T) {
 
 			isFailing.Store(false)
 			time.Sleep(5 * time.Second)
-			require.Equal(t, exitOK, s.ask(t, "is-whole", "--ignore-quorum").code)
+			require.Equal(t, exitOK, s.runViaService(t, "is-whole", "--ignore-quorum").code)
 		})
 	}
 }
 
-func TestUndialedBrokerHasNoWrongAddress(t *testing.T) {
+func TestTooManyOpenFilesIsNotReportedAsAWrongBrokerAddress(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
 		s.failDials(syscall.EMFILE, s.cluster.Addrs()[1])
 		s.serve(t)
 		time.Sleep(2 * time.Minute)
 
-		got := s.ask(t, "brokers")
+		got := s.runViaService(t, "brokers")
 		require.Contains(t, got.out, outOfFiles)
 		require.NotContains(t, got.out, "address-map")
 	})
 }
 
-func TestDNSQueryWithoutAFileDescriptorBlamesNoNameServer(t *testing.T) {
+func TestTooManyOpenFilesIsNotReportedAsADNSFailure(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		n = n.namedBrokers(t, "kafka", func(_ context.Context, host string) ([]string, error) {
 			return nil, &net.DNSError{Name: host, Err: "dial udp 10.0.0.53:53: socket: " + syscall.EMFILE.Error()}

@@ -24,33 +24,33 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// An outage is a state in which Metadata misleads, with the right answers.
+// An outage is a test case: a cluster problem that Kafka's Metadata response doesn't reveal, and the expected results.
 type outage struct {
 	state, scene string
 	answers      []outageAnswer
 }
 
-// An outageAnswer has no words, so that it stays true when they change.
+// An outageAnswer is the expected result of one command. It holds no message text, so rewording a message doesn't affect it.
 type outageAnswer struct {
 	command  string
 	decision string // a regular expression
 	exit     int
 }
 
-// These keys are in partition 43 of their topics, which broker 2 leads.
+// Each of these commands explains a key in partition 43 of its internal topic. Broker 2 leads those partitions.
 const (
-	ofGroup       = "explain billing-daily"
-	ofTransaction = "explain --type=transaction billing-daily"
-	ofShare       = "explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:31"
+	explainGroup       = "explain billing-daily"
+	explainTransaction = "explain --type=transaction billing-daily"
+	explainShare       = "explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:31"
 )
 
-const forgetful = "a firewall has forgotten the connections"
+const firewallDropsConnections = "a firewall has forgotten the connections"
 
 var outages = []outage{
 	{"a leader could not load a partition", "damaged", []outageAnswer{
-		{ofGroup, "NOT_SERVING", exitFailed},
-		{ofTransaction, "NOT_SERVING", exitFailed},
-		{ofShare, "NOT_SERVING", exitFailed},
+		{explainGroup, "NOT_SERVING", exitFailed},
+		{explainTransaction, "NOT_SERVING", exitFailed},
+		{explainShare, "NOT_SERVING", exitFailed},
 		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed},
 		{"keys --timeout=2s --type=transaction", "18 keys, incomplete=true", exitFailed},
 		{"partitions --timeout=2s --type=group", "49 HEALTHY 1 NOT_SERVED", exitFailed},
@@ -59,7 +59,7 @@ var outages = []outage{
 		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed},
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed},
 	}},
-	{"an internal topic has got more partitions", "resized", []outageAnswer{
+	{"partitions were added to an internal topic", "resized", []outageAnswer{
 		{"explain orders", "PARTITIONS_CHANGED", exitFailed},
 		{"explain --type=transaction orders", "PARTITIONS_CHANGED", exitFailed},
 		{"explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "PARTITIONS_CHANGED", exitFailed},
@@ -67,21 +67,21 @@ var outages = []outage{
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK},
 	}},
 	{"a log directory has failed", "failed-disks", []outageAnswer{
-		{ofGroup, "NO_LEADER", exitFailed},
-		{ofTransaction, "NO_LEADER", exitFailed},
-		{ofShare, "NO_LEADER", exitFailed},
+		{explainGroup, "NO_LEADER", exitFailed},
+		{explainTransaction, "NO_LEADER", exitFailed},
+		{explainShare, "NO_LEADER", exitFailed},
 		{"brokers", "DISK_FAILED", exitFailed},
 		{"partitions", "147 HEALTHY 3 NO_LEADER", exitFailed},
 		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING", exitFailed},
 	}},
 	{"the quorum is lost", "frozen", []outageAnswer{
-		{ofGroup, "COMMITS_FAIL", exitFailed},
-		{ofTransaction, "COMMITS_FAIL", exitFailed},
-		{ofShare, "COMMITS_FAIL", exitFailed},
+		{explainGroup, "COMMITS_FAIL", exitFailed},
+		{explainTransaction, "COMMITS_FAIL", exitFailed},
+		{explainShare, "COMMITS_FAIL", exitFailed},
 		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT", exitFailed},
 	}},
 	{"the bootstrap broker is cut off", "cut-off", []outageAnswer{
-		{"ok-to-stop 2 --strict", "NOT_SAFE WRITES_FAIL( BROKER_CUT_OFF)?", exitFailed}, // if it still gets requests
+		{"ok-to-stop 2 --strict", "NOT_SAFE WRITES_FAIL( BROKER_CUT_OFF)?", exitFailed}, // the second reason appears only if that broker is asked
 		{"is-whole", "whole=false waitingHelps=true BROKER_(CUT_OFF|DOWN) REPLICAS_LAGGING", exitFailed},
 	}},
 	{"a broker has not heard of a topic", "unheard-topic", []outageAnswer{
@@ -112,54 +112,55 @@ var outages = []outage{
 		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed},
 		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed},
 	}},
-	{forgetful, "staging", []outageAnswer{
-		{ofGroup, "SERVING", exitOK},
-		{ofTransaction, "SERVING", exitOK},
-		{ofShare, "SERVING", exitOK},
+	{firewallDropsConnections, "staging", []outageAnswer{
+		{explainGroup, "SERVING", exitOK},
+		{explainTransaction, "SERVING", exitOK},
+		{explainShare, "SERVING", exitOK},
 		{"keys", "20 keys, incomplete=false", exitOK},
 		{"ok-to-stop 2", "SAFE", exitOK},
 	}},
 }
 
-// TestOutages asks over gRPC, over REST, at the terminal and in the console.
-func TestOutages(t *testing.T) {
+func TestEachOutageIsDiagnosedByTheAPIsTheCLIAndTheConsole(t *testing.T) {
 	t.Parallel()
 	for _, o := range outages {
 		t.Run(o.state, func(t *testing.T) {
 			t.Parallel()
 			simulate(t, func(t *testing.T, n network) {
 				s := n.startOutage(t, o.scene)
-				if o.state == forgetful {
-					require.Equal(t, exitOK, s.ask(t, "is-whole").code) // it opens connections
+				if o.state == firewallDropsConnections {
+					require.Equal(t, exitOK, s.runViaService(t, "is-whole").code) // this call opens the connections that the firewall will drop
 					s.forgets = true
 				}
 				for _, answer := range o.answers {
 					t.Log(answer.command)
 					s.check(t, answer)
 				}
-				require.Equal(t, s.forgets, s.firewall.Dropped.Load(), "the firewall has dropped a request")
+				require.Equal(t, s.forgets, s.firewall.Dropped.Load(), "whether the firewall dropped a request")
 			})
 		})
 	}
 }
 
-// An outageStage also has a client for gRPC, and a firewall.
+// An outageStage is a test cluster and service, plus a gRPC client and a firewall in front of the brokers.
 type outageStage struct {
 	stage
 
 	grpc     *grpc.ClientConn
 	cutOff   bool
-	forgets  bool // before each call
+	forgets  bool // if true, the firewall drops the idle connections before each call
 	firewall kafkatest.Firewall
 }
 
-// startOutage gives coordsvc only the address of the first broker that responds.
+// startOutage starts the scene's cluster and a service. The service's only bootstrap address is that of the first broker
+// that hasn't crashed.
 func (n network) startOutage(t *testing.T, scene string) *outageStage {
 	s := &outageStage{stage: stage{network: n}, cutOff: scene == "cut-off"}
 	layout := democluster.Scene(scene)
 	layout.Listen = func(int32) (net.Listener, error) {
 		return forgetfulListener{n.listen(t), &s.firewall}, nil
 	}
+
 	cluster, err := democluster.Start(layout)
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)
@@ -167,9 +168,11 @@ func (n network) startOutage(t *testing.T, scene string) *outageStage {
 	if slices.Contains(layout.Crashed, 1) {
 		s.brokers = "--kafka-brokers=" + cluster.Addrs()[1]
 	}
+
 	b := n.start(t, "serve", s.brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
 	t.Cleanup(func() { require.Equal(t, exitOK, b.end(t), b.err.String()) })
 	s.url = "http://" + b.waitFor(t, `protocol=REST address=(\S+)`)[1]
+
 	target := "passthrough:///" + b.waitFor(t, `protocol=gRPC address=(\S+)`)[1]
 	dial := func(ctx context.Context, address string) (net.Conn, error) { return n.Dial(ctx, "tcp", address) }
 	s.grpc, err = grpc.NewClient(target, grpc.WithContextDialer(dial), grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -178,8 +181,8 @@ func (n network) startOutage(t *testing.T, scene string) *outageStage {
 	return s
 }
 
-// forgetIdle forgets the connections that stay idle from now on for a second. That is the longest time for which the
-// pool takes a response as proof that a connection works.
+// forgetIdle waits a second, and then makes the firewall silently drop the connections that were idle during that time. It
+// waits because the pool trusts a connection for up to a second after its last response.
 func (s *outageStage) forgetIdle() {
 	idleSince := time.Now()
 	time.Sleep(time.Second)
@@ -194,7 +197,7 @@ type forgetfulListener struct {
 
 func (l forgetfulListener) Accept() (net.Conn, error) { return l.firewall.Pass(l.Listener.Accept()) }
 
-// rpcs has the method and an empty request for each command.
+// rpcs maps each command to its gRPC method and to the request that the command's arguments are added to.
 var rpcs = map[string]struct {
 	method  string
 	request proto.Message
@@ -208,7 +211,7 @@ var rpcs = map[string]struct {
 }
 
 func (s *outageStage) check(t *testing.T, answer outageAnswer) {
-	words := wordsOf(answer.command)
+	words := splitArgs(answer.command)
 	want := "^" + answer.decision + "$"
 	q := questions[words[0]]
 	query := q.query(words[1:])
@@ -223,9 +226,9 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 		"gRPC": func(resp proto.Message) string {
 			return reasonOf(s.grpc.Invoke(t.Context(), rpc.method, request, resp))
 		},
-		"REST": func(resp proto.Message) string { return s.call(t, q.route+query.Encode(), resp) },
+		"REST": func(resp proto.Message) string { return s.callREST(t, q.route+query.Encode(), resp) },
 	}
-	var texts []string // of the last response
+	var texts []string // what the console must show, derived from the last response
 	for _, protocol := range slices.Sorted(maps.Keys(asks)) {
 		if s.forgets {
 			s.forgetIdle()
@@ -242,16 +245,17 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 	if s.forgets {
 		s.forgetIdle()
 	}
-	if words[0] == "partitions" { // the page has all types
+	if words[0] == "partitions" { // the console page always shows all key types
 		query.Del("keyType")
 	}
-	if s.cutOff { // the words depend on whether the call has asked that broker, but the decision does not
+	if s.cutOff { // check only the decision, because the other texts depend on whether the cut-off broker was asked
 		texts = map[string][]string{"ok-to-stop": texts[:1], "is-whole": {" is not healthy, because broker 1 is "}}[words[0]]
 	}
+
 	page := s.page(t, q.screen+query.Encode())
 	require.NotEmpty(t, texts[0], "consoleWords lacks the decision")
 	require.Contains(t, page, texts[0], "the console")
-	shows(t, "the console", page, texts)
+	requireTexts(t, "the console", page, texts)
 	if answer.decision == "SAFE" {
 		require.NotContains(t, page, consoleWords["NOT_SAFE"], "the console")
 	}
@@ -263,7 +267,7 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 	}
 }
 
-// consoleWords has the words of the console for verdicts, findings, the health of partitions, and errors.
+// consoleWords maps each verdict, finding, partition health and error reason to the text that the console shows for it.
 var consoleWords = map[string]string{
 	"SAFE":               "SAFE to stop",
 	"NOT_SAFE":           "NOT SAFE to stop",
@@ -310,11 +314,13 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 			}
 		}
 	}
+
 	_, reasons := q.decide(resp)
 	return append(texts, reasons...)
 }
 
-// decisionOf also says whether a list of partitions admits that it could not ask some leaders.
+// decisionOf summarizes a response like q.decide. It adds a suffix if a partition list reports that coordsvc could not check
+// whether some leaders serve their partitions.
 func decisionOf(q question, resp proto.Message) string {
 	decision, _ := q.decide(resp)
 	list, _ := resp.(*coordsvcv1.ListPartitionsResponse)
@@ -324,7 +330,7 @@ func decisionOf(q question, resp proto.Message) string {
 	return decision
 }
 
-// reasonOf returns the reason of a status and its cause, as stage.call does, or "" for nil.
+// reasonOf returns the reason and cause of a gRPC error, in the same format as stage.callREST. It returns "" if err is nil.
 func reasonOf(err error) string {
 	if err == nil {
 		return ""

@@ -25,8 +25,8 @@ func failed(key, reason, message string) *coordsvcv1.CoordinatorResult {
 	}
 }
 
-// sampleParts are two answers of one bulk lookup, with 2 failures.
-var sampleParts = [][]*coordsvcv1.CoordinatorResult{
+// sampleBatches holds the results of two calls of one bulk lookup. Two of the keys have failed.
+var sampleBatches = [][]*coordsvcv1.CoordinatorResult{
 	{
 		found("orders", 2, "kafka-2.example"),
 		found("payments", 1, "kafka-1.example"),
@@ -41,24 +41,24 @@ var sampleParts = [][]*coordsvcv1.CoordinatorResult{
 	},
 }
 
-func TestTable(t *testing.T) {
+func TestLookupTableMatchesTheGoldenFiles(t *testing.T) {
 	for name, s := range map[string]style{"table.txt": {}, "table-colors.txt": {colors: true}} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
 			p := newPrinter("table", coordsvcv1.KeyType_GROUP, &out, s)
-			for _, part := range sampleParts {
+			for _, part := range sampleBatches {
 				p.results(part)
 			}
 			p.end(2)
-			requireFile(t, name, out.String())
+			requireGoldenFile(t, name, out.String())
 			if !s.colors {
-				require.NotContains(t, out.String(), "\x1b", "a key or a broker must not reach the terminal's controls")
+				require.NotContains(t, out.String(), "\x1b", "escape sequences in a key or host name must not reach the terminal")
 			}
 		})
 	}
 }
 
-func TestTableOfOneFailure(t *testing.T) {
+func TestLookupTablePrintsTheErrorMessageOfAFailedKey(t *testing.T) {
 	var out bytes.Buffer
 	p := newPrinter("table", coordsvcv1.KeyType_GROUP, &out, style{})
 	p.results([]*coordsvcv1.CoordinatorResult{failed("k", "NOT_IN_ANSWER", "the broker's answer left the key out")})
@@ -66,7 +66,7 @@ func TestTableOfOneFailure(t *testing.T) {
 	require.Equal(t, "KEY  COORDINATOR\nk    NOT_IN_ANSWER\n\nNOT_IN_ANSWER: the broker's answer left the key out\n", out.String())
 }
 
-func TestTableWarnsOncePerCoordinator(t *testing.T) {
+func TestLookupTableWarnsOncePerCoordinator(t *testing.T) {
 	results := []*coordsvcv1.CoordinatorResult{found("a", 1, "one"), found("b", 2, "two"), found("c", 2, "two")}
 	for _, r := range results[1:] {
 		r.Warning = new("Broker 2 is dead.")
@@ -79,7 +79,7 @@ func TestTableWarnsOncePerCoordinator(t *testing.T) {
 	require.True(t, strings.HasSuffix(out.String(), "(2)\n\nWarning: Broker 2 is dead.\nTo find out why, run: coordsvc explain -t transaction b\n"), out.String())
 }
 
-func TestTableAdvisesOncePerReason(t *testing.T) {
+func TestLookupTablePrintsAdviceOncePerErrorReason(t *testing.T) {
 	var out bytes.Buffer
 	p := newPrinter("table", coordsvcv1.KeyType_TRANSACTION, &out, style{})
 	for _, key := range []string{"-pay 1", "b"} {
@@ -92,12 +92,11 @@ func TestTableAdvisesOncePerReason(t *testing.T) {
 	require.NotContains(t, out.String(), "a long text")
 }
 
-// What is printed part by part is what REST answers to one call with all keys.
-func TestJSONIsTheAnswerOfREST(t *testing.T) {
+func TestJSONPrintedInBatchesEqualsOneRESTResponse(t *testing.T) {
 	var out bytes.Buffer
 	p := newPrinter("json", coordsvcv1.KeyType_GROUP, &out, style{})
 	whole := &coordsvcv1.FindCoordinatorsResponse{Failed: 2}
-	for _, part := range sampleParts {
+	for _, part := range sampleBatches {
 		p.results(part)
 		whole.Results = append(whole.Results, part...)
 	}
@@ -107,7 +106,7 @@ func TestJSONIsTheAnswerOfREST(t *testing.T) {
 	require.Equal(t, strings.ReplaceAll(string(want), "\u2028", `\u2028`)+"\n", out.String())
 }
 
-func TestDisplayText(t *testing.T) {
+func TestDisplayTextEscapesUnprintableCharacters(t *testing.T) {
 	for in, want := range map[string]string{
 		"":             "",
 		"plain":        "plain",
@@ -124,16 +123,16 @@ func TestDisplayText(t *testing.T) {
 	}
 }
 
-func TestDisplayKey(t *testing.T) {
+func TestDisplayKeyQuotesEmptyPaddedOrUnprintableKeys(t *testing.T) {
 	for in, want := range map[string]string{"": `""`, "a b": "a b", " a": `" a"`, "a\t": `"a\t"`, "a:b:0": "a:b:0", "\xff": `"\xff"`, `"a"`: `"a"`} {
 		require.Equal(t, want, displayKey(in))
 	}
 }
 
-func TestColoursAreForTerminals(t *testing.T) {
+func TestColorDetectionChecksTheTerminalAndTheEnvironment(t *testing.T) {
 	require.False(t, styleFor(new(bytes.Buffer), nil).colors)
 	require.True(t, isSet([]string{"NO_COLOR=1"}, "NO_COLOR"))
-	require.False(t, isSet([]string{"NO_COLOR="}, "NO_COLOR"), "an empty NO_COLOR says nothing (no-color.org)")
+	require.False(t, isSet([]string{"NO_COLOR="}, "NO_COLOR"), "an empty NO_COLOR counts as unset (no-color.org)")
 	require.True(t, isSet([]string{"TERM=dumb"}, "TERM=dumb"))
 	require.False(t, isSet([]string{"TERM=xterm"}, "TERM=dumb"))
 }

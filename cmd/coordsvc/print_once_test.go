@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func TestUnderReplicatedRowsAreFolded(t *testing.T) {
+func TestUnderReplicatedRowsAreSummarizedIfOtherPartitionsFail(t *testing.T) {
 	t.Parallel()
 
 	table := func(fold bool, healths ...string) string {
@@ -30,11 +30,11 @@ func TestUnderReplicatedRowsAreFolded(t *testing.T) {
 	require.Equal(t, 2, strings.Count(folded, "topic-0"))
 	require.Contains(t, folded, "and 2 under-replicated partitions; to see every row")
 
-	require.Equal(t, 2, strings.Count(table(true, "NOT_CHECKED", "HEALTHY"), "topic-0"), "no row fails")
-	require.Equal(t, 2, strings.Count(table(false, "NO_LEADER", "HEALTHY"), "topic-0"), "a pipe")
+	require.Equal(t, 2, strings.Count(table(true, "NOT_CHECKED", "HEALTHY"), "topic-0"), "all rows must be printed if no partition fails")
+	require.Equal(t, 2, strings.Count(table(false, "NO_LEADER", "HEALTHY"), "topic-0"), "all rows must be printed to a pipe")
 }
 
-// runOnTerminal runs a command in a scene, and returns what it writes to a pseudoterminal.
+// runOnTerminal runs a command against a simulated cluster, and returns what the command writes to a pseudoterminal.
 func runOnTerminal(t *testing.T, scene string, words ...string) string {
 	screen, terminal, err := pty.Open()
 	require.NoError(t, err)
@@ -55,7 +55,7 @@ func runOnTerminal(t *testing.T, scene string, words ...string) string {
 	return string(<-shown)
 }
 
-func TestOnlyProblemsOnATerminalAreFolded(t *testing.T) {
+func TestPartitionRowsAreSummarizedOnlyWithProblemsFlagOnATerminal(t *testing.T) {
 	t.Parallel()
 
 	const folded = "under-replicated partitions; to see every row"
@@ -67,7 +67,7 @@ func TestOnlyProblemsOnATerminalAreFolded(t *testing.T) {
 	})
 }
 
-func TestKeysShareTheirAdvice(t *testing.T) {
+func TestExplainPrintsTheSameAdviceOnceForSeveralKeys(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// behindKroxylicious returns the stage as seen through a proxy whose bootstrap port takes the brokers in turn. In place of a
-// dead broker, the proxy answers ApiVersions with the code.
+// behindKroxylicious returns a copy of the stage that connects through a simulated Kroxylicious proxy. The bootstrap port
+// forwards to the brokers in round-robin order. If a broker is down, the proxy itself answers ApiVersions with the given
+// error code.
 func (s *stage) behindKroxylicious(t *testing.T, code kafkawire.ErrorCode, firstBroker int) *stage {
 	t.Helper()
 	standIn := s.network.stub(t, kafkatest.StubConfig{})
@@ -65,7 +66,7 @@ func TestCommandsWorkBehindAProxyWithDeadBrokers(t *testing.T) {
 				s := n.startStage(t, tc.scene)
 
 				for first := 1; first <= 3; first++ {
-					got := s.behindKroxylicious(t, kafkawire.ErrUnknownServerError, first).run(t, wordsOf(tc.command)...)
+					got := s.behindKroxylicious(t, kafkawire.ErrUnknownServerError, first).run(t, splitArgs(tc.command)...)
 					require.Equal(t, tc.exit, got.code, got)
 					require.Contains(t, got.out+got.err, tc.says)
 					require.NotRegexp(t, "invalid response|login failed|NOT_CHECKED", got.out+got.err)
@@ -75,7 +76,7 @@ func TestCommandsWorkBehindAProxyWithDeadBrokers(t *testing.T) {
 	}
 }
 
-func TestAnotherErrorToAPIVersionsIsAnInvalidResponse(t *testing.T) {
+func TestUnexpectedAPIVersionsErrorIsReportedAsAnInvalidResponse(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "gone").behindKroxylicious(t, kafkawire.ErrInvalidRequest, 1).run(t, "is-whole")
 

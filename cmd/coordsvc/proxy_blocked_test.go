@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A filteredConn makes the broker hang up when the client sends a request of one API.
+// A filteredConn closes the connection when the client sends a request for the blocked API.
 type filteredConn struct {
 	net.Conn
 
@@ -25,8 +25,9 @@ func (c filteredConn) Write(frame []byte) (int, error) {
 	return c.Conn.Write(frame)
 }
 
-// blocking returns the network with a proxy that closes the connection on an API.
-func (n network) blocking(api kafkawire.APIKey) network {
+// withBlockedAPI returns a copy of the network that simulates a proxy, which closes a connection when it sees a request for
+// the given API.
+func (n network) withBlockedAPI(api kafkawire.APIKey) network {
 	n.Dial = func(ctx context.Context, protocol, addr string) (net.Conn, error) {
 		conn, err := n.memory.DialContext(ctx, protocol, addr)
 		if err != nil {
@@ -37,7 +38,7 @@ func (n network) blocking(api kafkawire.APIKey) network {
 	return n
 }
 
-func TestProxyBlocksOneAPI(t *testing.T) {
+func TestCommandsDoNotBlameBrokersIfAProxyBlocksOneKafkaAPI(t *testing.T) {
 	for _, tc := range []struct {
 		api            kafkawire.APIKey
 		scene, command string
@@ -66,11 +67,11 @@ func TestProxyBlocksOneAPI(t *testing.T) {
 	} {
 		t.Run(tc.api.String()+" "+tc.scene+" "+tc.command, func(t *testing.T) {
 			simulate(t, func(t *testing.T, n network) {
-				s := n.blocking(tc.api).startStage(t, tc.scene)
-				direct := s.run(t, wordsOf(tc.command)...)
+				s := n.withBlockedAPI(tc.api).startStage(t, tc.scene)
+				direct := s.run(t, splitArgs(tc.command)...)
 				s.serve(t)
 
-				for _, got := range []outcome{direct, s.ask(t, wordsOf(tc.command)...)} {
+				for _, got := range []outcome{direct, s.runViaService(t, splitArgs(tc.command)...)} {
 					require.Equal(t, tc.exit, got.code, got)
 					require.Regexp(t, "(?s)"+tc.says, got.out+got.err)
 					require.NotRegexp(t, "not reachable|brokers are running|requires SASL|probably down", got.out+got.err)
@@ -80,7 +81,7 @@ func TestProxyBlocksOneAPI(t *testing.T) {
 	}
 }
 
-func TestDeadBrokerIsNotTakenForABlockedAPI(t *testing.T) {
+func TestDeadBrokerIsNotMistakenForAProxyThatBlocksAnAPI(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "crashed").run(t, "is-whole")
 

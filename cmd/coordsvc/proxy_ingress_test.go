@@ -19,7 +19,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// advertiseRoutes makes each broker advertise its host name at the Ingress, and report its id as Kafka does.
+// advertiseRoutes makes each broker advertise its own host name on the Ingress. As in Kafka, a broker also rejects a request
+// for another broker's configs, with an error that reveals its id.
 func advertiseRoutes(node int32, resp kafkawire.Response) {
 	switch resp := resp.(type) {
 	case *kafkawire.MetadataResponse:
@@ -38,8 +39,8 @@ func advertiseRoutes(node int32, resp kafkawire.Response) {
 	}
 }
 
-// startIngress starts three brokers behind one TLS port, and returns its address and the flags that a client needs.
-// The routes lead from a server name to a broker, and all other names lead to broker 1.
+// startIngress starts three brokers behind one TLS port, and returns that port's address and the flags that a client needs.
+// The map routes assigns TLS server names (SNI) to node ids. Any other server name goes to broker 1.
 func (n network) startIngress(t *testing.T, routes map[string]int) (addr string, flags []string) {
 	t.Helper()
 	backends := n.startLayout(t, democluster.Layout{Brokers: 3, Alter: advertiseRoutes}).cluster.Addrs()
@@ -79,10 +80,10 @@ func relay(client, broker net.Conn) {
 	io.Copy(broker, client)
 }
 
-func TestServerNameBehindAnIngress(t *testing.T) {
+func TestErrorsBehindAnIngressPointToTheTLSServerNameSetting(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		addr, flags := n.startIngress(t, map[string]int{"kafka-2.test": 2, "kafka-3.test": 3})
-		run := func(command string) outcome { return n.coordsvc(t, append(wordsOf(command), flags...)...) }
+		run := func(command string) outcome { return n.coordsvc(t, append(splitArgs(command), flags...)...) }
 
 		got := run("is-whole --kafka-brokers=" + addr)
 		require.Contains(t, got.err, "or set kafka.tls.server-name unless an Ingress")
@@ -101,11 +102,11 @@ func TestServerNameBehindAnIngress(t *testing.T) {
 	})
 }
 
-func TestWrongRouteDoesNotBlameAnUnsetServerName(t *testing.T) {
+func TestWrongIngressRouteIsNotBlamedOnAnUnsetTLSServerName(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		_, flags := n.startIngress(t, map[string]int{"kafka-3.test": 3})
 
-		got := n.coordsvc(t, append(wordsOf("is-whole --kafka-brokers=bootstrap.test:443"), flags...)...)
+		got := n.coordsvc(t, append(splitArgs("is-whole --kafka-brokers=bootstrap.test:443"), flags...)...)
 
 		require.Contains(t, got.out, "leads to broker 1")
 		require.NotContains(t, got.out+got.err, "server-name")

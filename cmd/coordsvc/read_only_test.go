@@ -28,9 +28,9 @@ func TestReadOnlyLookupRetriesUntilItsTimeout(t *testing.T) {
 				simulate(t, func(t *testing.T, n network) {
 					s := n.startStage(t, "staging")
 					name := s.insertBalancer(t)
-					green, lookups := n.startGreen(t)
+					green, lookups := n.startGreenCluster(t)
 					s.serve(t)
-					require.Equal(t, exitOK, s.ask(t, "lookup", "orders", "--read-only").code)
+					require.Equal(t, exitOK, s.runViaService(t, "lookup", "orders", "--read-only").code)
 
 					require.NoError(t, s.cluster.Change(democluster.State{Crashed: []int32{1, 2, 3}}))
 					time.Sleep(silence)
@@ -39,7 +39,7 @@ func TestReadOnlyLookupRetriesUntilItsTimeout(t *testing.T) {
 					began := time.Now()
 					_, body := n.get(t, s.url+"/v1/coordinators/GROUP/orders?readOnly=true&timeout="+timeout.String())
 					require.Contains(t, body, c.want)
-					require.Zero(t, lookups.Load(), "a lookup would have created the topic")
+					require.Zero(t, lookups.Load(), "FindCoordinator must not be sent, because it would create the topic")
 
 					usedItsTime := time.Since(began) > timeout-time.Second
 					require.Equal(t, c.want == "BROKER_UNREACHABLE", usedItsTime)
@@ -57,7 +57,7 @@ func TestReadOnlyLookupDoesNotRetryARefusedLogin(t *testing.T) {
 		stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"app": "right"}})
 
 		began := time.Now()
-		got := call{
+		got := commandLine{
 			network: n,
 			args:    []string{"lookup", "orders", "--read-only", "--timeout=30s", "--kafka-brokers", stub.Addr()},
 			env:     []string{"COORDSVC_KAFKA_SASL_MECHANISM=PLAIN", "COORDSVC_KAFKA_SASL_USERNAME=app", "COORDSVC_KAFKA_SASL_PASSWORD=wrong"},
@@ -68,7 +68,7 @@ func TestReadOnlyLookupDoesNotRetryARefusedLogin(t *testing.T) {
 	})
 }
 
-func TestWatchShowsAWrongAddressAtOnce(t *testing.T) {
+func TestWatchReportsAWrongBrokerAddressWithinASecond(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

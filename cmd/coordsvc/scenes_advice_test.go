@@ -16,13 +16,13 @@ import (
 
 var offeredFlag = regexp.MustCompile(`--ignore-(quorum|partition-count|(broker|topic) [\w,-]+)`)
 
-// outageScenes are the scenes in which a partition fails or the quorum is lost.
+// outageScenes lists the scenes that is-whole must report as an outage, because a partition fails or the quorum is lost.
 var outageScenes = []string{
 	"damaged", "demo-outage", "failed-disk", "frozen", "loading-logs", "migration-frozen",
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
 }
 
-func TestAdviceInEveryScene(t *testing.T) {
+func TestAdviceSuggestsIgnoreFlagsThatWorkAndRepeatsNoSentence(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {
@@ -36,7 +36,7 @@ func TestAdviceInEveryScene(t *testing.T) {
 
 				for _, command := range commandsOf(rows, "is-whole", "is-whole --strict", "ok-to-stop 1", "ok-to-stop 2", "ok-to-stop 3") {
 					if answer := s.verdict(t, command); answer != nil {
-						s.followFlags(t, command, answer)
+						s.requireSuggestedFlagsWork(t, command, answer)
 						requireNoRepeats(t, answer.GetAdvice())
 						requireNoRepeats(t, answer.GetSummary().GetAction())
 					}
@@ -46,9 +46,10 @@ func TestAdviceInEveryScene(t *testing.T) {
 	}
 }
 
-// verdict returns nil if the command gives no verdict.
+// verdict runs ok-to-stop or is-whole, and returns the parsed response. It returns nil for other commands, and if the
+// command ends with an error instead of a verdict.
 func (s *stage) verdict(t *testing.T, command string) gateAnswer {
-	words := wordsOf(command + " -o json")
+	words := splitArgs(command + " -o json")
 	answer, ok := questions[words[0]].response().(gateAnswer)
 	if !ok {
 		return nil
@@ -63,8 +64,9 @@ func (s *stage) verdict(t *testing.T, command string) gateAnswer {
 	return answer
 }
 
-// followFlags adds each flag that the answer offers. The reasons that name the flag or its brokers must go away.
-func (s *stage) followFlags(t *testing.T, command string, answer gateAnswer) {
+// requireSuggestedFlagsWork reruns the command with each --ignore flag that the answer suggests. The flag must remove the
+// reasons whose advice mentions it, and --ignore-broker must remove all reasons that list brokers.
+func (s *stage) requireSuggestedFlagsWork(t *testing.T, command string, answer gateAnswer) {
 	for _, flag := range offeredFlag.FindAllString(answer.GetAdvice()+" "+answer.GetSummary().GetAction(), -1) {
 		var remaining []string
 		for _, reason := range s.verdict(t, command+" "+flag).GetReasons() {
@@ -86,7 +88,7 @@ func requireNoRepeats(t *testing.T, advice string) {
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(sentences))), len(sentences), advice)
 }
 
-func TestOnlyAReassignmentIsCalledOne(t *testing.T) {
+func TestIsWholeDoesNotMistakeALaggingReplicaForAReassignment(t *testing.T) {
 	t.Parallel()
 
 	for says, topic := range map[string]democluster.Topic{
@@ -96,7 +98,7 @@ func TestOnlyAReassignmentIsCalledOne(t *testing.T) {
 		simulate(t, func(t *testing.T, n network) {
 			s := n.startLayout(t, democluster.Layout{Brokers: 3, Topics: []democluster.Topic{topic}})
 
-			// The replica catches up between the two reads of its topic.
+			// coordsvc reads the topic's metadata twice. Let the lagging replica catch up between the two reads.
 			topic.Lagging = nil
 			time.AfterFunc(75*time.Millisecond, func() {
 				s.cluster.Report(func(l *democluster.Layout) { l.Topics = []democluster.Topic{topic} })
@@ -107,7 +109,7 @@ func TestOnlyAReassignmentIsCalledOne(t *testing.T) {
 	}
 }
 
-func TestWaitOutlastsAnIgnoredLeader(t *testing.T) {
+func TestIsWholeWaitsForAnIgnoredBrokerThatIsTheLastInSyncReplica(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -126,7 +128,7 @@ func TestWaitOutlastsAnIgnoredLeader(t *testing.T) {
 	})
 }
 
-func TestOnlyABrokerWithoutReplicasMayBeATypo(t *testing.T) {
+func TestIsWholeSuspectsAMistypedIDOnlyIfTheBrokerHasNoReplicas(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// serveLayout returns a stage with a service, for a cluster that is not a scene.
+// serveLayout starts a simulated cluster with the given layout, and a service for that cluster.
 func (n network) serveLayout(t *testing.T, layout democluster.Layout) *stage {
 	t.Helper()
 	s := n.startLayout(t, layout)
@@ -22,7 +22,7 @@ func (n network) serveLayout(t *testing.T, layout democluster.Layout) *stage {
 	return s
 }
 
-// stallSecondMember lets the second member of the group "stuck" keep its partitions.
+// stallSecondMember makes the rebalance of the group "stuck" hang: its second member doesn't give up its partitions.
 func stallSecondMember(_ int32, resp kafkawire.Response) {
 	if m, ok := resp.(*kafkawire.ConsumerGroupDescribeResponse); ok {
 		for _, g := range m.Groups {
@@ -33,13 +33,14 @@ func stallSecondMember(_ int32, resp kafkawire.Response) {
 	}
 }
 
-func TestScenesOfExplain(t *testing.T) {
+func TestExplainDiagnosesTheScenesWithStuckGroupsOrOneReplica(t *testing.T) {
 	t.Parallel()
 	const (
 		repair  = `has only one replica, so it would have no coordinator if its broker stopped. To add replicas, see https://`
 		awaited = `waiting for member "stuck-2" on 192.0.2.2 to give up partitions`
 	)
 	groups := []string{"billing-daily", "orders"}
+
 	for name, scene := range map[string]struct {
 		layout democluster.Layout
 		rows   []sceneRow
@@ -79,7 +80,7 @@ func TestScenesOfExplain(t *testing.T) {
 				s := n.serveLayout(t, scene.layout)
 				for _, row := range scene.rows {
 					t.Log(row.command)
-					s.compareWithoutFlag(t, row)
+					s.checkStrictRow(t, row)
 				}
 				s.requireTranscript(t, "explain-"+name, commandsOf(scene.rows))
 			})
@@ -87,32 +88,33 @@ func TestScenesOfExplain(t *testing.T) {
 	}
 }
 
-// compareWithoutFlag is compare for --strict, which only the terminal has.
-func (s *stage) compareWithoutFlag(t *testing.T, row sceneRow) {
+// checkStrictRow is like checkRow, but allows --strict in the command. Only the CLI has that flag for explain, so it checks
+// the CLI's exit code with the flag, and everything else without it.
+func (s *stage) checkStrictRow(t *testing.T, row sceneRow) {
 	strict := row
 	if row.command = strings.Replace(row.command, " --strict", "", 1); row.command != strict.command {
 		row.exit = exitOK
-		require.Equal(t, strict.exit, s.run(t, wordsOf(strict.command)...).code)
-		require.Equal(t, strict.exit, s.ask(t, wordsOf(strict.command+" -o json")...).code)
+		require.Equal(t, strict.exit, s.run(t, splitArgs(strict.command)...).code)
+		require.Equal(t, strict.exit, s.runViaService(t, splitArgs(strict.command+" -o json")...).code)
 	}
-	s.compare(t, row)
+	s.checkRow(t, row)
 }
 
-func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
+func TestConsoleExplainPageShowsWarningsAndRecoveryAdvice(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		risky := n.serveLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"ledger"}, OneReplica: true})
-		shows(t, "a warning", risky.page(t, "explain?key=orders"), []string{"is the coordinator for orders", "Warning: The partition has only one replica", "192.0.2.1 6 partitions"})
-		shows(t, "the other type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
+		requireTexts(t, "the page of a group with one replica", risky.page(t, "explain?key=orders"), []string{"is the coordinator for orders", "Warning: The partition has only one replica", "192.0.2.1 6 partitions"})
+		requireTexts(t, "the page of a key that has another type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
 
 		outage := n.serveLayout(t, democluster.Scene("outage"))
 		want := []string{"If broker 2 is permanently lost", "Try to recover its data first", "before you start a replacement"}
-		shows(t, "the console", outage.page(t, "explain?key=billing-daily"), want)
-		shows(t, "the terminal", outage.run(t, "explain", "billing-daily").out, want)
+		requireTexts(t, "the console", outage.page(t, "explain?key=billing-daily"), want)
+		requireTexts(t, "the terminal", outage.run(t, "explain", "billing-daily").out, want)
 	})
 }
 
-func TestExplainScreenIsGreenOnlyIfTheKeyWorks(t *testing.T) {
+func TestConsoleExplainPageIsGreenOnlyIfTheGroupHasNoProblem(t *testing.T) {
 	t.Parallel()
 
 	for _, tc := range []struct{ scene, key, icon string }{
@@ -130,7 +132,8 @@ func TestExplainScreenIsGreenOnlyIfTheKeyWorks(t *testing.T) {
 	}
 }
 
-// A dead address refuses at once, while the other brokers take a moment. That is no outage of the whole cluster.
+// The dead broker refuses connections immediately, while the other brokers take a moment to respond. The console must not
+// mistake that moment for an outage of the whole cluster.
 func TestConsoleWaitsForBrokersThatAreStillConnecting(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
@@ -141,15 +144,17 @@ func TestConsoleWaitsForBrokersThatAreStillConnecting(t *testing.T) {
 		layout.Alter = func(int32, kafkawire.Response) { <-held }
 		s := n.startLayout(t, layout)
 		s.serve(t, "--kafka-dial-timeout=1m", "--lookup-default-timeout=30s")
+
 		require.Eventually(t, func() bool {
 			_, clusters := n.get(t, s.url+"/v1/clusters")
 			return strings.Contains(clusters, "BROKER_UNREACHABLE")
 		}, time.Minute, 5*time.Millisecond)
 
-		response, err := n.httpClient().Get(s.url + "/console/explain?key=billing-daily") // returns with the top of the page
+		response, err := n.httpClient().Get(s.url + "/console/explain?key=billing-daily") // returns as soon as the console has sent the top of the page
 		require.NoError(t, err)
 		defer response.Body.Close()
 		release()
+
 		page, err := io.ReadAll(response.Body)
 		require.NoError(t, err)
 		require.Equal(t, http.StatusOK, response.StatusCode)
@@ -157,7 +162,7 @@ func TestConsoleWaitsForBrokersThatAreStillConnecting(t *testing.T) {
 	})
 }
 
-func TestExplainSaysOnceSinceWhenATransactionIsOpen(t *testing.T) {
+func TestExplainPrintsTheStartTimeOfAnOpenTransactionOnce(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.serveLayout(t, democluster.Layout{Brokers: 3, TransactionalIDs: []string{"ledger"}, OpenSince: map[string]time.Time{"ledger": time.Now()}})

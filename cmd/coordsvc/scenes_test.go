@@ -16,14 +16,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// A sceneRow has a question about a scene of package democluster, and its right answer.
+// A sceneRow is a command and its expected result in one scene. A scene is a named state of the simulated cluster in package
+// democluster.
 type sceneRow struct {
 	command string
-	// decision is the verdict with the names of its reasons, the findings, the results of a lookup,
-	// or the reason of an error.
+	// decision is the expected response in short form. Depending on the command, it holds the verdict and the names of its
+	// reasons, or one result per key. If the call fails, it holds the error's reason.
 	decision string
 	exit     int
-	// console is a text that the page must show below its headline. The transcripts have all other words.
+	// console is a text that the console page must contain. The files in testdata/scenes cover the rest of the wording.
 	console string
 }
 
@@ -168,7 +169,7 @@ var scenes = map[string][]sceneRow{
 	},
 	"failed-disk": {
 		{"explain billing-daily", "SERVING", exitOK, "log directories has failed"},
-		{"brokers", "DISK_FAILED", exitFailed, "Check the server log"}, // not the first call: ListBrokers does not wait for a first connection
+		{"brokers", "DISK_FAILED", exitFailed, "Check the server log"}, // must not be the first row, because ListBrokers doesn't wait for the service to connect
 		{"partitions", "150 HEALTHY", exitOK, "log directories has failed"},
 		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "Check the server log"},
 		{"is-whole --ignore-broker=1", "whole=true waitingHelps=false", exitOK, ""},
@@ -232,8 +233,8 @@ var scenes = map[string][]sceneRow{
 	},
 }
 
-// TestScenes asks the API, the terminal with and without --server, and the console the same question.
-func TestScenes(t *testing.T) {
+// Each command is checked through the REST API, the CLI with and without --server, and the web console.
+func TestCommandsAgreeWithRESTAndTheConsoleInAllSimulatedScenes(t *testing.T) {
 	t.Parallel()
 	for name := range scenes {
 		t.Run(name, func(t *testing.T) {
@@ -243,8 +244,9 @@ func TestScenes(t *testing.T) {
 	}
 }
 
-// TestScenes never reaches the network of the operating system. This scene waits for no timeout, so it can run in real time.
-func TestSceneOnRealSockets(t *testing.T) {
+// The test above uses only the in-memory network. The scene "redpanda" involves no timeout, so it is fast enough to run in
+// real time.
+func TestCommandsAgreeWithRESTAndTheConsoleOverRealSockets(t *testing.T) {
 	realSockets.playScene(t, "redpanda")
 }
 
@@ -253,19 +255,19 @@ func (n network) playScene(t *testing.T, name string) {
 	s := n.startStage(t, name)
 	s.serve(t)
 	for _, row := range scenes[name] {
-		t.Log(row.command) // names the row of a failure, because simulated time allows no subtests
-		s.compare(t, row)
+		t.Log(row.command) // identifies a failing row, because synctest doesn't allow subtests
+		s.checkRow(t, row)
 	}
 }
 
-func (s *stage) compare(t *testing.T, row sceneRow) {
-	words := wordsOf(row.command)
+func (s *stage) checkRow(t *testing.T, row sceneRow) {
+	words := splitArgs(row.command)
 	q := questions[words[0]]
 	values := q.query(words[1:])
 	query := values.Encode()
 
 	resp := q.response()
-	decision, reasons := s.call(t, q.route+query, resp), []string(nil)
+	decision, reasons := s.callREST(t, q.route+query, resp), []string(nil)
 	if decision == "" {
 		decision, reasons = q.decide(resp)
 	}
@@ -273,18 +275,20 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 
 	terminal := s.run(t, words...)
 	require.Equal(t, row.exit, terminal.code, "the terminal: %v", terminal)
-	shows(t, "the terminal", terminal.out+terminal.err, reasons)
+	requireTexts(t, "the terminal", terminal.out+terminal.err, reasons)
 	if words[0] == "ok-to-stop" || words[0] == "is-whole" {
 		headline, _, _ := strings.Cut(terminal.out, "\n")
 		require.LessOrEqual(t, len(headline), 120, headline)
 	}
-	served := s.ask(t, words...)
+
+	served := s.runViaService(t, words...)
 	require.Equal(t, row.exit, served.code, "--server: %v", served)
-	shows(t, "--server", served.out+served.err, reasons)
-	if row.exit == exitOK && words[0] != "watch" { // other outputs have times, and the broker that responded
+	requireTexts(t, "--server", served.out+served.err, reasons)
+	if row.exit == exitOK && words[0] != "watch" { // the other outputs vary, because they include times or the responding broker
 		require.Equal(t, terminal, served)
 	}
-	shows(t, "the console", s.page(t, q.screen+query), append(reasons, row.console))
+
+	requireTexts(t, "the console", s.page(t, q.screen+query), append(reasons, row.console))
 
 	if row.exit <= exitFailed && words[0] != "watch" {
 		terminal = s.run(t, append(words, "-o", "json")...)
@@ -292,22 +296,24 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 		printed, _ := q.decide(unmarshal(t, terminal.out, q.response()))
 		require.Equal(t, row.decision, printed, "-o json")
 	}
-	if stop, ok := resp.(*coordsvcv1.OkToStopResponse); ok && len(stop.GetNodeIds()) == 1 && stop.GetControllers() == nil && !row.isNotInTheList() {
+
+	if stop, ok := resp.(*coordsvcv1.OkToStopResponse); ok && len(stop.GetNodeIds()) == 1 && stop.GetControllers() == nil && !row.hasNoPerBrokerVerdict() {
 		values.Del("nodeIds")
-		s.compareWithAllBrokers(t, stop, values.Encode())
+		s.requireSameVerdictInBrokerList(t, stop, values.Encode())
 	}
 }
 
-// isNotInTheList reports whether the list of all brokers has no verdict for the question: for a rack, or for the broker
-// that Metadata does not show.
-func (row sceneRow) isNotInTheList() bool {
+// hasNoPerBrokerVerdict reports whether ListPartitions lacks a verdict to compare with this row. That is the case if the row
+// stops a rack, or broker 4, which Metadata doesn't list.
+func (row sceneRow) hasNoPerBrokerVerdict() bool {
 	return strings.Contains(row.command, "--rack") || row.command == "ok-to-stop 4"
 }
 
-// compareWithAllBrokers checks that the list of all brokers has the same verdict for one of them.
-func (s *stage) compareWithAllBrokers(t *testing.T, stop *coordsvcv1.OkToStopResponse, query string) {
+// requireSameVerdictInBrokerList checks that ListPartitions and the console's brokers page give the same verdict for a
+// broker as OkToStop did.
+func (s *stage) requireSameVerdictInBrokerList(t *testing.T, stop *coordsvcv1.OkToStopResponse, query string) {
 	var list coordsvcv1.ListPartitionsResponse
-	require.Empty(t, s.call(t, "/v1/partitions?"+query, &list))
+	require.Empty(t, s.callREST(t, "/v1/partitions?"+query, &list))
 	i := slices.IndexFunc(list.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return b.GetNodeId() == stop.GetNodeIds()[0] })
 	require.Equal(t, stop.GetVerdict(), list.GetBrokers()[i].GetVerdict(), "ListPartitions")
 	require.EqualExportedValues(t, stop.GetReasons(), list.GetBrokers()[i].GetReasons(), "ListPartitions")
@@ -320,20 +326,22 @@ func (s *stage) compareWithAllBrokers(t *testing.T, stop *coordsvcv1.OkToStopRes
 	require.Regexp(t, "Stop "+english.Brokers(stop.GetNodeIds())+": "+short, s.page(t, "brokers?"+query))
 }
 
-// shows ignores the letter case, because a reason may begin a sentence.
-func shows(t *testing.T, who, output string, texts []string) {
+// requireTexts checks that the output contains all texts. It ignores case, because a text is capitalized if it begins a
+// sentence.
+func requireTexts(t *testing.T, who, output string, texts []string) {
 	t.Helper()
 	for _, text := range texts {
 		require.Contains(t, strings.ToLower(output), strings.ToLower(text), who)
 	}
 }
 
-// A question has the counterparts of a command.
+// A question describes how to get the result of a CLI command from the REST API and from the console.
 type question struct {
 	route, screen string
-	parameter     string // for each argument
+	parameter     string // the query parameter that takes the command's positional arguments
 	response      func() proto.Message
-	// decide returns the decision, and the reasons that terminal and console must show.
+	// decide returns a short form of the response (see sceneRow.decision), and the texts that the CLI and the console must
+	// show.
 	decide func(proto.Message) (string, []string)
 }
 
@@ -355,8 +363,8 @@ var questions = map[string]question{
 	"brokers":    newQuestion("/v1/brokers?", "brokers?", "", decideBrokers),
 }
 
-// parameters has the flags that REST and the console take, too.
-var parameters = map[string]string{
+// queryParameters maps CLI flags to the equivalent query parameters of the REST API and the console.
+var queryParameters = map[string]string{
 	"--timeout": "timeout", "--strict": "strict", "--ignore-topic": "ignoreTopics", "--ignore-broker": "ignoreBrokers", "--ignore-quorum": "ignoreQuorum",
 	"--ignore-partition-count": "ignorePartitionCount", "--rack": "racks", "--broker": "nodeIds", "--type": "keyType",
 }
@@ -364,8 +372,8 @@ var parameters = map[string]string{
 func (q question) query(args []string) url.Values {
 	query := url.Values{}
 	for _, arg := range args {
-		if flag, value, _ := strings.Cut(arg, "="); parameters[flag] != "" {
-			query.Set(parameters[flag], cmp.Or(value, "true"))
+		if flag, value, _ := strings.Cut(arg, "="); queryParameters[flag] != "" {
+			query.Set(queryParameters[flag], cmp.Or(value, "true"))
 		} else if !strings.HasPrefix(arg, "--") {
 			query.Add(q.parameter, arg)
 		}
@@ -378,11 +386,11 @@ func decideStop(resp *coordsvcv1.OkToStopResponse) (decision string, _ []string)
 	for _, reason := range resp.GetReasons() {
 		decision += " " + reason.GetName()
 	}
-	return decision, partsOf(resp.GetSummary())
+	return decision, summaryTexts(resp.GetSummary())
 }
 
-// partsOf returns the texts of a summary that terminal and console both show.
-func partsOf(s *coordsvcv1.Summary) []string {
+// summaryTexts returns the texts of a summary that both the CLI and the console must show.
+func summaryTexts(s *coordsvcv1.Summary) []string {
 	return append([]string{s.GetCause(), s.GetAction(), s.GetLastResort().GetAdvice()}, s.GetEffects()...)
 }
 
@@ -411,7 +419,7 @@ func decideWhole(resp *coordsvcv1.IsWholeResponse) (decision string, _ []string)
 	for _, reason := range resp.GetReasons() {
 		decision += " " + reason.GetName()
 	}
-	return decision, partsOf(resp.GetSummary())
+	return decision, summaryTexts(resp.GetSummary())
 }
 
 func decideList(resp *coordsvcv1.ListKeysResponse) (decision string, _ []string) {

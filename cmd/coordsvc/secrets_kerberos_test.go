@@ -19,7 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// damageBytes cuts a file, or overwrites a few of its bytes.
+// damageBytes returns a file's content either truncated or with a few bytes overwritten.
 func damageBytes(random *rand.Rand, valid []byte) []byte {
 	if random.IntN(3) == 0 {
 		return valid[:random.IntN(len(valid))]
@@ -31,29 +31,33 @@ func damageBytes(random *rand.Rand, valid []byte) []byte {
 	return damaged
 }
 
-// This is TestDamagedFilesPrintNoSecret for binary files, and for files that only a login reads.
-func TestDamagedFilesPrintNoSecretOfKerberos(t *testing.T) {
+// This test is like TestDamagedFilesPrintNoSecret, but for the Kerberos files. Two of them are binary, and some errors
+// appear only during a login, so the test also tries to log in.
+func TestDamagedFilesPrintNoSecretWithKerberos(t *testing.T) {
 	t.Parallel()
 	const secret, prefix = secretStart + secretEnd, "COORDSVC_KAFKA_SASL_KERBEROS_"
 	dir := t.TempDir()
 	path, conf := filepath.Join(dir, "file"), filepath.Join(dir, "krb5.conf")
 	confText := "[libdefaults]\ndefault_realm = A.TEST\ndns_lookup_kdc = false\ndns_canonicalize_hostname = false\n[domain_realm]\n.test = A.TEST\n"
 	require.NoError(t, os.WriteFile(conf, []byte(confText), 0o600))
+
 	key := kafkatest.KeytabEntry{Principal: "app/host@A.TEST", Key: secret}
 	files := map[string][]byte{
 		"KEYTAB_FILE":       kafkatest.Keytab(key, key),
 		"TICKET_CACHE_FILE": kafkatest.TicketCache("alice@A.TEST", secret, time.Now().Add(time.Hour)),
 		"CONFIG_FILE":       []byte(confText + "[plugins]\npin = {\n value = " + secret + "\n}\n"),
 	}
+
 	try := func(variable string, content []byte) string {
 		require.NoError(t, os.WriteFile(path, content, 0o600))
 		environ := []string{"COORDSVC_KAFKA_BROKERS=127.0.0.1:1", "COORDSVC_KAFKA_SASL_MECHANISM=GSSAPI", prefix + variable + "=" + path}
-		if variable == "CONFIG_FILE" { // without a ticket, no login asks DNS for a KDC
+		if variable == "CONFIG_FILE" { // a missing ticket cache ends the login before it can query DNS for a KDC
 			environ = append(environ, prefix+"TICKET_CACHE_FILE="+dir+"/absent")
 		} else {
 			environ = append(environ, prefix+"CONFIG_FILE="+conf)
 		}
-		output, err := everythingAbout(environ...)
+
+		output, err := settingsOutput(environ...)
 		if err == nil {
 			output += fmt.Sprint(logInWith(t, environ))
 		}
@@ -61,8 +65,9 @@ func TestDamagedFilesPrintNoSecretOfKerberos(t *testing.T) {
 		require.NotContains(t, output, hex.EncodeToString([]byte(secretStart)))
 		return output
 	}
+
 	for variable, valid := range files {
-		require.Regexp(t, "can't find a KDC|does not exist", try(variable, valid), "the login has read the valid file")
+		require.Regexp(t, "can't find a KDC|does not exist", try(variable, valid), "the login must get past reading the valid file")
 		for other := range files {
 			try(other, valid)
 		}
@@ -82,7 +87,7 @@ func logInWith(t *testing.T, environ []string) error {
 	return err
 }
 
-func TestWrongFilesOfKerberosAreWrongSettings(t *testing.T) {
+func TestUnusableKerberosFileIsAUsageError(t *testing.T) {
 	t.Parallel()
 	conf := filepath.Join(t.TempDir(), "krb5.conf")
 	require.NoError(t, os.WriteFile(conf, nil, 0o600))

@@ -18,11 +18,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// The two halves of a secret. Output must contain neither, in any letter case.
+// secretStart and secretEnd are the two halves of the test's secret. No output may contain either half, in upper or lower
+// case.
 const secretStart, secretEnd = "Zq7xWv9k", "Jy4pQn8z"
 
-// filesWithSecrets are valid files by the variable that names them. SECRET stands for the secret, and
-// DIR for the directory of the test.
+// filesWithSecrets maps each environment variable that names a file to valid contents for that file. SECRET is a placeholder
+// for the secret, and DIR for the test's temporary directory.
 var filesWithSecrets = map[string][]string{
 	"COORDSVC_KAFKA_PROPERTIES_FILE": {
 		`bootstrap.servers=127.0.0.1:1
@@ -110,7 +111,7 @@ auth:
 `},
 }
 
-// damage returns the text with one mistake that people, editors and templates make.
+// damage returns the text with one random syntax mistake, of a kind that users, editors or templates typically make.
 func damage(random *rand.Rand, text string) string {
 	pick := func(from ...string) string { return from[random.IntN(len(from))] }
 	replaceOne := func(old, with string) string {
@@ -121,8 +122,10 @@ func damage(random *rand.Rand, text string) string {
 		i := 1 + random.IntN(len(parts)-1)
 		return strings.Join(parts[:i], old) + with + strings.Join(parts[i:], old)
 	}
+
 	lineEnd := pick(" ", "", `\n`, "\\\n", ",", ";", "\t", "\n    ", "\u2028")
 	special := pick(strings.Split(`> | * & ! % @ # , : ; = ? [ ] { } " ' \ \u $ ${ /`, " ")...) + pick("", "", " ")
+
 	switch random.IntN(7) {
 	case 0:
 		return strings.ReplaceAll(text, "\n", lineEnd)
@@ -142,16 +145,17 @@ func damage(random *rand.Rand, text string) string {
 }
 
 var (
-	// place matches a name, a path or a value.
-	place = regexp.MustCompile(`[\w./-]+(:1\b)?`)
-	// freeText matches the text before values that can have any form, so that nobody can tell them from a secret.
+	// fileToken matches a setting name, a path or a value in a file.
+	fileToken = regexp.MustCompile(`[\w./-]+(:1\b)?`)
+	// freeText matches the text in front of a free-form value, such as a user name. coordsvc may print such a value, because
+	// it can't know that the value is a secret.
 	freeText = regexp.MustCompile(`(?i)(name|client.?id|pool|arn|region|keyid|ur[il])\W*(=|: )[^\s,]*$|(servers=|list=|clusters:|extension\.)\s*$`)
 )
 
-// misplace returns the texts in which the secret stands alone: in the place of a name, a path or a
-// value, or on a line of its own.
-func misplace(text, secret string) (texts []string) {
-	for _, at := range place.FindAllStringIndex(text, -1) {
+// misplaceSecret returns variants of the text that have the secret in a wrong place: instead of a name, a path or a value,
+// or on a line of its own.
+func misplaceSecret(text, secret string) (texts []string) {
+	for _, at := range fileToken.FindAllStringIndex(text, -1) {
 		if !freeText.MatchString(text[:at[0]]) && !strings.HasPrefix(text[at[0]:], "https") {
 			texts = append(texts, text[:at[0]]+secret+text[at[1]:])
 		}
@@ -161,7 +165,7 @@ func misplace(text, secret string) (texts []string) {
 		done += line
 		indent := line[:len(line)-len(strings.TrimLeft(line, " "))]
 		for _, own := range []string{secret, indent + "  " + secret, indent + secret + ":"} {
-			if line != "  prod:\n" || !strings.HasSuffix(own, ":") { // that is a valid cluster
+			if line != "  prod:\n" || !strings.HasSuffix(own, ":") { // there, the secret would be a valid cluster name
 				texts = append(texts, done+own+"\n"+text[len(done):])
 			}
 		}
@@ -178,9 +182,9 @@ func assertNoSecret(t *testing.T, input, output string) {
 	}
 }
 
-// everythingAbout returns all texts that commands, the log and the admin port have for the settings.
-// It is twenty times as fast as the command.
-func everythingAbout(environ ...string) (string, error) {
+// settingsOutput loads the settings from environ, and returns everything that the commands, the log or the admin port could
+// print about them. It is twenty times as fast as running "coordsvc config".
+func settingsOutput(environ ...string) (string, error) {
 	loaded, err := config.Load(config.Sources{Environ: environ, Require: requiredToServe})
 	var texts []string
 	if err == nil {
@@ -193,6 +197,7 @@ func everythingAbout(environ ...string) (string, error) {
 	return strings.Join(texts, "\n"), err
 }
 
+// If a file that contains a secret has a syntax mistake, no error, warning or printed setting may reveal the secret.
 func TestDamagedFilesPrintNoSecret(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -200,16 +205,18 @@ func TestDamagedFilesPrintNoSecret(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "secrets.properties"), []byte("password="+secretStart+secretEnd), 0o600))
 	tokens, path := filepath.Join(dir, "tokens"), filepath.Join(dir, "file")
 	require.NoError(t, os.WriteFile(tokens, []byte("ci:"+secretStart+secretEnd), 0o600))
+
 	try := func(variable, text string) error {
 		require.NoError(t, os.WriteFile(path, []byte(strings.ReplaceAll(text, "DIR", dir)), 0o600))
 		environ := []string{variable + "=" + path}
 		if strings.HasPrefix(variable, "COORDSVC_AUTH_") {
 			environ = []string{"COORDSVC_KAFKA_BROKERS=127.0.0.1:1", "COORDSVC_AUTH_TOKEN_FILE=" + tokens, environ[0]}
 		}
-		output, err := everythingAbout(environ...)
+		output, err := settingsOutput(environ...)
 		assertNoSecret(t, text, output)
 		return err
 	}
+
 	for variable, files := range filesWithSecrets {
 		for i, valid := range files {
 			valid = strings.ReplaceAll(valid, "SECRET", secretStart+secretEnd)
@@ -221,7 +228,7 @@ func TestDamagedFilesPrintNoSecret(t *testing.T) {
 			for range testenv.Size(15, 150) {
 				_ = try(variable, damage(random, valid))
 			}
-			for texts := range slices.Chunk(misplace(valid, secretStart+secretEnd), testenv.Size(5, 1)) {
+			for texts := range slices.Chunk(misplaceSecret(valid, secretStart+secretEnd), testenv.Size(5, 1)) {
 				_ = try(variable, texts[0])
 			}
 		}
@@ -235,6 +242,7 @@ func requireNoSecret(t *testing.T, input string, args ...string) outcome {
 	return got
 }
 
+// A secret that was pasted into an unrelated setting, such as the broker list, must not appear in the error message.
 func TestSecretsInTheWrongSetting(t *testing.T) {
 	const secret = secretStart + secretEnd
 	for _, value := range []string{
@@ -256,8 +264,8 @@ func TestSecretsInTheWrongSetting(t *testing.T) {
 	}
 }
 
-// People give the secret itself to a setting that wants its file.
-func TestSecretsInThePlaceOfAPath(t *testing.T) {
+// Users sometimes pass the secret itself to a setting that expects the path of a file.
+func TestSecretGivenInsteadOfAFilePathIsNotPrinted(t *testing.T) {
 	const login = "--kafka-brokers=127.0.0.1:1 --kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a "
 	dir := t.TempDir()
 	write := func(name, text string) string {
@@ -266,15 +274,17 @@ func TestSecretsInThePlaceOfAPath(t *testing.T) {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		return path
 	}
+
 	for _, secret := range []string{"changeit", "hunter2", "/" + secretStart + "/" + secretEnd + "=="} {
 		check := func(says, args string, env ...string) {
 			t.Helper()
-			got := call{args: strings.Fields(args), env: env}.run(t)
+			got := commandLine{args: strings.Fields(args), env: env}.run(t)
 			require.Equal(t, exitUsage, got.code, args)
 			require.Contains(t, got.err, says, args)
 			require.NotContains(t, got.out+got.err, secret, args)
 			assertNoSecret(t, args, got.out+got.err)
 		}
+
 		const advice = "give the path of a file, not its content"
 		check(advice, "config "+login+"--kafka-sasl-password-file="+secret)
 		check(advice, "lookup a "+login+"--kafka-sasl-password-file="+secret)
@@ -288,10 +298,10 @@ func TestSecretsInThePlaceOfAPath(t *testing.T) {
 	}
 }
 
-func TestSecretsInTheNamesOfVariablesAndFlags(t *testing.T) {
+func TestSecretInAVariableOrFlagNameIsNotPrinted(t *testing.T) {
 	for _, separator := range []string{"", ": ", " "} {
 		variable := "COORDSVC_KAFKA_SASL_PASSWORD" + separator + secretStart + secretEnd + "=="
-		output, err := everythingAbout(variable)
+		output, err := settingsOutput(variable)
 		require.ErrorContains(t, err, "COORDSVC_KAFKA_SASL_PASSWORD…")
 		assertNoSecret(t, variable, output)
 	}

@@ -27,7 +27,7 @@ func (n network) fakeServer(t *testing.T, handle http.HandlerFunc) string {
 	return server.URL
 }
 
-func (n network) responding(t *testing.T, code int, body string) string {
+func (n network) serverRespondingWith(t *testing.T, code int, body string) string {
 	t.Helper()
 	return n.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(code)
@@ -46,7 +46,7 @@ func (n network) proxyTo(t *testing.T, address string) http.Handler {
 	return proxy
 }
 
-// startService returns the host:port of REST and gRPC.
+// startService starts a healthy cluster and a service, and returns the service's REST and gRPC addresses as host:port.
 func (n network) startService(t *testing.T, flags ...string) (rest, grpc string) {
 	t.Helper()
 	b := n.start(t, append([]string{"serve", n.startStage(t, "staging").brokers,
@@ -55,13 +55,13 @@ func (n network) startService(t *testing.T, flags ...string) (rest, grpc string)
 	return b.waitFor(t, `protocol=REST address=(\S+)`)[1], b.waitFor(t, `protocol=gRPC address=(\S+)`)[1]
 }
 
-func refusalBody(reason, field string) string {
+func errorBody(reason, field string) string {
 	const detail = `{"@type":"type.googleapis.com/google.rpc.`
 	return `{"code":3,"message":"no","details":[` + detail + `ErrorInfo","domain":"coordsvc","reason":"` + reason + `"},` +
 		detail + `BadRequest","fieldViolations":[{"field":"` + field + `"}]}]}`
 }
 
-func TestBadInputForAService(t *testing.T) {
+func TestCLIExplainsEachFailedCallToAServiceInOneLine(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		ca := kafkatest.NewAuthority(t, "platform")
@@ -72,19 +72,22 @@ func TestBadInputForAService(t *testing.T) {
 			"--auth-policy-file", consoletest.File(t, `rules: [{callers: ["token:billing"], prefixes: [billing-]}]`))...)
 		mutual, _ := n.startService(t, append(withTLS, "--tls-client-auth=require", "--tls-client-ca-file", caFile)...)
 		plain, plainGRPC := n.startService(t)
+
 		elsewhere := n.fakeServer(t, func(http.ResponseWriter, *http.Request) { t.Error("the redirect was followed") })
 		old := n.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 			switch r.URL.Path {
 			case "/v1/brokers":
 				fmt.Fprint(w, "{}")
 			case "/v1/brokers:okToStop":
-				http.Error(w, refusalBody("UNKNOWN_FIELD", "strict"), http.StatusBadRequest)
+				http.Error(w, errorBody("UNKNOWN_FIELD", "strict"), http.StatusBadRequest)
 			default:
-				http.Error(w, refusalBody("NOT_FOUND", ""), http.StatusNotFound)
+				http.Error(w, errorBody("NOT_FOUND", ""), http.StatusNotFound)
 			}
 		})
+
 		otherCA := consoletest.File(t, string(kafkatest.NewAuthority(t, "other").PEM))
 		trusted := " --ca-file=" + caFile + " --server=https://"
+
 		for _, c := range []struct {
 			args, token string
 			code        int
@@ -101,7 +104,7 @@ func TestBadInputForAService(t *testing.T) {
 			{"explain orders" + trusted + secure, consoletest.Billing, 1, `may not look up "orders"; see the policy`},
 			{"explain billing-1 orders" + trusted + secure, consoletest.Billing, 1, `may not look up 1 of the 2 keys; the first is "orders"`},
 			{"watch k --ca-file=" + otherCA + " --server=https://" + secure, "", 3, "give the CA with --ca-file"},
-			{"keys --server=https://" + secure, "", 3, "certificate"}, // the rest depends on the system's verifier
+			{"keys --server=https://" + secure, "", 3, "certificate"}, // the exact message depends on the operating system
 			{"keys --server=http://" + secure, "", 3, "write https://"},
 			{"keys --server=https://" + plain, "", 3, "write http:// only if the service runs without TLS"},
 			{"watch k --server=http://" + plainGRPC, "", 3, "is a gRPC port"},
@@ -114,16 +117,16 @@ func TestBadInputForAService(t *testing.T) {
 			{"keys --server=http://me:" + consoletest.Billing + "@" + plain, "", 2, "has a user or a password"},
 			{"keys --server=http://" + plain + " --bootstrap-server=" + plain, "", 2, "give only one of them"},
 			{"keys --server=http://" + n.freeAddress(t), "", 3, "cannot reach the service"},
-			{"keys --server=" + n.responding(t, 200, "<html>Sign in"), "", 3, "returns an HTML page (HTTP 200 OK)"},
-			{"keys --server=" + n.responding(t, 502, "<html>"), "", 3, "check that the service is running"},
-			{"keys --server=" + n.responding(t, 200, `{"status":"ok"}`), "", 3, "not the API of coordsvc"},
-			{"lookup k --server=" + n.responding(t, 200, `{}`), "", 3, "wrong number of results"},
+			{"keys --server=" + n.serverRespondingWith(t, 200, "<html>Sign in"), "", 3, "returns an HTML page (HTTP 200 OK)"},
+			{"keys --server=" + n.serverRespondingWith(t, 502, "<html>"), "", 3, "check that the service is running"},
+			{"keys --server=" + n.serverRespondingWith(t, 200, `{"status":"ok"}`), "", 3, "not the API of coordsvc"},
+			{"lookup k --server=" + n.serverRespondingWith(t, 200, `{}`), "", 3, "wrong number of results"},
 			{"keys --server=" + n.fakeServer(t, http.RedirectHandler(elsewhere, http.StatusTemporaryRedirect).ServeHTTP), consoletest.Billing, 3, "redirects to " + elsewhere},
 			{"ok-to-stop 2 --strict --server=" + old, "", 2, "--strict: the service at " + old + " is too old for this option"},
 			{"is-whole --server=" + old, "", 2, "too old for this command"},
 		} {
 			t.Log(c.args)
-			got := call{network: n, args: strings.Fields(c.args), env: []string{"COORDSVC_TOKEN=" + c.token}}.run(t)
+			got := commandLine{network: n, args: strings.Fields(c.args), env: []string{"COORDSVC_TOKEN=" + c.token}}.run(t)
 			require.Equal(t, c.code, got.code, "%s: %v", c.args, got)
 			require.Contains(t, got.err, c.says)
 			require.Equal(t, min(c.code, 1), strings.Count(got.err, "\n"), got.err)
@@ -132,7 +135,7 @@ func TestBadInputForAService(t *testing.T) {
 	})
 }
 
-func TestLongListsThroughAnIngress(t *testing.T) {
+func TestCLISplitsLongKeyListsToFitTheLimitsOfAnIngress(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		rest, _ := n.startService(t, "--lookup-max-keys=70")
@@ -144,16 +147,17 @@ func TestLongListsThroughAnIngress(t *testing.T) {
 			}
 			proxy.ServeHTTP(w, r)
 		})
+
 		keys := democluster.Names(400)
 		for _, command := range []string{"lookup", "explain", "watch --until-stable=1ms"} {
-			got := call{network: n, args: strings.Fields(command + " -o json - --server " + ingress + "/kafka/"), stdin: strings.Join(keys, "\n")}.run(t)
+			got := commandLine{network: n, args: strings.Fields(command + " -o json - --server " + ingress + "/kafka/"), stdin: strings.Join(keys, "\n")}.run(t)
 			require.Equal(t, exitOK, got.code, got.err)
 			require.Equal(t, len(keys), strings.Count(got.out, `"coordinator":`), command)
 		}
 	})
 }
 
-func TestWaitingSurvivesARestartOfTheService(t *testing.T) {
+func TestWatchAndOkToStopKeepPollingWhileTheServiceRestarts(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"watch --until-stable=1ms orders", "ok-to-stop 2 --wait=1m --stable-for=1ms"} {
 		t.Run(command, func(t *testing.T) {
@@ -169,6 +173,7 @@ func TestWaitingSurvivesARestartOfTheService(t *testing.T) {
 					}
 					proxy.ServeHTTP(w, r)
 				})
+
 				got := n.coordsvc(t, append(strings.Fields(command), "--server", flaky)...)
 				require.Equal(t, exitOK, got.code, got.err)
 				require.Contains(t, got.out+got.err, "HTTP 404")
@@ -177,7 +182,7 @@ func TestWaitingSurvivesARestartOfTheService(t *testing.T) {
 	}
 }
 
-func TestWhomTheTerminalAsks(t *testing.T) {
+func TestCLIChoosesItsTargetFromFlagsThenEnvironmentThenFile(t *testing.T) {
 	const clusters = "clusters: {eu: {brokers: 'eu:1'}, us: {brokers: 'us:1'}}\n"
 	for _, c := range []struct{ file, env, flags, want string }{
 		{"server: http://file\ncluster: eu", "", "", `server +http://file (?s:.*)cluster +eu (?s:.*)the service \(file`},
@@ -199,20 +204,21 @@ func TestWhomTheTerminalAsks(t *testing.T) {
 		for variable := range strings.FieldsSeq(c.env) {
 			env = append(env, "COORDSVC_"+variable)
 		}
-		got := call{args: strings.Fields("config --terminal " + c.flags), env: env}.run(t)
+
+		got := commandLine{args: strings.Fields("config --terminal " + c.flags), env: env}.run(t)
 		require.Regexp(t, c.want, got.out+got.err, c)
 		require.NotContains(t, got.out+got.err, "secret")
 	}
 }
 
-func TestServeIgnoresTheSettingsOfTheTerminal(t *testing.T) {
+func TestServiceConfigIgnoresSettingsThatAreOnlyForTheCLI(t *testing.T) {
 	args := []string{"config", "--kafka-brokers=a:1", "--config"}
-	with := call{args: append(args, consoletest.File(t, "server: http://a\ntoken-file: /missing")), env: []string{"COORDSVC_TOKEN=x", "COORDSVC_CLUSTER=eu"}}.run(t)
+	with := commandLine{args: append(args, consoletest.File(t, "server: http://a\ntoken-file: /missing")), env: []string{"COORDSVC_TOKEN=x", "COORDSVC_CLUSTER=eu"}}.run(t)
 	require.Equal(t, coordsvc(t, append(args, consoletest.File(t, ""))...), with)
 	require.Contains(t, coordsvc(t, append(args, consoletest.File(t, "token-file: tokens"))...).err, "the service reads auth.token-file")
 }
 
-func TestVerdictOfAnOldService(t *testing.T) {
+func TestOkToStopRejectsASafeVerdictFromAnOutdatedService(t *testing.T) {
 	const refusal = "is too old for this command: it does not check user topics or the controller quorum"
 	for _, c := range []struct {
 		response string
@@ -221,11 +227,11 @@ func TestVerdictOfAnOldService(t *testing.T) {
 	}{
 		{`{"verdict":"SAFE"}`, 2, refusal},
 		{`{"verdict":"NOT_SAFE"}`, 1, "too old to check user topics or the controller quorum"},
-		{`{"verdict":"SAFE","topics":{}}`, 0, ""}, // a cluster without topics of users
+		{`{"verdict":"SAFE","topics":{}}`, 0, ""}, // a current service, whose cluster has no user topics
 	} {
-		server := realSockets.responding(t, 200, c.response)
+		server := realSockets.serverRespondingWith(t, 200, c.response)
 		for _, flags := range []string{"", "-o json", "--wait=1h --stable-for=0s"} {
-			got := call{args: strings.Fields("ok-to-stop 2 --server=" + server + " " + flags)}.run(t)
+			got := commandLine{args: strings.Fields("ok-to-stop 2 --server=" + server + " " + flags)}.run(t)
 			require.Equal(t, c.code, got.code, "%s %s: %v", c.response, flags, got)
 			require.Contains(t, got.out+got.err, c.says)
 			require.Equal(t, c.code == exitUsage, got.out == "", "a script must not read SAFE: %v", got)
@@ -233,10 +239,10 @@ func TestVerdictOfAnOldService(t *testing.T) {
 	}
 }
 
-func TestBrokerFlagOfAGate(t *testing.T) {
+func TestOkToStopAcceptsBrokerIDsAsFlags(t *testing.T) {
 	server := realSockets.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"verdict":"SAFE","message":"%s","topics":{}}`, r.URL.Query()["nodeIds"])
 	})
-	got := call{args: strings.Fields("ok-to-stop --broker 2 -b 3 --broker=4 --server=" + server)}.run(t)
+	got := commandLine{args: strings.Fields("ok-to-stop --broker 2 -b 3 --broker=4 --server=" + server)}.run(t)
 	require.Contains(t, got.out, "[2 3 4]", got)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A named cluster overrides the section kafka, so advice to change that section would have no effect.
-func TestAdviceNamesTheSettingsOfItsCluster(t *testing.T) {
+// The settings under clusters.<name> override those under kafka, so advice to change a kafka.* setting would be useless.
+func TestAdviceRefersToTheSettingsOfTheSelectedCluster(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
@@ -20,7 +20,7 @@ func TestAdviceNamesTheSettingsOfItsCluster(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(settings), 0o600))
 
 		for _, command := range []string{"explain orders", "is-whole", "is-whole -o json", "ok-to-stop 1", "partitions -o json"} {
-			got := n.coordsvc(t, append(wordsOf(command), "--config", file, "--cluster", "prod")...)
+			got := n.coordsvc(t, append(splitArgs(command), "--config", file, "--cluster", "prod")...)
 			require.Contains(t, got.out, "turn on clusters.prod.discover-brokers", command)
 			require.NotContains(t, got.out+got.err, "kafka.discover-brokers", command)
 		}

@@ -16,13 +16,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// A stage plays a scene of package democluster until the end of the test.
+// A stage is a simulated cluster from package democluster, and optionally a coordsvc service for it. Both run until the test
+// ends.
 type stage struct {
 	network network
 	cluster *democluster.Cluster
-	brokers string // the flag
-	url     string // of the REST port, after serve
-	admin   string // the URL of the admin port, after serve
+	brokers string // the --kafka-brokers flag with the cluster's addresses
+	url     string // the URL of the REST port; set by serve
+	admin   string // the URL of the admin port; set by serve
 }
 
 func (n network) startStage(t *testing.T, scene string) *stage {
@@ -32,7 +33,7 @@ func (n network) startStage(t *testing.T, scene string) *stage {
 
 func (n network) startLayout(t *testing.T, layout democluster.Layout) *stage {
 	t.Helper()
-	var addrs []string // also of the brokers that are down
+	var addrs []string // includes the brokers that are down
 	for range layout.Brokers {
 		addrs = append(addrs, n.freeAddress(t))
 	}
@@ -53,8 +54,8 @@ func (s *stage) serve(t *testing.T, flags ...string) {
 	s.admin = "http://" + b.waitFor(t, `protocol=admin address=(\S+)`)[1]
 }
 
-// wordsOf splits a command at its blanks. "" is the empty word.
-func wordsOf(command string) []string {
+// splitArgs splits a command line at spaces. A pair of double quotes becomes an empty argument.
+func splitArgs(command string) []string {
 	return strings.Split(strings.ReplaceAll(command, `""`, ""), " ")
 }
 
@@ -63,14 +64,15 @@ func (s *stage) run(t *testing.T, words ...string) outcome {
 	return s.network.coordsvc(t, append([]string{words[0], s.brokers}, words[1:]...)...)
 }
 
-// ask runs a command through the service.
-func (s *stage) ask(t *testing.T, words ...string) outcome {
+// runViaService runs a command that calls the stage's service, instead of connecting to Kafka directly.
+func (s *stage) runViaService(t *testing.T, words ...string) outcome {
 	t.Helper()
-	return call{network: s.network, args: words, env: []string{"COORDSVC_SERVER=" + s.url}}.run(t)
+	return commandLine{network: s.network, args: words, env: []string{"COORDSVC_SERVER=" + s.url}}.run(t)
 }
 
-// call fills resp and returns "". If the call fails, it returns the reason and its cause.
-func (s *stage) call(t *testing.T, path string, resp proto.Message) string {
+// callREST sends a GET request to the service. On success, it decodes the response into resp and returns "". Otherwise it
+// returns the error's reason and cause.
+func (s *stage) callREST(t *testing.T, path string, resp proto.Message) string {
 	t.Helper()
 	status, body := s.network.get(t, s.url+path)
 	if status == http.StatusOK {
@@ -94,20 +96,21 @@ func unmarshal(t *testing.T, text string, m proto.Message) proto.Message {
 }
 
 var (
-	// copyAs matches the hidden response of the API, which has every reason.
+	// copyAs matches the collapsed section of a console page that holds the raw API response. Tests remove that section,
+	// because it would contain an expected text even if the visible page didn't.
 	copyAs    = regexp.MustCompile(`(?s)<details name="copy">.*?</details>`)
 	inlineTag = regexp.MustCompile(`</?(span|bdi|b|a)\b[^>]*>`)
 	anyTag    = regexp.MustCompile(`<[^>]*>`)
 )
 
-// page returns the words on a page of the console.
+// page returns the text of a console page, without its HTML tags.
 func (s *stage) page(t *testing.T, path string) string {
 	t.Helper()
 	_, page := s.network.get(t, s.url+"/console/"+path)
-	return wordsOfPage(page)
+	return textOfPage(page)
 }
 
-func wordsOfPage(page string) string {
+func textOfPage(page string) string {
 	page = anyTag.ReplaceAllString(inlineTag.ReplaceAllString(copyAs.ReplaceAllString(page, ""), ""), " ")
 	return strings.Join(strings.Fields(html.UnescapeString(page)), " ")
 }

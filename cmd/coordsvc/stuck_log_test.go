@@ -14,22 +14,23 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// These tests run in real time, because calls wait for the log on a mutex, which would stop simulated time.
+// The tests in this file run in real time. Calls wait for the logger on a mutex, and synctest's clock doesn't advance while
+// a goroutine is blocked on a mutex.
 
-func inRealTime() network {
+func realTimeNetwork() network {
 	memory := kafkatest.NewNetwork()
 	return network{app.Network{Dial: memory.DialContext, Listen: memory.Listen}, memory}
 }
 
 // startWithStuckLog starts a command whose standard error is a pipe that nobody reads.
-func (n network) startWithStuckLog(t *testing.T, args ...string) *background {
+func (n network) startWithStuckLog(t *testing.T, args ...string) *backgroundCommand {
 	t.Helper()
 
 	reader, stderr := io.Pipe()
 	t.Cleanup(func() { reader.Close() })
 
 	ctx, stop := context.WithCancel(t.Context())
-	b := &background{code: make(chan int, 1), stop: stop}
+	b := &backgroundCommand{code: make(chan int, 1), stop: stop}
 	go func() {
 		b.code <- run(ctx, append([]string{"coordsvc"}, args...), streams{strings.NewReader(""), &b.out, stderr}, nil, n.Network)
 	}()
@@ -40,7 +41,7 @@ func (n network) startWithStuckLog(t *testing.T, args ...string) *background {
 func TestServiceAnswersAndStopsWhileNobodyReadsItsLog(t *testing.T) {
 	t.Parallel()
 
-	n := inRealTime()
+	n := realTimeNetwork()
 	s := n.startStage(t, "staging")
 	rest := n.freeAddress(t)
 	admin := n.freeAddress(t)
@@ -59,7 +60,7 @@ func TestServiceAnswersAndStopsWhileNobodyReadsItsLog(t *testing.T) {
 	}
 	require.Eventually(t, func() bool { return isOK(admin + "/readyz") }, time.Minute, 10*time.Millisecond)
 
-	for range 500 { // more lines than the log may delay
+	for range 500 { // more log lines than the logger can buffer
 		require.True(t, isOK(rest+"/v1/coordinators?keys=orders&timeout=30s"))
 	}
 
@@ -70,7 +71,7 @@ func TestServiceAnswersAndStopsWhileNobodyReadsItsLog(t *testing.T) {
 func TestFailedServiceExitsWhileNobodyReadsItsLog(t *testing.T) {
 	t.Parallel()
 
-	n := inRealTime()
+	n := realTimeNetwork()
 	taken := n.listen(t).Addr().String()
 	service := n.startWithStuckLog(t, "serve", "--kafka-brokers", n.freeAddress(t), "--grpc-address", taken)
 

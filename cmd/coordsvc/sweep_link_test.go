@@ -16,12 +16,13 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A fault lets some requests of one kind pass, and fails the next ones. Each broker counts for itself.
+// A fault describes which requests fail. Of one kind of request, the first skip requests succeed and the following ones
+// fail, as often as the field times says. Requests are counted separately for each broker.
 type fault struct {
 	request     string // the name of an API, or "dial"
 	how         faultKind
 	skip, times int
-	broker      int // 0 for all
+	broker      int // 0 means all brokers
 }
 
 // A faultKind says how a request fails.
@@ -33,19 +34,19 @@ const (
 	cutShort faultKind = "cut"     // the connection closes in the middle of the response
 )
 
-// always is more requests than a call sends.
+// always is a value for fault.times that makes all remaining requests fail, because no call sends that many.
 const always = 999
 
 func (f fault) String() string {
 	return fmt.Sprintf("%s,%s,skip=%d,times=%d,broker=%d", f.request, f.how, f.skip, f.times, f.broker)
 }
 
-// A traffic counts requests by their kind, and then by broker.
-type traffic map[string]map[int]int
+// requestCounts holds the number of requests by API name (or "dial"), and then by broker.
+type requestCounts map[string]map[int]int
 
-// faults returns the faults that can hit the counted requests, in a fixed order.
-func (sent traffic) faults() (all []fault) {
-	const maxSkipped = 8 // later requests, such as those of the second look, get only single faults
+// faults lists the faults that would affect at least one of the counted requests. The order is deterministic.
+func (sent requestCounts) faults() (all []fault) {
+	const maxSkipped = 8 // to limit the number of cases, a fault that skips this many requests fails only one
 
 	for _, request := range slices.Sorted(maps.Keys(sent)) {
 		kinds := []faultKind{closed, silenced, cutShort}
@@ -74,20 +75,20 @@ func (sent traffic) faults() (all []fault) {
 	return all
 }
 
-// A faultyLink lies between coordsvc and the brokers of a stage.
+// A faultyLink sits between coordsvc and the brokers, counts the requests, and injects a fault into them.
 type faultyLink struct {
 	mu    sync.Mutex
 	fault fault
-	sent  traffic
+	sent  requestCounts
 	hits  int
 
-	hitTopicConfigs atomic.Bool // of all DescribeConfigs requests, only these can wait for ZooKeeper
+	hitTopicConfigs atomic.Bool // a request for topic configs has failed; unlike broker configs, these may need ZooKeeper
 }
 
-// insertLink puts a link without a fault in front of the brokers. If misrouted is not 0, the address of that broker
-// leads to broker 1.
+// insertLink routes the connections to the brokers through a faultyLink, which has no fault yet. If misrouted is a node id
+// other than 0, connections to that broker go to broker 1 instead.
 func (s *stage) insertLink(misrouted int) *faultyLink {
-	link := &faultyLink{sent: traffic{}}
+	link := &faultyLink{sent: requestCounts{}}
 	dial := s.network.Dial
 	addrs := strings.Split(strings.TrimPrefix(s.brokers, "--kafka-brokers="), ",")
 
@@ -100,7 +101,7 @@ func (s *stage) insertLink(misrouted int) *faultyLink {
 			addr = addrs[0]
 		}
 
-		switch link.fate("dial", broker) {
+		switch link.faultFor("dial", broker) {
 		case closed:
 			return nil, &net.OpError{Op: "dial", Net: protocol, Err: syscall.ECONNREFUSED}
 		case silenced:
@@ -118,9 +119,9 @@ func (s *stage) insertLink(misrouted int) *faultyLink {
 	return link
 }
 
-// set replaces the fault, and returns the requests since the last one, and how many of them have failed. A silent
-// connection stays silent.
-func (l *faultyLink) set(f fault) (sent traffic, hits int) {
+// set replaces the link's fault and resets its counters. It returns the requests that were sent since the previous call to
+// set, and how many of them failed. Connections that the old fault has silenced stay silent.
+func (l *faultyLink) set(f fault) (sent requestCounts, hits int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -128,14 +129,14 @@ func (l *faultyLink) set(f fault) (sent traffic, hits int) {
 	hits = l.hits
 
 	l.fault = f
-	l.sent = traffic{}
+	l.sent = requestCounts{}
 	l.hits = 0
 
 	return sent, hits
 }
 
-// fate counts a request, and returns how it fails, or "".
-func (l *faultyLink) fate(request string, broker int) faultKind {
+// faultFor counts a request, and returns how that request must fail. It returns "" if the request should succeed.
+func (l *faultyLink) faultFor(request string, broker int) faultKind {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -170,7 +171,7 @@ func (c *faultyConn) Write(request []byte) (int, error) {
 	const headerAndTwoBytes = 10
 
 	api, readsTopicConfigs := kindOfRequest(request)
-	how := c.link.fate(api.String(), c.broker)
+	how := c.link.faultFor(api.String(), c.broker)
 	if how != "" && readsTopicConfigs {
 		c.link.hitTopicConfigs.Store(true)
 	}
@@ -187,7 +188,8 @@ func (c *faultyConn) Write(request []byte) (int, error) {
 	return c.out.Write(request)
 }
 
-// kindOfRequest describes the first request of a write.
+// kindOfRequest decodes the first request in the written bytes. It returns the API, and whether the request reads topic
+// configs.
 func kindOfRequest(written []byte) (api kafkawire.APIKey, readsTopicConfigs bool) {
 	const sizeBytes = 4
 

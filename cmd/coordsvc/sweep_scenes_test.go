@@ -13,13 +13,13 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An unevenScene changes a scene of package democluster, so that only one broker or one kind of request shows a danger.
-// If every broker showed it, a dropped error would go unnoticed.
+// An unevenScene modifies a simulated cluster so that only one broker, or one kind of request, reveals a problem. If every
+// broker revealed the problem, the sweep wouldn't notice when coordsvc ignores a failed request.
 type unevenScene struct {
 	base      string
 	changes   changes
 	misrouted int    // see [stage.insertLink]
-	verdict   string // of the scene's ok-to-stop
+	verdict   string // the expected result of ok-to-stop without a fault
 }
 
 type changes []func(node int32, resp kafkawire.Response)
@@ -27,15 +27,15 @@ type changes []func(node int32, resp kafkawire.Response)
 var unevenScenes = map[string]unevenScene{
 	"one-resized":        {base: "staging", changes: changes{resizeSharesOfThree}, verdict: "NOT_SAFE PARTITIONS_CHANGED"},
 	"one-stricter":       {base: "staging", changes: changes{raiseDefaultOfThree}, verdict: "NOT_SAFE WRITES_FAIL COMMITS_FAIL"},
-	"one-stricter-ids":   {base: "staging", changes: changes{raiseDefaultOfThree, tellID}, verdict: "NOT_SAFE WRITES_FAIL COMMITS_FAIL"},
+	"one-stricter-ids":   {base: "staging", changes: changes{raiseDefaultOfThree, reportOwnNodeID}, verdict: "NOT_SAFE WRITES_FAIL COMMITS_FAIL"},
 	"one-stricter-zk":    {base: "zookeeper", changes: changes{raiseDefaultOfThree}, verdict: "NOT_SAFE COMMITS_FAIL"},
 	"one-unlisted":       {base: "staging", changes: changes{unlistOffsetsTopic}, verdict: "UNKNOWN PARTITIONS_NOT_SEEN"},
 	"one-refuses-groups": {base: "staging", changes: changes{refuseGroupsOnThree}, verdict: "WAIT NOT_SERVED"},
 	"one-loads-ids":      {base: "staging", changes: changes{loadTransactionsOnThree}, verdict: "WAIT LOADING"},
 	"one-refuses-shares": {base: "staging", changes: changes{refuseSharesOnThree}, verdict: "WAIT NOT_SERVED"},
 	"one-migrated":       {base: "controllers", changes: changes{migrateOnlyThree}, verdict: "NOT_SAFE NO_MAJORITY"},
-	"wrong-address":      {base: "staging", changes: changes{tellID}, misrouted: 3, verdict: "UNKNOWN WRONG_ADDRESS"},
-	"right-address":      {base: "staging", changes: changes{tellID}, verdict: "SAFE"},
+	"wrong-address":      {base: "staging", changes: changes{reportOwnNodeID}, misrouted: 3, verdict: "UNKNOWN WRONG_ADDRESS"},
+	"right-address":      {base: "staging", changes: changes{reportOwnNodeID}, verdict: "SAFE"},
 }
 
 func resizeSharesOfThree(node int32, resp kafkawire.Response) {
@@ -53,8 +53,9 @@ func raiseDefaultOfThree(node int32, resp kafkawire.Response) {
 	}
 }
 
-// tellID returns only the broker's own configs, as Kafka does.
-func tellID(node int32, resp kafkawire.Response) {
+// reportOwnNodeID adds node.id to a broker's configs. As in Kafka, the broker rejects a request for another broker's
+// configs.
+func reportOwnNodeID(node int32, resp kafkawire.Response) {
 	configs, ok := resp.(*kafkawire.DescribeConfigsResponse)
 	if !ok || configs.Resources[0].Type != kafkawire.ConfigResourceBroker {
 		return
@@ -96,7 +97,8 @@ func refuseSharesOnThree(node int32, resp kafkawire.Response) {
 
 var beforeMigration = democluster.Scene("migration").Alter
 
-// migrateOnlyThree leaves the other brokers in ZooKeeper mode, in which they can't describe the quorum.
+// migrateOnlyThree simulates a migration to KRaft in which only broker 3 has migrated. The other brokers are still in
+// ZooKeeper mode, so they can't describe the quorum.
 func migrateOnlyThree(node int32, resp kafkawire.Response) {
 	if node != 3 {
 		beforeMigration(node, resp)
@@ -109,7 +111,7 @@ func sweepScenes() []string {
 	return slices.Concat(slices.Sorted(maps.Keys(scenes)), withoutRows, slices.Sorted(maps.Keys(unevenScenes)))
 }
 
-// startSweepScene starts any scene behind a link.
+// startSweepScene starts the simulated cluster for any name from sweepScenes, with a faultyLink in front of its brokers.
 func (n network) startSweepScene(t *testing.T, name string) (*stage, *faultyLink) {
 	uneven, ok := unevenScenes[name]
 	if !ok {
@@ -131,15 +133,16 @@ func (n network) startSweepScene(t *testing.T, name string) (*stage, *faultyLink
 	return s, s.insertLink(uneven.misrouted)
 }
 
-// stopIn returns an ok-to-stop for a scene. It prefers a stop that is refused, because only that can become a false SAFE.
-func stopIn(scene string) string {
+// okToStopCommandFor returns the ok-to-stop command to run in a scene. It prefers a command whose correct verdict is not
+// SAFE, because only such a command can reveal a false SAFE.
+func okToStopCommandFor(scene string) string {
 	if uneven, ok := unevenScenes[scene]; ok {
 		scene = uneven.base
 	}
 
 	for _, row := range scenes[scene] {
 		isRefused := strings.HasPrefix(row.command, "ok-to-stop") && row.exit == exitFailed
-		if isRefused && scene != "staging" { // in this scene, the sweep looks for false alarms
+		if isRefused && scene != "staging" { // staging is healthy, so the sweep uses it to find false alarms
 			return strings.TrimSuffix(row.command, " --strict") + " --strict"
 		}
 	}
@@ -147,12 +150,12 @@ func stopIn(scene string) string {
 	return "ok-to-stop 2 --strict"
 }
 
-func TestUnevenScenes(t *testing.T) {
+func TestScenesWhereOneBrokerDiffersGiveTheExpectedVerdict(t *testing.T) {
 	t.Parallel()
 
 	for name, scene := range unevenScenes {
 		t.Run(name, func(t *testing.T) {
-			require.Equal(t, scene.verdict, playCommand(t, name, stopIn(name), fault{}).during[0].facts)
+			require.Equal(t, scene.verdict, playCommand(t, name, okToStopCommandFor(name), fault{}).during[0].facts)
 		})
 	}
 }

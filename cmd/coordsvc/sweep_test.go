@@ -13,30 +13,32 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The sweep fails each kind of request in turn, as SQLite's tests fail each I/O, and compares the answer with that of an
-// undisturbed run. sweep_rules_test.go says which differences are wrong. coordsvc chooses brokers at random, so to
-// repeat a failure, add it to TestKnownFaults and run that test with -count. If you add a fact that only one broker may
-// know, give it a scene in sweep_scenes_test.go.
+// TestSweep, "the sweep", injects a network fault into one kind of request at a time, and compares the command's result with
+// that of a run without the fault. sweep_rules_test.go defines which differences are mistakes.
+//
+// To reproduce a failure, add it to TestCommandsHandleKnownNetworkFaultsCorrectly and run that test with -count, because
+// coordsvc chooses brokers at random. If you add a check for a problem that only one broker may reveal, add a scene to
+// sweep_scenes_test.go.
 var (
 	sweepRuns = flag.Int("sweep", 25, "how many faults the sweep tries")
 	sweepSeed = flag.Uint64("sweep-seed", 1, "chooses the faults of the sweep")
 )
 
-// runsPerService says how many of the runs go to a service, which takes much longer than a command.
+// runsPerService means that one in this many runs tests a service, which takes much longer than a single command.
 const runsPerService = 25
 
-// A sweepRun has the answers of one run, and its traffic while the fault lasted.
+// A sweepRun records the results of one run, and the requests that coordsvc sent while the fault was active.
 type sweepRun struct {
 	during []sweepAnswer
-	after  []sweepAnswer // of a service, a minute after the fault
-	sent   traffic
+	after  []sweepAnswer // the results a minute after the fault has ended; only for a service
+	sent   requestCounts
 	hits   int
 
 	hitTopicConfigs bool
 }
 
 func commandsIn(scene string) []string {
-	return []string{"lookup billing-daily", "lookup --type=transaction billing-daily", stopIn(scene), "is-whole --strict", "explain billing-daily", "keys"}
+	return []string{"lookup billing-daily", "lookup --type=transaction billing-daily", okToStopCommandFor(scene), "is-whole --strict", "explain billing-daily", "keys"}
 }
 
 func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
@@ -52,11 +54,13 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultLasts is longer than all commands take. The services are thus equally old at the end, which matters because a
-// broker that stays listed and unreachable is eventually reported as a wrong address.
-const faultLasts = 35 * time.Second
+// faultDuration is how long a fault stays active for a service. It exceeds the time that all commands need, so that every
+// run takes equally long. That matters because coordsvc reports a wrong address once a broker has been unreachable for a
+// while.
+const faultDuration = 35 * time.Second
 
-// playService begins the fault when the service has the given age.
+// playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
+// during the fault, and again a minute after the fault has ended.
 func playService(t *testing.T, scene string, age time.Duration, f fault) (r sweepRun) {
 	simulate(t, func(t *testing.T, n network) {
 		s, link := n.startSweepScene(t, scene)
@@ -69,24 +73,24 @@ func playService(t *testing.T, scene string, age time.Duration, f fault) (r swee
 			link.set(f)
 		}
 
-		end := time.After(faultLasts)
-		r.during = answersTo(t, s.ask, commandsIn(scene)...)
+		end := time.After(faultDuration)
+		r.during = answersTo(t, s.runViaService, commandsIn(scene)...)
 		<-end
 		r.sent, r.hits = link.set(fault{})
 		r.hitTopicConfigs = link.hitTopicConfigs.Load()
 
 		time.Sleep(time.Minute)
-		r.after = answersTo(t, s.ask, commandsIn(scene)...)
+		r.after = answersTo(t, s.runViaService, commandsIn(scene)...)
 	})
 
 	return r
 }
 
-// A sweepTarget is a command or a service in one scene.
+// A sweepTarget is what one run tests: either a single command or a long-running service, in one scene.
 type sweepTarget struct {
 	scene   string
 	command string        // "" for a service
-	age     time.Duration // of the service
+	age     time.Duration // how long the service runs before the fault begins
 }
 
 func (target sweepTarget) String() string {
@@ -105,10 +109,10 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets returns the targets of the sweep, and for each of them one random number per run.
+// drawTargets chooses the sweep's targets at random. It maps each target to a list with one random number per run.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
-	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // these hide the most
+	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor the uneven scenes, where a fault hides the most
 	ages := []time.Duration{0, 0, 2 * time.Minute, 11 * time.Minute}                                // the pool forgets API versions after ten minutes
 
 	draws := map[sweepTarget][]int{}
@@ -117,7 +121,7 @@ func drawTargets() map[sweepTarget][]int {
 		if n%runsPerService == 0 {
 			target.age = ages[random.IntN(len(ages))]
 		} else {
-			commands := append(commandsIn(target.scene), stopIn(target.scene), "is-whole --strict") // verdicts have the most requests
+			commands := append(commandsIn(target.scene), okToStopCommandFor(target.scene), "is-whole --strict") // favor these two, which send the most requests
 			target.command = commands[random.IntN(len(commands))]
 		}
 		draws[target] = append(draws[target], random.Int())
@@ -126,6 +130,7 @@ func drawTargets() map[sweepTarget][]int {
 	return draws
 }
 
+// TestSweep injects random network faults, and checks that no command gives a misleading result.
 func TestSweep(t *testing.T) {
 	t.Parallel()
 
@@ -135,11 +140,11 @@ func TestSweep(t *testing.T) {
 
 		const enoughToJudge = 20 // -run may select only a few
 		if runs.Load() >= enoughToJudge {
-			require.Greater(t, disturbed.Load(), runs.Load()/4, "most faults missed their request")
+			require.Greater(t, disturbed.Load(), runs.Load()/4, "too few of the injected faults affected a request")
 		}
 	})
 
-	// A drawn fault can miss its request or do no harm, but these must break the call.
+	// First check that fault injection works. A random fault may be harmless, but these faults must make the lookup fail.
 	for _, how := range []faultKind{closed, silenced, cutShort} {
 		got := playCommand(t, "staging", "lookup billing-daily", fault{"FindCoordinator", how, 0, always, 0})
 		require.NotEqual(t, exitOK, got.during[0].code, "the link did not inject the fault %q", how)
@@ -170,14 +175,14 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-func TestKnownFaults(t *testing.T) {
+func TestCommandsHandleKnownNetworkFaultsCorrectly(t *testing.T) {
 	t.Parallel()
 
 	const stop, whole, service = "ok-to-stop 2 --strict", "is-whole --strict", ""
 	for _, tc := range []struct {
 		scene, command string
 		fault          fault
-		facts          string // of a command
+		facts          string // a substring of the first command's sweepAnswer.facts
 	}{
 		{"controllers", "ok-to-stop 1 --strict", fault{"ApiVersions", closed, 0, 2, 0}, "NOT_SAFE NO_MAJORITY"},
 		{"staging", service, fault{"ApiVersions", closed, 0, 2, 0}, ""},
@@ -214,8 +219,9 @@ func TestKnownFaults(t *testing.T) {
 	}
 }
 
-// Without a quorum, Kafka lists a dead broker for so long that the pool blames its address.
-func TestUnreadQuorumBlamesNoAddress(t *testing.T) {
+// Without a controller quorum, Kafka keeps listing a dead broker. The pool then suspects that the broker's address is wrong,
+// but the commands must not report that.
+func TestNoWrongAddressIsReportedWhileTheQuorumIsUnreadable(t *testing.T) {
 	t.Parallel()
 
 	target := sweepTarget{scene: "no-controllers", age: 2 * time.Minute}

@@ -22,15 +22,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console"
 )
 
-// oddCharacters has C0 and C1 controls, direction marks, separators and a tag. lineBreak is not among
-// them, because some outputs omit a text that has one.
+// unsafeCharacters holds characters that could garble a terminal: C0 and C1 control codes, text direction marks, a line
+// separator and a Unicode tag. lineBreak is separate, because some outputs omit any text that contains a line break.
 const (
-	oddCharacters = "\x1b[2J\a\r\b\x00\x7f\u0085\u009b\u061c\u200f\u2028\u202e\u2066\U000e0041~\t~"
-	lineBreak     = "~\n~"
+	unsafeCharacters = "\x1b[2J\a\r\b\x00\x7f\u0085\u009b\u061c\u200f\u2028\u202e\u2066\U000e0041~\t~"
+	lineBreak        = "~\n~"
 )
 
-// steeringWords has the values that make the terminal or the console show other fields.
-var steeringWords = map[string][]string{
+// branchValues lists special values for some fields. The CLI and the console show certain other fields only if they see one
+// of these values.
+var branchValues = map[string][]string{
 	"Explanation.finding":    {"SERVING", "SERVING", "NO_LEADER", "NOT_ALLOWED"},
 	"LookupError.reason":     {"UNSUPPORTED_VERSION"},
 	"Gap.kind":               {"PARTITIONS"},
@@ -42,29 +43,31 @@ var steeringWords = map[string][]string{
 	"KeyDescription.summary": {""},
 }
 
-// An oddAPI puts odd text into every string of its responses and errors. All other values are random,
-// so that many responses together reach all branches. Its calls must not overlap.
-type oddAPI struct {
+// An unsafeTextAPI is a fake service that puts control characters into every string of its responses and errors. All other
+// values are random, so that many responses together cover all branches of the output code. It is not safe for concurrent
+// use.
+type unsafeTextAPI struct {
 	console.API
 
 	random *rand.Rand
 	odd    string
-	fields []string // the texts begin with an index of this list
+	fields []string // field names; each generated text begins with its field's index in this list
 }
 
 func fieldName(field protoreflect.FieldDescriptor) string {
 	return fmt.Sprintf("%s.%s", field.Parent().Name(), field.Name())
 }
 
-// text returns one of two texts of a field.
-func (a *oddAPI) text(field string, variant int) string {
+// text generates a string for a field. The string has a marker that identifies the field, the unsafe characters, and the
+// variant number.
+func (a *unsafeTextAPI) text(field string, variant int) string {
 	if !slices.Contains(a.fields, field) {
 		a.fields = append(a.fields, field)
 	}
 	return fmt.Sprintf("F%dF%s%d", slices.Index(a.fields, field), a.odd, variant)
 }
 
-func (a *oddAPI) fill(m protoreflect.Message) {
+func (a *unsafeTextAPI) fill(m protoreflect.Message) {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		field := fields.Get(i)
@@ -84,13 +87,14 @@ func (a *oddAPI) fill(m protoreflect.Message) {
 	}
 }
 
-// value returns a value of the same type as empty.
-func (a *oddAPI) value(field protoreflect.FieldDescriptor, empty protoreflect.Value) protoreflect.Value {
+// value returns a random value for the field. For a message field, it fills in the argument empty and returns it.
+func (a *unsafeTextAPI) value(field protoreflect.FieldDescriptor, empty protoreflect.Value) protoreflect.Value {
 	number := a.random.IntN(4)
+
 	switch field.Kind() {
 	case protoreflect.StringKind:
 		name := fieldName(field)
-		choices := append([]string{a.text(name, number%2)}, steeringWords[name]...)
+		choices := append([]string{a.text(name, number%2)}, branchValues[name]...)
 		return protoreflect.ValueOf(choices[a.random.IntN(len(choices))])
 	case protoreflect.MessageKind:
 		a.fill(empty.Message())
@@ -109,8 +113,8 @@ func (a *oddAPI) value(field protoreflect.FieldDescriptor, empty protoreflect.Va
 	}
 }
 
-// respond fills resp. It sometimes returns an error too, which then counts.
-func (a *oddAPI) respond(resp proto.Message) error {
+// respond fills resp with random values. One time in eight, it also returns an error, which takes precedence over resp.
+func (a *unsafeTextAPI) respond(resp proto.Message) error {
 	a.fill(resp.ProtoReflect())
 	if a.random.IntN(8) > 0 {
 		return nil
@@ -128,7 +132,7 @@ func (a *oddAPI) respond(resp proto.Message) error {
 	return status.ErrorProto(failed)
 }
 
-func (a *oddAPI) FindCoordinators(_ context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
+func (a *unsafeTextAPI) FindCoordinators(_ context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	resp := new(coordsvcv1.FindCoordinatorsResponse)
 	err := a.respond(resp)
 	resp.Results = make([]*coordsvcv1.CoordinatorResult, len(req.GetKeys()))
@@ -139,8 +143,8 @@ func (a *oddAPI) FindCoordinators(_ context.Context, req *coordsvcv1.FindCoordin
 	return resp, err
 }
 
-// ListBrokers returns nothing that makes the terminal wait and try again.
-func (a *oddAPI) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
+// ListBrokers returns a random response, but avoids the values that would make the CLI wait and retry.
+func (a *unsafeTextAPI) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	resp := new(coordsvcv1.ListBrokersResponse)
 	err := a.respond(resp)
 	resp.Gaps = slices.DeleteFunc(resp.Gaps, func(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl() == nil })
@@ -150,8 +154,8 @@ func (a *oddAPI) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*
 	return resp, err
 }
 
-// ListClusters returns nothing that makes the terminal wait and try again.
-func (a *oddAPI) ListClusters(context.Context, *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
+// ListClusters returns a random response, but avoids the values that would make the CLI wait and retry.
+func (a *unsafeTextAPI) ListClusters(context.Context, *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
 	resp := new(coordsvcv1.ListClustersResponse)
 	err := a.respond(resp)
 	resp.Clusters = append(resp.Clusters, &coordsvcv1.Cluster{Name: a.text("Cluster.name", 0)})
@@ -161,7 +165,7 @@ func (a *oddAPI) ListClusters(context.Context, *coordsvcv1.ListClustersRequest) 
 	return resp, err
 }
 
-func (a *oddAPI) ListKeys(_ context.Context, req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
+func (a *unsafeTextAPI) ListKeys(_ context.Context, req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
 	resp := new(coordsvcv1.ListKeysResponse)
 	err := a.respond(resp)
 	if req.GetPageToken() != "" {
@@ -170,13 +174,14 @@ func (a *oddAPI) ListKeys(_ context.Context, req *coordsvcv1.ListKeysRequest) (*
 	return resp, err
 }
 
-func (a *oddAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
+func (a *unsafeTextAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
 	resp := new(coordsvcv1.ListPartitionsResponse)
 	return resp, a.respond(resp)
 }
 
-// OkToStop names a broker, and only partitions that the response has. The console relies on both.
-func (a *oddAPI) OkToStop(context.Context, *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
+// OkToStop returns a random response that meets two assumptions of the console: it has at least one node id, and its
+// outcomes refer only to partitions that it lists.
+func (a *unsafeTextAPI) OkToStop(context.Context, *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
 	resp := new(coordsvcv1.OkToStopResponse)
 	err := a.respond(resp)
 	resp.NodeIds = append(resp.NodeIds, 7)
@@ -189,18 +194,18 @@ func (a *oddAPI) OkToStop(context.Context, *coordsvcv1.OkToStopRequest) (*coords
 	return resp, err
 }
 
-func (a *oddAPI) IsWhole(context.Context, *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
+func (a *unsafeTextAPI) IsWhole(context.Context, *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
 	resp := new(coordsvcv1.IsWholeResponse)
 	return resp, a.respond(resp)
 }
 
-func (a *oddAPI) Caller(context.Context) string { return a.text("caller", 0) }
+func (a *unsafeTextAPI) Caller(context.Context) string { return a.text("caller", 0) }
 
-func (*oddAPI) WithAuthorization(ctx context.Context, _ []string) context.Context { return ctx }
+func (*unsafeTextAPI) WithAuthorization(ctx context.Context, _ []string) context.Context { return ctx }
 
-func (*oddAPI) WriteErrorHeader(http.ResponseWriter, *status.Status) {}
+func (*unsafeTextAPI) WriteErrorHeader(http.ResponseWriter, *status.Status) {}
 
-func (*oddAPI) ReadQuery(query string, req proto.Message) error {
+func (*unsafeTextAPI) ReadQuery(query string, req proto.Message) error {
 	values, err := url.ParseQuery(query)
 	if err != nil {
 		return err

@@ -29,8 +29,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// TestTextStaysText puts odd characters into every string of every response, also of fields that are
-// added later. No command and no screen may write them as they are, and JSON must keep its values.
+// TestTextStaysText checks that the CLI and the console escape control characters, and that their JSON output keeps the
+// original values. It puts such characters into every string field of every response, so it also covers fields added later.
 func TestTextStaysText(t *testing.T) {
 	t.Parallel()
 	t.Run("terminal", func(t *testing.T) {
@@ -39,33 +39,39 @@ func TestTextStaysText(t *testing.T) {
 		require.NoError(t, gateway.RegisterCoordinatorServiceHandlerServer(t.Context(), mux, c.api))
 		service := httptest.NewServer(mux)
 		defer service.Close()
-		for _, words := range allQuestions(t) {
-			c.repeat(testenv.Size[uint64](8, 24), func() { c.command(words, service.URL) })
+
+		for _, words := range allClientCommands(t) {
+			c.repeat(testenv.Size[uint64](8, 24), func() { c.checkCommand(words, service.URL) })
 		}
+
 		c.requireShown("Broker.release", "Broker.sasl_mechanism", "Cluster.cluster_id", "LookupError.message", "Member.host",
 			"CoordinatedKey.state", "KeyPartition.topic", "AffectedTopic.topic", "IsWholeResponse.warnings", "Gap.cause", "Status.message")
 	})
+
 	t.Run("console", func(t *testing.T) {
 		c := newTextCheck(t)
 		pages := console.New(c.api, console.Config{MaxKeys: 10, DefaultTimeout: time.Minute, MaxTimeout: time.Minute, Logger: slog.Default()})
-		for screen, queries := range consoleQuestions {
+
+		for screen, queries := range consoleQueries {
 			for _, query := range queries {
-				c.repeat(60, func() { c.page(pages, screen+"?"+query) })
+				c.repeat(60, func() { c.checkPage(pages, screen+"?"+query) })
 			}
 		}
+
 		c.requireShown("Broker.rack", "Broker.release", "Broker.host", "BrokerError.advice", "Cluster.name", "Member.host", "Explanation.command",
 			"CoordinatedKey.state", "AffectedTopic.topic", "Gap.cause", "Status.message", "FieldViolation.description", "caller")
 	})
 }
 
-// writeStatus replaces the handler of the gateway, which copies the message into a header.
+// writeStatus writes an error response. It replaces grpc-gateway's default handler, which would copy the message, including
+// its control characters, into an HTTP header.
 func writeStatus(_ context.Context, _ *runtime.ServeMux, m runtime.Marshaler, w http.ResponseWriter, _ *http.Request, err error) {
 	w.WriteHeader(runtime.HTTPStatusFromCode(status.Code(err)))
 	_ = m.NewEncoder(w).Encode(status.Convert(err).Proto())
 }
 
-// allQuestions returns each command that asks a service, once for each of its formats.
-func allQuestions(t *testing.T) (questions [][]string) {
+// allClientCommands returns a command line for each command that calls a service, once for each of its output formats.
+func allClientCommands(t *testing.T) (questions [][]string) {
 	arguments := map[string][]string{"key": {"orders", "payments"}, "broker": {"1"}}
 	for _, command := range kong.Must(newCLI()).Model.Children {
 		flags := map[string]*kong.Flag{}
@@ -75,11 +81,13 @@ func allQuestions(t *testing.T) (questions [][]string) {
 		if flags["server"] == nil || command.Name == "config" { // config makes no call
 			continue
 		}
+
 		words := []string{command.Name}
 		for _, positional := range command.Positional {
 			require.Contains(t, arguments, positional.Name)
 			words = append(words, arguments[positional.Name]...)
 		}
+
 		for _, format := range flags["output"].EnumSlice() {
 			questions = append(questions, append(slices.Clone(words), "--output="+format))
 		}
@@ -90,8 +98,9 @@ func allQuestions(t *testing.T) (questions [][]string) {
 	return questions
 }
 
-// consoleQuestions has queries for each screen. The test fails if a page links to a screen that is missing here.
-var consoleQuestions = map[string][]string{
+// consoleQueries lists the query strings to test for each console page. The test fails if a page links to a page that is
+// missing here.
+var consoleQueries = map[string][]string{
 	"lookup":     {"", "keys=orders", "keys=orders&keys=payments"},
 	"explain":    {"key=orders"},
 	"brokers":    {""},
@@ -99,53 +108,54 @@ var consoleQuestions = map[string][]string{
 	"keys":       {""},
 }
 
-// A textCheck checks outputs, and notes the fields that they show to people.
+// A textCheck checks that outputs contain no unescaped control characters, and records which response fields they display.
 type textCheck struct {
 	t     *testing.T
-	api   *oddAPI
+	api   *unsafeTextAPI
 	shown []string
-	json  int // number of odd strings in JSON
+	json  int // the number of generated strings found in JSON output
 }
 
-func newTextCheck(t *testing.T) *textCheck { return &textCheck{t: t, api: new(oddAPI)} }
+func newTextCheck(t *testing.T) *textCheck { return &textCheck{t: t, api: new(unsafeTextAPI)} }
 
-// repeat calls ask with other responses each time. They are the same in each run of the test.
+// repeat calls the function several times, and reseeds the fake API each time. The seeds are fixed, so failures are
+// reproducible.
 func (c *textCheck) repeat(times uint64, ask func()) {
 	for seed := range times {
 		c.api.random = rand.New(rand.NewPCG(seed, 0))
-		c.api.odd = oddCharacters + strings.Repeat(lineBreak, int(seed%2))
+		c.api.odd = unsafeCharacters + strings.Repeat(lineBreak, int(seed%2))
 		ask()
 	}
 }
 
-// An endingBuffer ends a command at its first output, because watch and --wait would continue.
-type endingBuffer struct {
+// A cancelingBuffer cancels a command as soon as it writes output, because watch and --wait would otherwise keep running.
+type cancelingBuffer struct {
 	text bytes.Buffer
 	end  context.CancelFunc
 }
 
-func (b *endingBuffer) Write(p []byte) (int, error) {
+func (b *cancelingBuffer) Write(p []byte) (int, error) {
 	b.end()
 	return b.text.Write(p)
 }
 
-func (c *textCheck) command(words []string, server string) {
+func (c *textCheck) checkCommand(words []string, server string) {
 	ctx, end := context.WithCancel(c.t.Context())
 	defer end()
-	out := &endingBuffer{end: end}
-	stderr := &endingBuffer{end: end}
+	out := &cancelingBuffer{end: end}
+	stderr := &cancelingBuffer{end: end}
 	run(ctx, append([]string{"coordsvc"}, words...), streams{strings.NewReader(""), out, stderr}, []string{"COORDSVC_SERVER=" + server}, app.Network{})
 	line := strings.Join(words, " ")
-	c.forPeople(line, stderr.text.String())
+	c.checkPlainText(line, stderr.text.String())
 	switch {
 	case strings.HasSuffix(line, "--output=json"):
-		c.asJSON(line, out.text.String())
-	case line == "keys --output=name": // a pipe gets the keys themselves
+		c.checkJSON(line, out.text.String())
+	case line == "keys --output=name": // this format prints the keys unescaped if the output is a pipe
 		for key := range strings.Lines(out.text.String()) {
 			require.Contains(c.t, key, c.api.odd)
 		}
 	default:
-		c.forPeople(line, out.text.String())
+		c.checkPlainText(line, out.text.String())
 	}
 }
 
@@ -155,38 +165,39 @@ var (
 	screenLink = regexp.MustCompile(`<a href="([a-z-]+)[?"]`)
 )
 
-func (c *textCheck) page(pages http.Handler, path string) {
+func (c *textCheck) checkPage(pages http.Handler, path string) {
 	path += "&cluster=" + url.QueryEscape(c.api.text("Cluster.name", 0))
 	recorder := httptest.NewRecorder()
 	pages.ServeHTTP(recorder, httptest.NewRequest(http.MethodGet, "/console/"+path, nil))
 	page := recorder.Body.String()
 	require.NotContains(c.t, page, "Internal error", path)
 	for _, link := range screenLink.FindAllStringSubmatch(page, -1) {
-		require.Contains(c.t, consoleQuestions, link[1])
+		require.Contains(c.t, consoleQueries, link[1])
 	}
 	for _, copied := range copiedJSON.FindAllStringSubmatch(page, -1) {
-		c.asJSON(path, html.UnescapeString(copied[1]))
+		c.checkJSON(path, html.UnescapeString(copied[1]))
 	}
 	page = copiedJSON.ReplaceAllString(page, "")
-	page = commandBox.ReplaceAllStringFunc(page, func(box string) string { return strings.ReplaceAll(box, "\n", "") }) // it may have several commands
-	c.forPeople(path, html.UnescapeString(page))
+	page = commandBox.ReplaceAllStringFunc(page, func(box string) string { return strings.ReplaceAll(box, "\n", "") }) // line breaks are allowed here, between commands
+	c.checkPlainText(path, html.UnescapeString(page))
 }
 
 var (
-	// rawText matches an odd character in a line. Tables turn a tab into blanks.
+	// rawText matches an unescaped control character in a line. It also matches spaces between the "~" markers, because
+	// tables turn an unescaped tab into spaces.
 	rawText   = regexp.MustCompile(`[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|~\s+~`)
-	fieldMark = regexp.MustCompile(`F(\d+)F[^%]`) // not in a URL
+	fieldMark = regexp.MustCompile(`F(\d+)F[^%]`) // matches a field's marker, unless it is part of an escaped URL
 )
 
 func (c *textCheck) requireNoRawText(where, output string) {
 	for line := range strings.SplitSeq(strings.ReplaceAll(output, lineBreak, "~ ~"), "\n") {
-		if strings.ContainsFunc(line, func(r rune) bool { return r < ' ' || r >= '~' }) { // the pattern is slow
+		if strings.ContainsFunc(line, func(r rune) bool { return r < ' ' || r >= '~' }) { // a quick check first, because the regular expression is slow
 			require.False(c.t, rawText.MatchString(line), "%s: %q", where, line)
 		}
 	}
 }
 
-func (c *textCheck) forPeople(where, output string) {
+func (c *textCheck) checkPlainText(where, output string) {
 	c.requireNoRawText(where, output)
 	for _, mark := range fieldMark.FindAllStringSubmatch(output, -1) {
 		index, _ := strconv.Atoi(mark[1])
@@ -194,7 +205,7 @@ func (c *textCheck) forPeople(where, output string) {
 	}
 }
 
-func (c *textCheck) asJSON(where, output string) {
+func (c *textCheck) checkJSON(where, output string) {
 	c.requireNoRawText(where, output)
 	decoder := json.NewDecoder(strings.NewReader(output))
 	for {
@@ -210,7 +221,7 @@ func (c *textCheck) asJSON(where, output string) {
 	}
 }
 
-// requireShown proves that the responses reach the outputs, with some fields of each one.
+// requireShown checks that the given fields appeared in the output. Otherwise the test could pass without printing anything.
 func (c *textCheck) requireShown(fields ...string) {
 	slices.Sort(c.shown)
 	require.Subset(c.t, slices.Compact(c.shown), fields)

@@ -12,11 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestTranscripts keeps what an operator reads in each scene, in testdata/scenes. TestScenes says which decisions are
-// right. These files have the words around them, so that a review sees what a change does to the whole output.
+// This test compares the commands' output in each simulated cluster state with the files in testdata/scenes. The verdicts
+// themselves are checked in scenes_test.go. The files record the wording, so that a reviewer sees how a change affects it.
 //
 // After a change, run "go test ./cmd/coordsvc -run 'Transcripts|Scenes' -update", and read the diff.
-func TestTranscripts(t *testing.T) {
+func TestCommandOutputMatchesTheGoldenTranscripts(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {
@@ -32,7 +32,7 @@ func TestTranscripts(t *testing.T) {
 	}
 }
 
-// commandsOf returns the first commands and then those of the rows, each once.
+// commandsOf returns the commands in the argument first, followed by the rows' commands, without duplicates.
 func commandsOf(rows []sceneRow, first ...string) []string {
 	commands := first
 	for _, row := range rows {
@@ -44,17 +44,18 @@ func commandsOf(rows []sceneRow, first ...string) []string {
 	return commands
 }
 
-// requireTranscript runs the commands, and opens the page of the console that answers the same question.
+// requireTranscript runs the commands, and compares their output with testdata/scenes/<name>.txt. The transcript also has
+// the headline of the console page that corresponds to each command.
 func (s *stage) requireTranscript(t *testing.T, name string, commands []string) {
-	time.Sleep(time.Second) // the service connects
+	time.Sleep(time.Second) // let the service connect to the brokers
 
 	var entries []string
 	for _, command := range commands {
-		words := wordsOf(command)
+		words := splitArgs(command)
 		got := s.run(t, words...)
-		entry := fmt.Sprintf("$ coordsvc %s\n%s%s[exit %d]\n", command, firstRows(got.out), got.err, got.code)
+		entry := fmt.Sprintf("$ coordsvc %s\n%s%s[exit %d]\n", command, truncateTables(got.out), got.err, got.code)
 
-		if words[0] != "partitions" { // it shares its page with brokers
+		if words[0] != "partitions" { // partitions has the same console page as brokers
 			q := questions[words[0]]
 			query := q.query(words[1:])
 			if words[0] == "explain" {
@@ -66,7 +67,7 @@ func (s *stage) requireTranscript(t *testing.T, name string, commands []string) 
 		entries = append(entries, entry)
 	}
 
-	requireFile(t, filepath.Join("scenes", name+".txt"), withoutNoise(strings.Join(entries, "\n")))
+	requireGoldenFile(t, filepath.Join("scenes", name+".txt"), withoutNoise(strings.Join(entries, "\n")))
 }
 
 var (
@@ -75,27 +76,27 @@ var (
 	toneColors = map[string]string{"good": "green", "warn": "amber", "bad": "red", "": "plain"}
 )
 
-// headline returns a line with the color and the headline of a page of the console.
+// headline fetches a console page, and returns a transcript line with the color and the text of the page's headline.
 func (s *stage) headline(t *testing.T, path string) string {
 	_, page := s.network.get(t, s.url+"/console/"+path)
 	head := pageHead.FindStringSubmatch(page)
 	require.NotNil(t, head, page)
 
-	return fmt.Sprintf("[console, %s: %s]\n", toneColors[toneOfHead.FindString(head[1])], wordsOfPage(head[2]))
+	return fmt.Sprintf("[console, %s: %s]\n", toneColors[toneOfHead.FindString(head[1])], textOfPage(head[2]))
 }
 
 var longTable = regexp.MustCompile(`(?m)^((?:PARTITION|KEY)  .*\n(?:.+\n){4})((?:.+\n){2,})`)
 
-// firstRows shortens the tables of partitions and keys.
-func firstRows(output string) string {
+// truncateTables shortens each long table of partitions or keys to its first four rows.
+func truncateTables(output string) string {
 	return longTable.ReplaceAllStringFunc(output, func(table string) string {
 		parts := longTable.FindStringSubmatch(table)
 		return fmt.Sprintf("%s[%d more rows]\n", parts[1], strings.Count(parts[2], "\n"))
 	})
 }
 
-// noise has the parts of an output that differ between runs: a command may name any broker that has responded, the times
-// depend on the time zone and on jitter, and the pool opens connections as it needs them.
+// noise lists patterns for the output that varies between runs, and their replacements. Addresses vary because any broker
+// may respond, times depend on the time zone and on jitter, and connection counts depend on what the pool needed.
 var noise = []struct {
 	pattern *regexp.Regexp
 	instead string

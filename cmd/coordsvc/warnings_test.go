@@ -9,12 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestLikelyMistakesAreNamed(t *testing.T) {
+func TestCommonMistakesInSettingsGetASpecificHint(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 		return filepath.Join(dir, name)
 	}
+
 	const plain = "config --kafka-brokers=127.0.0.1:1 --kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a "
 	for _, tc := range []struct {
 		args, says string

@@ -11,14 +11,16 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// The broker gives up the connection of a request that waits for ZooKeeper, as it does after ten minutes.
-func TestWaitEndsIfItLosesARequestForZooKeeper(t *testing.T) {
+// The broker closes the connection while a request for topic configs is waiting for ZooKeeper. Kafka does that after ten
+// minutes.
+func TestIsWholeDoesNotResendARequestThatMayBeStuckOnZooKeeper(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		stub := n.stub(t, kafkatest.StubConfig{Release: "2.7.2"})
 		for _, key := range []kafkawire.APIKey{kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyListGroups} {
 			stub.SetAPI(key, kafkawire.Supported(key))
 		}
+
 		stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) {
 			resp := r.DefaultAnswer().(*kafkawire.MetadataResponse)
 			only := []int32{stub.Broker().NodeID}
@@ -29,9 +31,10 @@ func TestWaitEndsIfItLosesARequestForZooKeeper(t *testing.T) {
 			r.Reply(&kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled})
 		})
 		stub.On(kafkawire.APIKeyListGroups, func(r *kafkatest.Request) { r.Reply(new(kafkawire.ListGroupsResponse)) })
+
 		var held atomic.Int32
 		stub.On(kafkawire.APIKeyDescribeConfigs, func(r *kafkatest.Request) {
-			if r.DefaultAnswer() != nil { // the settings of a broker
+			if r.DefaultAnswer() != nil { // broker configs don't need ZooKeeper
 				kafkatest.Default(r)
 				return
 			}
