@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 )
 
-func TestClickThroughEveryScreen(t *testing.T) {
+func TestConsoleNavigationWorksWithAndWithoutJavaScript(t *testing.T) {
 	for _, script := range []bool{true, false} {
 		t.Run(fmt.Sprint("script=", script), func(t *testing.T) {
 			b := newTab(t)
@@ -45,7 +45,7 @@ func TestClickThroughEveryScreen(t *testing.T) {
 			b.do(fill("#keys", "orders\n\nbilling-daily\norders\n"))
 			b.follow(`#question button`, "1 of 2 groups has no known coordinator")
 			require.Equal(t, b.root+"/console/lookup?cluster=outage&keyType=GROUP&keys=orders&keys=billing-daily#answer", run(b, chromedp.Location()))
-			require.Zero(t, eval[int](b, "scrollY"), "the top bar stays visible")
+			require.Zero(t, eval[int](b, "scrollY"), "the top bar must stay visible")
 			if !script {
 				b.do(click(".copies summary"))
 				require.Equal(t, "coordsvc lookup orders billing-daily --cluster outage --read-only --server "+b.root, b.text(".copies pre"))
@@ -66,7 +66,7 @@ func signedIn(t *testing.T, path string) *tab {
 	return b
 }
 
-func TestKeyboard(t *testing.T) {
+func TestConsoleCanBeUsedWithOnlyTheKeyboard(t *testing.T) {
 	b := signedIn(t, "/console")
 	for _, want := range []string{"Skip to the answer", "Cluster", "Overview", "Brokers", "Keys", "Sign out", "API", "keys"} {
 		b.do(chromedp.KeyEvent(kb.Tab))
@@ -81,18 +81,18 @@ func TestKeyboard(t *testing.T) {
 	eval[bool](b, `!!(navigator.clipboard.writeText = async (text) => { window.clipped = text; })`)
 	b.do(chromedp.KeyEvent(kb.Tab + kb.Tab + kb.Enter))
 	require.Equal(t, "coordsvc lookup a b --cluster prod-eu --read-only --server "+b.root, run(b, chromedp.Poll[string]("window.clipped")))
-	eval[bool](b, "delete Navigator.prototype.clipboard") // as without TLS
+	eval[bool](b, "delete Navigator.prototype.clipboard") // browsers offer no clipboard API on pages without TLS
 	b.do(chromedp.KeyEvent(kb.Tab + kb.Enter))
 	require.Contains(t, run(b, chromedp.Poll[string]("String(getSelection())")), "Bearer $TOKEN")
 }
 
-func TestPhoneHidesTheQuestion(t *testing.T) {
+func TestQueryFormIsCollapsedOnAPhone(t *testing.T) {
 	b := signedIn(t, "/console/ok-to-stop?cluster=prod-us&nodeIds=2")
 	b.do(chromedp.EmulateViewport(390, 800), chromedp.WaitNotVisible(chromedp.CSS("#question")), click(".change summary"))
 	b.follow(".racks a", "NOT SAFE\nto stop 10 brokers")
 }
 
-func TestSlowAnswer(t *testing.T) {
+func TestWaitingNoticeShowsUntilASlowResultArrives(t *testing.T) {
 	b := signedIn(t, "/console")
 	b.site.Slow.Lock()
 	answer := sync.OnceFunc(b.site.Slow.Unlock)
@@ -103,7 +103,7 @@ func TestSlowAnswer(t *testing.T) {
 	b.await(`document.title === "Broker 2 is the coordinator for billing-daily · staging" && !document.querySelector(".waiting").checkVisibility()`)
 }
 
-func TestStartPageStaysStillOnAPhone(t *testing.T) {
+func TestStartPageFormDoesNotMoveWhileLoadingOnAPhone(t *testing.T) {
 	b := signedIn(t, "/console")
 	b.do(chromedp.EmulateViewport(390, 800))
 	b.site.Hung.Lock()
@@ -120,12 +120,12 @@ func TestStartPageStaysStillOnAPhone(t *testing.T) {
 	require.InDelta(t, before, eval[float64](b, place), 0)
 
 	b.do(click(".change summary"))
-	require.Less(t, eval[float64](b, `document.querySelector("h1").getBoundingClientRect().top`), 200.0, "the answer comes first")
+	require.Less(t, eval[float64](b, `document.querySelector("h1").getBoundingClientRect().top`), 200.0, "the result must be near the top of the page")
 	b.do(click(".change summary"))
 	b.follow("#question button", "orders does not exist")
 }
 
-// await waits for a condition, also while a page is loading.
+// await waits until a JavaScript expression is true. It ignores errors, so it also works while a page is loading.
 func (b *tab) await(condition string) {
 	b.t.Helper()
 	require.Eventually(b.t, func() bool {
@@ -134,7 +134,8 @@ func (b *tab) await(condition string) {
 	}, 20*time.Second, 10*time.Millisecond, condition)
 }
 
-func TestBackToAListWithoutALink(t *testing.T) {
+// A lookup of 500 keys is too long for a URL, but the browser's Back button must still return to its results.
+func TestBackButtonReturnsToTheResultsOf500Keys(t *testing.T) {
 	b := signedIn(t, "/console")
 	b.find500()
 	b.await(complete)

@@ -10,7 +10,7 @@ import (
 
 const tableShown = `document.querySelector("table")?.checkVisibility()`
 
-func TestHeadlineComesBeforeALongTable(t *testing.T) {
+func TestLongTableIsShownOnlyAfterTheFirstFrame(t *testing.T) {
 	b := signedIn(t, "/console")
 	call(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
 		Source: `firstFrameHasTable = new Promise((done) => requestAnimationFrame(() => done(!!` + tableShown + `)))`,
@@ -24,7 +24,7 @@ func TestHeadlineComesBeforeALongTable(t *testing.T) {
 	}
 }
 
-func TestLongTableKeepsThePlace(t *testing.T) {
+func TestLongTableScrollsToThePositionAfterReloadOrAnchorLink(t *testing.T) {
 	b := signedIn(t, "/console/"+views["keys-30"])
 	b.await(tableShown)
 	eval[bool](b, "scrollTo(0, 1000); old = true")
@@ -35,7 +35,7 @@ func TestLongTableKeepsThePlace(t *testing.T) {
 	b.await(`scrollY > 0 && document.querySelector("tr:target").checkVisibility()`)
 }
 
-func TestLongTableAppearsIfTheScriptIsLost(t *testing.T) {
+func TestLongTableAppearsIfTheScriptFailsToLoad(t *testing.T) {
 	b := signedIn(t, "/console")
 	call(b, network.SetBlockedURLs, network.SetBlockedURLsParams{URLPatterns: []*network.BlockPattern{{URLPattern: b.root + "/console/console.js", Block: true}}})
 	b.open("/console/" + views["keys-30"])

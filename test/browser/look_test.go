@@ -20,10 +20,10 @@ import (
 
 var (
 	pictures = flag.String("pictures", "", "directory for a picture of every screen")
-	only     = flag.String("views", "", "look only at the views whose name begins with this text")
+	only     = flag.String("views", "", "check only the views whose name begins with this text")
 )
 
-// faults lists what a person could not read or use on a page.
+// faults is a script that lists a page's layout and accessibility problems, such as low contrast or missing labels.
 const faults = `(() => {
   const all = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility() && !e.matches(".skip"));
   const light = (color) => color.match(/[\d.]+/g).slice(0, 3).map((v) => v / 255)
@@ -44,7 +44,8 @@ const faults = `(() => {
   }).flatMap(([fault, list]) => list.slice(0, 3).map((e) => fault + ": " + e.outerHTML.slice(0, 150)));
 })()`
 
-// look checks the page at three widths, light and dark.
+// look checks the current page for layout and accessibility problems at three widths, in light and in dark mode. With
+// -pictures, it also saves screenshots.
 func (b *tab) look(name string) {
 	b.await(complete)
 	for _, width := range []int64{390, 1000, 1280} {
@@ -99,7 +100,7 @@ var views = map[string]string{
 	"which-cluster":  "ok-to-stop?nodeIds=2",
 }
 
-func TestEveryScreenCanBeRead(t *testing.T) {
+func TestEveryScreenPassesLayoutAndAccessibilityChecks(t *testing.T) {
 	b := newTab(t)
 	b.open("/console/lookup?cluster=prod-eu&keys=orders&keys=billing-daily")
 	b.look("sign-in")
@@ -113,7 +114,7 @@ func TestEveryScreenCanBeRead(t *testing.T) {
 	b.look("find-500")
 }
 
-func TestOutagesCanBeRead(t *testing.T) {
+func TestOutageScreensPassLayoutAndAccessibilityChecks(t *testing.T) {
 	b := newTabAt(t, consoletest.StartOutages(t))
 	b.open("/console")
 	b.signIn(consoletest.OnCall)

@@ -19,8 +19,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// stopwatch runs in each page. The browser tells when a new element reaches the screen, so stopwatch
-// adds one to the first frame that has the whole page. It reports when the browser is idle again.
+// stopwatch is a script that measures when a page is first painted, and when it is complete. The browser reports when a
+// marked element is painted, so the script adds such an element to the first frame that has the whole page. It sends both
+// times to the test once the browser is idle.
 const stopwatch = `(async () => {
   const when = (type, name) => new Promise((done) => new PerformanceObserver((list) => list.getEntriesByName(name)
     .forEach((entry) => done(entry.startTime))).observe({type}));
@@ -33,10 +34,10 @@ const stopwatch = `(async () => {
   requestIdleCallback(() => requestIdleCallback(() => report(times)));
 })()`
 
-// loadTimes has milliseconds since the navigation began.
+// loadTimes says when a page was first painted and when it was complete, in milliseconds since the navigation began.
 type loadTimes struct{ First, Whole float64 }
 
-// timed runs a script that leads to another page.
+// timed runs a script that navigates to another page, and returns that page's load times.
 func (b *tab) timed(script string) (times loadTimes) {
 	call(b, runtime.Evaluate, runtime.EvaluateParams{Expression: script})
 	select {
@@ -48,14 +49,14 @@ func (b *tab) timed(script string) (times loadTimes) {
 	return times
 }
 
-// TestSpeed prints how long the pages take to load. The machine may be busy, so it fails only if the
-// fastest load takes three times its target.
-func TestSpeed(t *testing.T) {
+// The test prints how long the console's pages take to load. The machine may be busy, so the test fails only if even the
+// fastest load of a page takes three times as long as the target.
+func TestConsoleScreensLoadQuickly(t *testing.T) {
 	const firstTarget, wholeTarget, loads = 100.0, 300.0, 7
 	b := signedIn(t, "/console")
 	call(b, runtime.AddBinding, runtime.AddBindingParams{Name: "report"})
 	call(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: stopwatch})
-	// These developer tools slow every page, and an operator's browser does not run them.
+	// Turn off these DevTools domains, because they slow down every page, and a user's browser doesn't run them.
 	call(b, css.Disable, cdp.Empty{})
 	call(b, dom.Disable, cdp.Empty{})
 	call(b, network.Disable, cdp.Empty{})

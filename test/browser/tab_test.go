@@ -22,19 +22,20 @@ import (
 
 type action = chromedp.Action[chromedp.Void]
 
-// A tab is a browser that fails the test if a script throws or the content policy blocks something.
+// A tab is a browser tab for testing the console. It fails the test if a script throws an exception, or if the Content
+// Security Policy blocks something.
 type tab struct {
 	t    *testing.T
 	ctx  context.Context
 	site *consoletest.Site
 	root string
-	// reports has the texts that scripts pass to a binding.
+	// reports receives the strings that a page's scripts send to the test through a DevTools binding.
 	reports chan string
 }
 
 func newTab(t *testing.T) *tab { return newTabAt(t, consoletest.Start(t)) }
 
-// newTabAt reaches the console through a proxy that adds a path prefix, as an Ingress may.
+// newTabAt opens a tab that reaches the site's console through a proxy. The proxy adds a path prefix, as an Ingress may.
 func newTabAt(t *testing.T, site *consoletest.Site) *tab {
 	target, err := url.Parse(site.URL)
 	require.NoError(t, err)
@@ -49,7 +50,7 @@ func newTabAt(t *testing.T, site *consoletest.Site) *tab {
 	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(cmp.Or(os.Getenv("CHROMIUM"), "chromium")), chromedp.DisableGPU, chromedp.Flag("disable-component-update", true),
-		chromedp.Flag("disable-dev-shm-usage", false))...) // as on a desktop; Debian turns it on if /dev/shm is small
+		chromedp.Flag("disable-dev-shm-usage", false))...) // use /dev/shm like a desktop; Debian avoids it if it is small
 	t.Cleanup(cancel)
 	reports := make(chan string, 1)
 	ctx, cancel = chromedp.NewContext(ctx, chromedp.WithListener(func(event any) {
@@ -59,7 +60,8 @@ func newTabAt(t *testing.T, site *consoletest.Site) *tab {
 		case *runtime.EventExceptionThrown:
 			t.Errorf("the script threw: %+v", e.ExceptionDetails.Exception)
 		case *log.EventEntryAdded:
-			if e.Entry.Level == "error" && e.Entry.Source != "network" { // pages with a status such as 401
+			// Ignore network errors, because some pages are meant to return a status such as 401.
+			if e.Entry.Level == "error" && e.Entry.Source != "network" {
 				t.Errorf("the browser logged: %s", e.Entry.Text)
 			}
 		}
@@ -94,7 +96,7 @@ func eval[T any](b *tab, expression string) T {
 	return run(b, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
 }
 
-// load runs steps that lead to another page, and waits for it.
+// load runs steps that navigate to another page, and waits until that page has loaded.
 func (b *tab) load(steps ...action) {
 	b.t.Helper()
 	_, err := chromedp.RunResponse(b.ctx, steps...)
@@ -111,10 +113,11 @@ func (b *tab) signIn(token string) { b.load(fill("#token", token), click(".sign-
 
 func (b *tab) text(selector string) string { return run(b, chromedp.Text(chromedp.CSS(selector))) }
 
-// complete holds one frame after a page with a long table has loaded.
+// complete is a JavaScript condition that is true once the whole page is visible. The console hides long tables during
+// the first frame.
 const complete = `!document.querySelector("#evidence[hidden]")`
 
-// follow clicks, and checks the headline of the next page.
+// follow clicks an element, and checks the headline of the page that opens.
 func (b *tab) follow(selector, headline string) {
 	b.t.Helper()
 	b.load(click(selector))
