@@ -14,8 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// TestKafkaAddedPartitions follows the steps of docs/repairs.md as they are printed.
-func TestKafkaAddedPartitions(t *testing.T) {
+// Adding partitions to __consumer_offsets would make groups lose their offsets at the next restart. The test checks that
+// coordsvc warns of this, and that the commands in docs/repairs.md preserve the offsets.
+func TestKafkaOffsetsSurviveRepairOfAddedPartitions(t *testing.T) {
 	t.Parallel()
 	for version, brokers := range map[string][]int32{"2.8.2": {1, 2}, "4.4.0": {1, 2, 3}} {
 		t.Run(version, func(t *testing.T) {
@@ -77,7 +78,7 @@ func (o operator) growTopic(name string, partitions int32) {
 	require.NoError(o.t, kerr.ErrorForCode(resp.Topics[0].ErrorCode))
 }
 
-// offsetsInOrders returns the offsets that the groups have now.
+// offsetsInOrders returns the offset that each group has currently committed for the topic "orders".
 func (o operator) offsetsInOrders(groups map[string]int64) map[string]int64 {
 	offsets := map[string]int64{}
 	for group := range groups {

@@ -12,10 +12,11 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// This file has what an operator does to put a cluster into a state, and to check its verdict.
+// The helpers in this file put a cluster into a given state through Kafka's admin APIs, and check what ok-to-stop
+// reports.
 
-// placeTopic creates a topic with one partition on these brokers. The settings are pairs of a name and a value.
-// Kafka throttles its replicas while they are not in sync.
+// placeTopic creates a topic with one partition, whose replicas are on the given brokers. The settings are topic configs,
+// given as alternating names and values. The rate that throttle sets applies to this topic.
 func (o operator) placeTopic(name string, replicas []int32, settings ...string) {
 	o.t.Helper()
 	topic := kmsg.NewCreateTopicsRequestTopic()
@@ -30,7 +31,8 @@ func (o operator) placeTopic(name string, replicas []int32, settings ...string) 
 	require.NoError(o.t, err)
 	require.NoError(o.t, kerr.ErrorForCode(resp.Topics[0].ErrorCode), name)
 	o.await(func() bool { _, led := o.leaders()[name+"-0"]; return led })
-	o.configure(kmsg.ConfigResourceTypeTopic, name, "leader.replication.throttled.replicas", "*") // with ZooKeeper, only a change takes effect
+	// With ZooKeeper, this config takes effect only if it is set after the topic was created.
+	o.configure(kmsg.ConfigResourceTypeTopic, name, "leader.replication.throttled.replicas", "*")
 }
 
 func (o operator) configure(kind kmsg.ConfigResourceType, name, setting, value string) {
@@ -50,7 +52,7 @@ func (o operator) configure(kind kmsg.ConfigResourceType, name, setting, value s
 	require.NoError(o.t, kerr.ErrorForCode(code))
 }
 
-// throttle limits what each broker sends to replicas that catch up.
+// throttle limits the rate at which each broker sends data to replicas that are catching up.
 func (o operator) throttle(bytesPerSecond int) {
 	o.t.Helper()
 	for _, b := range o.cluster.Brokers() {
@@ -67,7 +69,7 @@ func (o operator) reassign(topic string, replicas ...int32) {
 	require.NoError(o.t, cmp.Or(kerr.ErrorForCode(resp.ErrorCode), kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)))
 }
 
-// expect waits until ok-to-stop --strict gives a verdict with these reasons, such as "NOT_SAFE WRITES_FAIL".
+// expect waits until ok-to-stop --strict returns the wanted verdict and reasons, such as "NOT_SAFE WRITES_FAIL".
 func (o operator) expect(want string, args ...string) *coordsvcv1.OkToStopResponse {
 	o.t.Helper()
 	var resp coordsvcv1.OkToStopResponse

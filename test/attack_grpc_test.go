@@ -18,7 +18,7 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-// attacker is an HTTP/2 connection whose frames are sent one by one.
+// An attacker is an HTTP/2 connection on which a test writes individual frames, so that it can misuse the protocol.
 type attacker struct {
 	net.Conn
 	*http2.Framer
@@ -42,7 +42,7 @@ func attack(address string, settings ...http2.Setting) (*attacker, error) {
 	return a, a.WriteSettings(settings...)
 }
 
-// open begins a call on a new stream; the last is a.stream-2.
+// open starts a FindCoordinators call on a new stream. Afterward, the id of that stream is a.stream-2.
 func (a *attacker) open(endHeaders bool, more ...hpack.HeaderField) error {
 	a.headers.Reset()
 	for _, f := range append([]hpack.HeaderField{
@@ -59,7 +59,7 @@ func (a *attacker) open(endHeaders bool, more ...hpack.HeaderField) error {
 	return a.WriteHeaders(http2.HeadersFrameParam{StreamID: a.stream - 2, BlockFragment: a.headers.Bytes(), EndHeaders: endHeaders})
 }
 
-// read takes what the server says, until it says no more.
+// read discards the server's frames until the connection ends.
 func (a *attacker) read() {
 	for {
 		if _, err := a.ReadFrame(); err != nil {
@@ -78,7 +78,7 @@ func rapidReset(address string) error {
 	go a.read()
 	for range 10_000 {
 		if a.open(true) != nil || a.WriteRSTStream(a.stream-2, http2.ErrCodeCancel) != nil {
-			return nil // it has had enough
+			return nil // the server has closed the connection
 		}
 	}
 	return nil
@@ -102,7 +102,7 @@ func endlessContinuation(address string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the server took 16 MB of headers")
+	return fmt.Errorf("the server accepted 16 MB of headers")
 }
 
 func headerBomb(address string) error {
@@ -113,7 +113,8 @@ func headerBomb(address string) error {
 	defer a.Close()
 
 	go a.read()
-	large := hpack.HeaderField{Name: "x-large", Value: strings.Repeat("x", 3<<10)} // fits the table: then a byte each
+	// This field fits into HPACK's dynamic table, so each repetition takes only one byte on the wire.
+	large := hpack.HeaderField{Name: "x-large", Value: strings.Repeat("x", 3<<10)}
 	for range 200 {
 		fields := make([]hpack.HeaderField, 2_000)
 		for i := range fields {

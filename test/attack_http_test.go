@@ -31,8 +31,9 @@ func unreadRESTAnswers(address string) error {
 func oddRequests(address string) error {
 	const post = "POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n"
 	deep := strings.Repeat("[", 1<<20)
+
 	for _, c := range []struct{ raw, want string }{
-		{post + "Content-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nGET /v1/brokers HTTP/1.1\r\nHost: x\r\n\r\n", "400"}, // the body is empty; nothing is smuggled
+		{post + "Content-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nGET /v1/brokers HTTP/1.1\r\nHost: x\r\n\r\n", "400"}, // an attempt at request smuggling; the body is empty
 		{post + "Content-Length: 3\r\nContent-Length: 30\r\n\r\n{}", "400"},
 		{post + "Transfer-Encoding: chunked\r\nTransfer-Encoding: identity\r\n\r\n0\r\n\r\n", "501"},
 		{post + "Transfer-Encoding : chunked\r\n\r\n0\r\n\r\n", "400"},
@@ -52,7 +53,7 @@ func oddRequests(address string) error {
 		{"GET /v1/brokers HTTP/1.1\r\nHost: x\r\n" + strings.Repeat("a: b\r\n", 50_000) + "\r\n", "431"},
 		{"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "404"},
 	} {
-		got, err := answerTo(address, c.raw)
+		got, err := statusLineFor(address, c.raw)
 		if err != nil || !strings.HasPrefix(got, "HTTP/1.1 "+c.want) {
 			return fmt.Errorf("%.80q: %.60q %w, want %s", c.raw, got, err, c.want)
 		}
@@ -61,20 +62,20 @@ func oddRequests(address string) error {
 }
 
 func largeHeaders(address string) error {
-	got, err := answerTo(address, "GET /readyz HTTP/1.1\r\nHost: x\r\nX-Large: "+strings.Repeat("x", 4<<20)+"\r\n\r\n")
+	got, err := statusLineFor(address, "GET /readyz HTTP/1.1\r\nHost: x\r\nX-Large: "+strings.Repeat("x", 4<<20)+"\r\n\r\n")
 	if err == nil && !strings.Contains(got, "431") {
 		return fmt.Errorf("%q", got)
 	}
 	return nil
 }
 
-func trickle(address string) error {
+func sendSlowly(address string) error {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	for range 8 { // the end of it comes after 5 s
+	for range 8 { // the server would close the connection only after 5 s
 		if _, err := io.WriteString(conn, "G"); err != nil {
 			return nil
 		}
@@ -83,8 +84,8 @@ func trickle(address string) error {
 	return nil
 }
 
-// answerTo sends raw bytes and returns how the answer begins: "HTTP/1.1 400".
-func answerTo(address, raw string) (string, error) {
+// statusLineFor sends raw bytes and returns the start of the response's status line, such as "HTTP/1.1 400".
+func statusLineFor(address, raw string) (string, error) {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		return "", err

@@ -22,26 +22,25 @@ var attacks = []struct {
 	attack      func(address string) error
 }{
 	{"HTTP/2 rapid reset", 4, "gRPC", rapidReset},
-	{"CONTINUATION without end", 4, "gRPC", endlessContinuation},
-	{"header that unpacks to much", 4, "gRPC", headerBomb},
+	{"endless CONTINUATION frames", 4, "gRPC", endlessContinuation},
+	{"HPACK bomb", 4, "gRPC", headerBomb},
 	{"PING flood", 4, "gRPC", pingFlood},
-	{"SETTINGS flood, unread", 4, "gRPC", settingsFlood},
+	{"SETTINGS flood without reading the acks", 4, "gRPC", settingsFlood},
 	{"calls without a message", 4, "gRPC", callsWithoutMessage},
-	{"answers that are not read", 10, "gRPC", unreadAnswers},
-	{"REST: answers that are not read", 10, "REST", unreadRESTAnswers},
-	{"REST: odd requests", 1, "REST", oddRequests},
-	{"REST: headers that trickle", 200, "REST", trickle},
-	{"admin: headers that trickle", 200, "admin", trickle},
-	{"gRPC: a preface that trickles", 200, "gRPC", trickle},
+	{"responses are never read", 10, "gRPC", unreadAnswers},
+	{"REST: responses are never read", 10, "REST", unreadRESTAnswers},
+	{"REST: malformed and unusual requests", 1, "REST", oddRequests},
+	{"REST: headers arrive slowly", 200, "REST", sendSlowly},
+	{"admin: headers arrive slowly", 200, "admin", sendSlowly},
+	{"gRPC: the preface arrives slowly", 200, "gRPC", sendSlowly},
 	{"admin: large headers", 20, "admin", largeHeaders},
 }
 
 var attackKeys = sync.OnceValue(func() []string { return kafkatest.WellFormedKeys(0, "attack", 10_000) })
 
-// TestAttacks does to the three ports what no decent client does, and looks at what
-// is left of it: the server answers, and has no goroutine, no descriptor and no call
-// more than before.
-func TestAttacks(t *testing.T) {
+// The test misuses the gRPC, REST and admin ports in various ways. After each attack, the server must still respond, and
+// must not have leaked goroutines, file descriptors or calls.
+func TestServerSurvivesAbusiveClientsWithoutLeaks(t *testing.T) {
 	t.Parallel()
 	fake := kafkatest.Fake(t, 3)
 	service := serve(t, fake.ListenAddrs(), "--admin-pprof", "--log-level", "info")
@@ -56,8 +55,8 @@ func TestAttacks(t *testing.T) {
 	for range 50 {
 		require.NoError(t, ask())
 	}
-	before := service.left(t)
-	const brokerConnections = 3 * 4 // that the attacks may have the pool open
+	before := service.resourcesInUse(t)
+	const brokerConnections = 3 * 4 // the attacks may make the pool open 4 connections to each of the 3 brokers
 
 	for _, c := range attacks {
 		t.Run(c.name, func(t *testing.T) {
@@ -71,20 +70,20 @@ func TestAttacks(t *testing.T) {
 			}
 			for range 20 {
 				if err := ask(); err != nil && !strings.Contains(err.Error(), "OVERLOADED") && !strings.Contains(err.Error(), "limits.") {
-					t.Errorf("a decent caller meanwhile: %v", err)
+					t.Errorf("a normal call failed during the attack: %v", err)
 				}
 			}
 			attacking.Wait()
-			t.Logf("%d MiB of memory at the most so far", service.peakRSS(t)>>20)
+			t.Logf("peak memory so far: %d MiB", service.peakRSS(t)>>20)
 			require.NoError(t, ask())
-			var after leftovers
+			var after resourceCounts
 			for range 100 {
-				if after = service.left(t); after.goroutines <= before.goroutines+3 && after.descriptors <= before.descriptors+brokerConnections && after.calls == 0 {
+				if after = service.resourcesInUse(t); after.goroutines <= before.goroutines+3 && after.descriptors <= before.descriptors+brokerConnections && after.calls == 0 {
 					return
 				}
 				time.Sleep(100 * time.Millisecond)
 			}
-			t.Errorf("left are %+v; before there were %+v", after, before)
+			t.Errorf("in use after the attack: %+v; before the attacks: %+v", after, before)
 		})
 	}
 	if len(buildFlags) == 0 {
@@ -92,12 +91,12 @@ func TestAttacks(t *testing.T) {
 	}
 }
 
-// leftovers are what an attack must not leave behind.
-type leftovers struct{ goroutines, descriptors, calls int }
+// resourceCounts counts the resources that an attack must not leak.
+type resourceCounts struct{ goroutines, descriptors, calls int }
 
-func (p *process) left(t *testing.T) leftovers {
+func (p *process) resourcesInUse(t *testing.T) resourceCounts {
 	t.Helper()
-	return leftovers{
+	return resourceCounts{
 		goroutines:  p.adminNumber(t, "/debug/pprof/goroutine?debug=1", `total (\d+)`),
 		descriptors: descriptors(t, p),
 		calls:       p.adminNumber(t, "/metrics", `(?m)^coordsvc_calls_in_flight (\d+)`),

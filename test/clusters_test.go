@@ -22,7 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// clustersFile writes a settings file with these clusters and their brokers.
+// clustersFile writes a settings file that lists the given clusters and their brokers, and returns its path.
 func clustersFile(t *testing.T, brokers map[string][]string) string {
 	t.Helper()
 	var text strings.Builder
@@ -35,8 +35,8 @@ func clustersFile(t *testing.T, brokers map[string][]string) string {
 	return path
 }
 
-// One instance serves a new and an old cluster from one file, in every way to ask.
-func TestKafkaClusters(t *testing.T) {
+// One settings file lists a new and an old Kafka cluster. Lookups in both must work over gRPC, REST and the command line.
+func TestKafkaOneInstanceServesAnOldAndANewCluster(t *testing.T) {
 	t.Parallel()
 	versions := map[string]int16{"4.4.0": 6, "2.8.2": 3}
 	brokers := map[string][]string{}
@@ -49,6 +49,7 @@ func TestKafkaClusters(t *testing.T) {
 	file := clustersFile(t, brokers)
 	service := serve(t, nil, "--config", file)
 	service.ready(t)
+
 	for version, highest := range versions {
 		name := "kafka-" + version
 		keys := kafkatest.WellFormedKeys(0, "clusters", 20)
@@ -61,6 +62,7 @@ func TestKafkaClusters(t *testing.T) {
 			}
 		}
 	}
+
 	list, err := service.client(t).ListClusters(t.Context(), &coordsvcv1.ListClustersRequest{})
 	require.NoError(t, err)
 	for _, cluster := range list.GetClusters() {
@@ -69,8 +71,9 @@ func TestKafkaClusters(t *testing.T) {
 	}
 }
 
-// One cluster is down, and one is silent. While all of their callers wait, the third one answers.
-func TestASlowClusterDelaysNoOther(t *testing.T) {
+// One cluster is down, and another never responds. While calls to these two are waiting, calls to a third cluster
+// succeed.
+func TestUnresponsiveClustersDoNotBlockAHealthyCluster(t *testing.T) {
 	t.Parallel()
 	slow := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	slow.On(kafkawire.APIKeyFindCoordinator, kafkatest.Silent)
@@ -113,13 +116,13 @@ func TestASlowClusterDelaysNoOther(t *testing.T) {
 	waiting.Wait()
 }
 
-// Fifty clusters must be ready soon, and need little memory.
-func TestFiftyClusters(t *testing.T) {
+func TestFiftyClustersConnectQuicklyAndUseLittleMemory(t *testing.T) {
 	brokers := map[string][]string{}
 	for i := range 50 {
 		brokers[fmt.Sprint("cluster-", i)] = []string{kafkatest.NewStub(t, kafkatest.StubConfig{}).Addr()}
 	}
 	file := clustersFile(t, brokers)
+
 	began := time.Now()
 	service := serve(t, nil, "--config", file)
 	client := service.client(t)
@@ -127,8 +130,8 @@ func TestFiftyClusters(t *testing.T) {
 		list, err := client.ListClusters(t.Context(), &coordsvcv1.ListClustersRequest{})
 		return err == nil && !slices.ContainsFunc(list.GetClusters(), func(c *coordsvcv1.Cluster) bool { return !c.GetReachable() })
 	}, 20*time.Second, 10*time.Millisecond)
-	t.Logf("all are reachable after %v; %d MiB of memory", time.Since(began), service.peakRSS(t)>>20)
-	if len(buildFlags) == 0 { // the race detector takes memory of its own
+	t.Logf("all clusters are reachable after %v; %d MiB of memory", time.Since(began), service.peakRSS(t)>>20)
+	if len(buildFlags) == 0 { // skip this check under the race detector, which needs extra memory
 		require.Less(t, service.peakRSS(t), 100<<20)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 var htmlTag = regexp.MustCompile(`<[^>]*>`)
 
-// consoleText returns the words on a page of the console.
+// consoleText returns the text of a page of the web console, without HTML tags.
 func (p *process) consoleText(t *testing.T, page string) string {
 	t.Helper()
 	resp, err := http.Get("http://" + p.addresses["REST"] + "/console/" + page)
@@ -24,7 +24,8 @@ func (p *process) consoleText(t *testing.T, page string) string {
 	return strings.Join(strings.Fields(html.UnescapeString(htmlTag.ReplaceAllString(string(body), " "))), " ")
 }
 
-// awaitPage waits until the console shows a text. Each broker hears of a change at its own time.
+// awaitPage waits until a page of the console contains the wanted text. It has to poll, because the brokers don't all
+// learn of a change at the same time.
 func (o operator) awaitPage(t *testing.T, p *process, page, want string) {
 	t.Helper()
 	var text string

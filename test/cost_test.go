@@ -26,10 +26,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// TestCostOfREST compares what a lookup costs the server by REST with what it costs
-// by gRPC: processor time of its process, kernel included, all that Kafka costs too.
-// It takes a machine that is not busy, and half a minute: make bench-rest.
-func TestCostOfREST(t *testing.T) {
+// The test checks that a lookup over REST takes at most twice as much of the server's CPU time as a lookup over
+// gRPC. That time includes the kernel's share and the work of querying Kafka. The test needs an idle machine and half a
+// minute. Run it with make bench-rest.
+func TestCostOfRESTIsAtMostTwiceThatOfGRPC(t *testing.T) {
 	onlyIfMeasuring(t)
 	fake := kafkatest.Fake(t, 3)
 	service := serve(t, fake.ListenAddrs())
@@ -70,23 +70,23 @@ func TestCostOfREST(t *testing.T) {
 			return err
 		}
 		var grpcCost, restCost time.Duration
-		for range 3 { // turn about, so that what else the machine does strikes both
+		for range 3 { // alternate, so that other load on the machine affects both protocols alike
 			grpcCost += service.cost(t, c.callers, c.calls/3, overGRPC)
 			restCost += service.cost(t, c.callers, c.calls/3, overREST)
 		}
 		ratio := float64(restCost) / float64(grpcCost)
-		t.Logf("%6d keys a call: gRPC %v, REST %v of processor time a call: %.2f times", c.keys,
+		t.Logf("%6d keys per call: CPU time per call is %v over gRPC and %v over REST, a ratio of %.2f", c.keys,
 			grpcCost/time.Duration(c.calls), restCost/time.Duration(c.calls), ratio)
 		require.LessOrEqual(t, ratio, 2.0)
 	}
 }
 
-// TestCostOfRefusals prints what it costs to refuse a call: processor time of the
-// process, kernel included. It asserts no time.
-func TestCostOfRefusals(t *testing.T) {
+// TestCostOfRejectingACall prints how much CPU time the server needs to reject a call, including time in the kernel. It sets no
+// limit on that time.
+func TestCostOfRejectingACall(t *testing.T) {
 	onlyIfMeasuring(t)
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) {}) // silent
+	stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) {}) // never respond
 	full := serve(t, []string{stub.Addr()}, "--limits-max-calls-in-flight", "1", "--kafka-request-timeout", "60s")
 	idle := serve(t, []string{stub.Addr()})
 	full.ready(t)
@@ -95,7 +95,8 @@ func TestCostOfRefusals(t *testing.T) {
 	var inside sync.WaitGroup
 	inside.Go(func() {
 		client := full.client(t)
-		refused := true // while the calls that look whether it is full are inside themselves
+		// Retry until this call gets the server's only slot, which the ListBrokers calls below may hold for a moment.
+		refused := true
 		for refused {
 			_, err := client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "k", Timeout: durationpb.New(30 * time.Second)})
 			refused = status.Code(err) == codes.ResourceExhausted
@@ -156,16 +157,16 @@ func TestCostOfRefusals(t *testing.T) {
 		{"calls in flight, REST, one key", full, 5_000, overREST(full, "GET", "/v1/coordinators/GROUP/k", nil, 429)},
 		{"10,001 keys, gRPC", idle, 1_000, overGRPC(idle, over, "max-keys")},
 		{"10,001 keys, REST", idle, 1_000, overREST(idle, "POST", find, overJSON, 400)},
-		{"8 MiB and a bit, gRPC", idle, 50, overGRPC(idle, large, "max-message-bytes")},
-		{"8 MiB and a bit, REST, Expect: 100-continue", idle, 1_000, overREST(idle, "POST", find, make([]byte, 8<<20+100), 413)},
+		{"just over 8 MiB, gRPC", idle, 50, overGRPC(idle, large, "max-message-bytes")},
+		{"just over 8 MiB, REST, Expect: 100-continue", idle, 1_000, overREST(idle, "POST", find, make([]byte, 8<<20+100), 413)},
 		{"no such path, REST", idle, 5_000, overREST(idle, "GET", "/v1/nothing", nil, 404)},
 	} {
 		took := c.p.cost(t, 8, c.calls, c.ask)
-		t.Logf("%-45s %v a refusal", c.name, (took / time.Duration(c.calls)).Round(time.Microsecond))
+		t.Logf("%-45s %v per rejected call", c.name, (took / time.Duration(c.calls)).Round(time.Microsecond))
 	}
 }
 
-// cost is the processor time that p takes for so many calls.
+// cost spreads the calls over concurrent callers, and returns the CPU time that the process used for all of them.
 func (p *process) cost(t *testing.T, callers, calls int, ask func() error) time.Duration {
 	t.Helper()
 	require.NoError(t, ask())
@@ -185,8 +186,8 @@ func (p *process) cost(t *testing.T, callers, calls int, ask func() error) time.
 	return p.cpu(t) - before
 }
 
-// cpu is the processor time of p so far: fields 14 and 15 of /proc/PID/stat, in
-// hundredths of a second (proc(5)).
+// cpu returns the CPU time that the process has used so far. Fields 14 and 15 of /proc/PID/stat have the user time and
+// the system time, in hundredths of a second. See proc(5).
 func (p *process) cpu(t *testing.T) time.Duration {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
@@ -201,8 +202,9 @@ func (p *process) cpu(t *testing.T) time.Duration {
 	return time.Duration(ticks) * 10 * time.Millisecond
 }
 
-// A slow probe gets a healthy instance taken out of service, because a kubelet waits for only a second.
-func TestCostOfReadiness(t *testing.T) {
+// The kubelet waits only one second for a readiness probe, so a slow response would take a healthy instance out of
+// service.
+func TestCostOfReadinessProbeIsUnderASecondUnderLoad(t *testing.T) {
 	onlyIfMeasuring(t)
 	require.Less(t, probeUnderLoad(t), time.Second)
 }

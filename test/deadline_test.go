@@ -14,10 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A gRPC caller's own deadline, with no timeout in the request, ends a call in time for
-// the caller to hear what is known: the keys that were found, and what a broker said of
-// the others.
-func TestOwnDeadlineLosesNothing(t *testing.T) {
+// If a call has a gRPC deadline but no timeout field, the service responds shortly before the deadline. That way the
+// caller still gets the coordinators that were found, and the broker's error for the other keys.
+func TestPartialResultsArriveBeforeTheGRPCDeadline(t *testing.T) {
 	t.Parallel()
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
@@ -29,8 +28,8 @@ func TestOwnDeadlineLosesNothing(t *testing.T) {
 	service := serve(t, []string{stub.Addr()})
 	service.ready(t)
 	client := service.client(t)
-	// The response has 100 ms to reach its caller. On a busy machine it may need longer, so the test
-	// asks again. TestCallersOwnDeadline in package service has the exact times.
+	// The service responds 100 ms before the deadline. On a busy machine, the response may still arrive too late, so
+	// inTime retries. TestCallersOwnDeadline in package service checks the exact times.
 	inTime := func(ask func(context.Context) error) error {
 		var err error
 		for range 20 {

@@ -20,9 +20,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// pressExecute does what a person does on the page of an operation: press Execute.
-// The form is filled with the examples of the OpenAPI document. The page may not be
-// listening yet, so it is pressed until there is an answer.
+// pressExecute is a script that clicks the Execute button of an API operation, whose form is prefilled with the examples
+// from the OpenAPI document. The page may not handle clicks yet, so the script clicks until a response appears.
 const pressExecute = `
 const press = setInterval(() => {
   if (document.querySelector(".live-responses-table")) { clearInterval(press); return; }
@@ -30,8 +29,8 @@ const press = setInterval(() => {
   if (button) { button.click(); }
 }, 500);`
 
-// TestDocsPage opens /docs in a browser and makes a lookup from it. It runs where
-// COORDSVC_TEST_CHROMIUM names the browser (make test-docs-page).
+// TestDocsPage opens the API documentation at /docs in a browser, and runs a lookup from that page. The test is skipped
+// unless COORDSVC_TEST_CHROMIUM names a browser. Run it with make test-docs-page.
 func TestDocsPage(t *testing.T) {
 	browser := os.Getenv("COORDSVC_TEST_CHROMIUM")
 	if browser == "" {
@@ -41,8 +40,8 @@ func TestDocsPage(t *testing.T) {
 	service := serve(t, fake.ListenAddrs())
 	service.ready(t)
 
-	// The browser comes by a proxy that adds one script to the page. All else is
-	// as it is served, its content policy too.
+	// The browser connects through a proxy that adds one script to the page. The proxy changes nothing else, so the
+	// Content Security Policy still applies.
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: service.addresses["REST"]})
 	proxy.ModifyResponse = func(resp *http.Response) error {
 		if resp.Request.URL.Path != "/docs" {
@@ -57,7 +56,7 @@ func TestDocsPage(t *testing.T) {
 		resp.Header.Set("Content-Length", strconv.Itoa(len(page)))
 		return nil
 	}
-	const prefix = "/kafka/coordsvc" // as an Ingress may add it
+	const prefix = "/kafka/coordsvc" // an Ingress may add such a path prefix
 	web := http.NewServeMux()
 	web.Handle(prefix+"/", http.StripPrefix(prefix, proxy))
 	web.HandleFunc(prefix+"/docs/press.js", func(w http.ResponseWriter, _ *http.Request) {
@@ -77,10 +76,10 @@ func TestDocsPage(t *testing.T) {
 	dom, err := cmd.Output()
 	require.NoError(t, err, "%s", log.String())
 	page := string(dom)
-	require.Less(t, strings.Index(page, `data-path="/v1/coordinators"`), strings.Index(page, `data-path="/v1/brokers"`), "the lookups come first")
+	require.Less(t, strings.Index(page, `data-path="/v1/coordinators"`), strings.Index(page, `data-path="/v1/brokers"`), "the page must list the lookups first")
 
 	_, answer, ok := strings.Cut(page, "live-responses-table")
-	require.True(t, ok, "Execute shows no answer; the page has %d bytes", len(page))
+	require.True(t, ok, "Execute shows no response; the page has %d bytes", len(page))
 	for _, want := range []string{">200<", "answeredBy", "nodeId", "payments"} {
 		require.Contains(t, answer, want)
 	}

@@ -17,12 +17,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// shellBlocks finds the commands that a document tells its readers to run.
+// shellBlocks matches the sh code blocks of a Markdown document.
 var shellBlocks = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
-// TestDocumentedCommands runs the commands of README.md, docs/run.md and docs/rest.md as they are there, except for
-// addresses and waits. A service already runs, so `config` checks the settings that the guide gives to `serve`.
-func TestDocumentedCommands(t *testing.T) {
+// The test runs the commands in README.md, docs/run.md and docs/rest.md, with other addresses and without waits. A
+// service is already running, so the test replaces `coordsvc serve` with `coordsvc config`, which only checks the
+// settings.
+func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash", "curl", "jq")
 	cluster, err := democluster.Start(democluster.Scene("staging"))
@@ -33,7 +34,7 @@ func TestDocumentedCommands(t *testing.T) {
 	p.ready(t)
 	dir := t.TempDir()
 	require.NoError(t, os.Symlink(program, filepath.Join(dir, "coordsvc")))
-	groups := "\ufefforders\r\npayments\r\n\r\nshipping\r\n" // as an editor on Windows saves it
+	groups := "\ufefforders\r\npayments\r\n\r\nshipping\r\n" // Windows editors write a BOM and CRLF
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "groups.txt"), []byte(groups), 0o600))
 
 	var script strings.Builder
@@ -44,7 +45,7 @@ func TestDocumentedCommands(t *testing.T) {
 			script.Write(block[1])
 		}
 	}
-	// The demo, the image and the chart have their own tests.
+	// Skip the go, make, docker and helm commands, because the demo, the image and the chart have their own tests.
 	inRepository := regexp.MustCompile(`(?m)^(go|make|docker|helm) (.*\\\n)*.*\n`)
 	commands := strings.NewReplacer(
 		"127.0.0.1:8080", p.addresses["REST"],
@@ -60,28 +61,30 @@ func TestDocumentedCommands(t *testing.T) {
 	cmd.Env = slices.Concat(command().Env, []string{"GROUP=orders", "PATH=" + dir + ":" + os.Getenv("PATH")})
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s\n%s", commands, out)
+
 	got := string(out)
 	require.Regexp(t, `"verdict": "SAFE",\s+"summary": \{\s+"headline": "It is safe to stop broker 2`, got)
 	require.Contains(t, got, "is healthy")
 	require.GreaterOrEqual(t, strings.Count(got, `"result":{"key":"orders","coordinator":`), 2, got)
 	require.Regexp(t, `"results":\[\{"key":"orders","coordinator":.*"key":"payments","coordinator":`, got)
 	require.Contains(t, got, `"key":"billing/eu west & co","coordinator":`)
-	require.Regexp(t, `(?m)^127\.0\.0\.1:\d+$`, got, "the coordinator of one group")
+	require.Regexp(t, `(?m)^127\.0\.0\.1:\d+$`, got, "a command must print the coordinator of one group")
 	var ofFile []string
 	for _, line := range regexp.MustCompile(`(?m)^127\.0\.0\.1:\d+\t(.*)$`).FindAllStringSubmatch(got, -1) {
 		ofFile = append(ofFile, line[1])
 	}
-	require.ElementsMatch(t, []string{"orders", "payments", "shipping"}, ofFile, "all groups of a file")
-	require.Contains(t, got, strings.Join(slices.Sorted(slices.Values(democluster.Scene("staging").Groups)), "\n")+"\n", "all pages")
-	require.NotContains(t, got, `"details"`, "a call that failed")
+	require.ElementsMatch(t, []string{"orders", "payments", "shipping"}, ofFile, "a command must look up all groups in the file")
+	require.Contains(t, got, strings.Join(slices.Sorted(slices.Values(democluster.Scene("staging").Groups)), "\n")+"\n", "a command must list the groups of all pages")
+	require.NotContains(t, got, `"details"`, "a call failed")
 	require.NotContains(t, got, `"error"`)
 }
 
-// TestDocumentedLogins checks that coordsvc accepts each settings file of docs/login.md.
-func TestDocumentedLogins(t *testing.T) {
+// The test checks that coordsvc accepts each example settings file in docs/login.md.
+func TestDocumentedLoginSettingsAreValid(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/login.md")
 	require.NoError(t, err)
+
 	dir := t.TempDir()
 	write := func(name, content string) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
@@ -90,6 +93,7 @@ func TestDocumentedLogins(t *testing.T) {
 	write("password", "secret\n")
 	write("client-secret", "secret\n")
 	write("client.properties", "bootstrap.servers=kafka-1.example:9092\n")
+
 	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	require.Len(t, examples, 5)
 	for _, example := range examples {
@@ -97,7 +101,9 @@ func TestDocumentedLogins(t *testing.T) {
 		cmd := command("config", "--config", "coordsvc.yaml")
 		cmd.Dir = dir
 		out, err := cmd.CombinedOutput()
-		if strings.Contains(example[1], "keytab-file") { // the tests of Kerberos have real keytabs
+		// This example's keytab doesn't exist here, so expect only its path in the output. The Kerberos tests use real
+		// keytabs.
+		if strings.Contains(example[1], "keytab-file") {
 			require.Contains(t, string(out), "/run/secrets/coordsvc.keytab")
 			continue
 		}
@@ -105,14 +111,14 @@ func TestDocumentedLogins(t *testing.T) {
 	}
 }
 
-func TestPagesAgreeOnTheirFirstCommands(t *testing.T) {
+func TestPagesShowTheSameCurlAndHelmCommandsAsTheReadme(t *testing.T) {
 	require.Equal(t, blockWith(t, "../README.md", "curl"), blockWith(t, "../docs/rest.md", "curl"))
 	for _, page := range []string{"../docs/kubernetes.md", "../deploy/helm/coordsvc/README.md"} {
 		require.Equal(t, blockWith(t, "../README.md", "helm"), blockWith(t, page, "helm"), page)
 	}
 }
 
-func TestIndexLinksToEveryPage(t *testing.T) {
+func TestManualIndexLinksToEveryPage(t *testing.T) {
 	index, err := os.ReadFile("../docs/README.md")
 	require.NoError(t, err)
 	pages, err := filepath.Glob("../docs/*.md")
@@ -124,7 +130,7 @@ func TestIndexLinksToEveryPage(t *testing.T) {
 	}
 }
 
-func TestDocumentedRoutes(t *testing.T) {
+func TestEveryRESTRouteHasADocumentedExample(t *testing.T) {
 	contract, err := os.ReadFile("../api/proto/coordsvc/v1/http.yaml")
 	require.NoError(t, err)
 	routes := regexp.MustCompile(`(?:get|post): /v1(\S+)`).FindAllStringSubmatch(string(contract), -1)
@@ -144,8 +150,7 @@ var (
 	notAnchor  = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
-// TestDocumentLinks checks that every file and heading exists that a document links to.
-func TestDocumentLinks(t *testing.T) {
+func TestDocumentsLinkOnlyToExistingFilesAndHeadings(t *testing.T) {
 	var documents []string
 	for _, pattern := range []string{"../*.md", "../docs/*.md", "../docs/adr/*.md"} {
 		found, err := filepath.Glob(pattern)
@@ -153,6 +158,7 @@ func TestDocumentLinks(t *testing.T) {
 		documents = append(documents, found...)
 	}
 	require.NotEmpty(t, documents)
+
 	for _, document := range documents {
 		text, err := os.ReadFile(document)
 		require.NoError(t, err)
@@ -176,8 +182,8 @@ func TestDocumentLinks(t *testing.T) {
 	}
 }
 
-// anchorsOf returns the anchors that GitHub gives the headings of a document, followed by the former anchors of renamed
-// or removed headings.
+// anchorsOf returns the anchors that GitHub generates for a document's headings, followed by its <a id> anchors, which
+// keep links to renamed or removed headings working.
 func anchorsOf(t *testing.T, document string) []string {
 	t.Helper()
 	text, err := os.ReadFile(document)
@@ -192,8 +198,9 @@ func anchorsOf(t *testing.T, document string) []string {
 	return anchors
 }
 
-// People paste the recipes into a shell without pipefail, where a pipe hides the failure of its first command.
-func TestRecipesFailWithTheirCall(t *testing.T) {
+// Each example in docs/rest.md must exit with an error if its REST call fails. People paste the examples into a shell
+// without pipefail, where a pipe hides the failure of its first command.
+func TestDocumentedCurlScriptsFailIfTheRESTCallFails(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash", "curl", "jq")
 

@@ -18,9 +18,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// This file checks explain on real Kafka, by what a Kafka client can do.
+// The helpers in this file create groups and transactions on real Kafka with a Kafka client, and check what explain
+// reports.
 
-// explainOnEveryRelease commits after SERVING. Before Kafka 0.10.1, no request shows a group without members.
+// explainOnEveryRelease checks how explain describes a group before and after its first commit. Before Kafka 0.10.1, no
+// request shows a group without members, so explain must report that it could not get a description.
 func explainOnEveryRelease(t *testing.T, cluster *kafkatest.Cluster, version string) {
 	o := newOperator(t, cluster)
 	e := o.awaitFinding("shipments", "SERVING")
@@ -36,14 +38,15 @@ func explainOnEveryRelease(t *testing.T, cluster *kafkatest.Cluster, version str
 	require.Contains(t, all[1].GetExplanation().GetMessage(), `Group "shipmnets" does not exist. Did you mean "shipments"?`)
 }
 
-// keysOfEveryType needs Kafka 4.2 or later.
+// keysOfEveryType checks how explain describes a Kafka Connect group, a consumer group, a share group and a transactional
+// id. It needs Kafka 4.2 or later.
 func keysOfEveryType(t *testing.T, o operator) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(o.cluster.Bootstrap()...), kgo.ClientID("worker-1"))
 	require.NoError(t, err)
 	defer client.Close()
 	topics := []string{"__consumer_offsets"}
 
-	join := kmsg.NewPtrJoinGroupRequest() // this member never sends the assignment
+	join := kmsg.NewPtrJoinGroupRequest() // this member never sends SyncGroup, so its group keeps rebalancing
 	join.Group, join.ProtocolType, join.InstanceID = "connect-cluster", "connect", kmsg.StringPtr("first")
 	join.SessionTimeoutMillis, join.RebalanceTimeoutMillis, join.Protocols = 60_000, 60_000, []kmsg.JoinGroupRequestProtocol{{Name: "default"}}
 	joined, err := join.RequestWith(t.Context(), client)
@@ -92,8 +95,8 @@ func openTransaction(t *testing.T, o operator) {
 	require.Equal(t, "CompleteCommit, no open transaction", described().GetSummary())
 }
 
-// adviceRemovesADenial runs the printed command with Kafka's own tool. The user has no ACL, and the
-// user admin has the same password.
+// adviceRemovesADenial checks that the kafka-acls.sh command that explain suggests really grants the missing permission.
+// The given user starts without any ACL, and the command runs as the super user admin.
 func adviceRemovesADenial(t *testing.T, user operator) {
 	const key = "it's\t$(the) group"
 	tool, err := user.cluster.ACLTool(t.Context())
@@ -110,5 +113,5 @@ func adviceRemovesADenial(t *testing.T, user operator) {
 
 	all := user.explainAll("payments", key)
 	require.Contains(t, all[0].GetExplanation().GetCommand(), "--allow-principal User:team --operation Describe --group payments")
-	require.Equal(t, "SERVING", all[1].GetExplanation().GetFinding(), "the first key decides nothing")
+	require.Equal(t, "SERVING", all[1].GetExplanation().GetFinding(), "the denial of the first key must not affect the second")
 }

@@ -16,16 +16,16 @@ import (
 var (
 	goComment = regexp.MustCompile(`(?m)(^|\s)//.*`)
 	fenced    = regexp.MustCompile("(?s)```.*?```")
-	// placeholder matches a part of a name that the reader fills in.
+	// placeholder matches a part of a file name that is written in angle brackets, for the reader to fill in.
 	placeholder = regexp.MustCompile(`<\w+>`)
-	// goFileName matches a path, or a pattern with stars, that ends in the extension of a Go file. It also matches the
-	// host names of the Go project, so that they can be told apart.
+	// goFileName matches a path or a glob pattern with the extension of a Go file. It also matches all of a host name
+	// like pkg.go.dev, so that the test can recognize and skip it.
 	goFileName = regexp.MustCompile(`[\w/*.-]*[\w*]\.go(\.dev)?\b`)
 )
 
-// TestNamedFilesExist checks every Go file that a comment or a page names. In a comment, a name without a directory
-// must be a file of the same package. Anywhere else, a name may leave out the leading directories.
-func TestNamedFilesExist(t *testing.T) {
+// In a Go comment, a file name without a directory must refer to a file of the same package. Any other file name in a
+// comment or a Markdown document may omit its leading directories.
+func TestGoFilesNamedInCommentsAndDocumentsExist(t *testing.T) {
 	root := os.DirFS("..")
 	var files []string
 	require.NoError(t, fs.WalkDir(root, ".", func(file string, entry fs.DirEntry, err error) error {
@@ -37,6 +37,7 @@ func TestNamedFilesExist(t *testing.T) {
 		}
 		return err
 	}))
+
 	checked := 0
 	for _, file := range files {
 		content, err := fs.ReadFile(root, file)
@@ -46,6 +47,7 @@ func TestNamedFilesExist(t *testing.T) {
 		if isGo {
 			text = strings.Join(goComment.FindAllString(string(content), -1), "\n")
 		}
+
 		for _, name := range goFileName.FindAllString(placeholder.ReplaceAllString(text, "*"), -1) {
 			if path.Ext(name) != ".go" {
 				continue

@@ -31,7 +31,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// program is the binary, built once for all tests of the package.
+// program is the path of the coordsvc binary, which TestMain builds once for all tests.
 var program string
 
 func TestMain(m *testing.M) {
@@ -57,7 +57,8 @@ func buildProgram(path string, flags ...string) ([]byte, error) {
 	return testenv.Tool(context.Background(), "go", args...).CombinedOutput()
 }
 
-// command runs the program without the tests' own switches, which it would reject as unknown settings.
+// command prepares to run coordsvc. It removes all COORDSVC_ variables from the environment, because coordsvc would
+// reject variables like COORDSVC_TEST_COST as unknown settings.
 func command(args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "COORDSVC_") })
@@ -77,15 +78,15 @@ func requirePrograms(t *testing.T, names ...string) {
 // A process is a running coordsvc.
 type process struct {
 	cmd *exec.Cmd
-	// addresses by protocol: gRPC, REST, admin.
+	// addresses has the address of each listener, under the keys "gRPC", "REST" and "admin".
 	addresses map[string]string
 	exited    chan error
 
 	log testenv.Buffer
 }
 
-// serve starts "coordsvc serve" on free ports and returns once it listens. It is
-// stopped at the end of the test, which fails if it does not stop in order or logs a data race.
+// serve starts "coordsvc serve" on free ports, and returns once the process is listening. The process is stopped when the
+// test ends, and the test fails if the process doesn't exit cleanly or has logged a data race.
 func serve(t testing.TB, bootstrap []string, flags ...string) *process {
 	t.Helper()
 	if bootstrap != nil {
@@ -93,6 +94,7 @@ func serve(t testing.TB, bootstrap []string, flags ...string) *process {
 	}
 	args := append([]string{"serve", "--grpc-address", "127.0.0.1:0", "--http-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0",
 		"--log-format", "json", "--shutdown-drain-delay", "0s"}, flags...)
+
 	p := &process{cmd: command(args...), addresses: map[string]string{}, exited: make(chan error, 1)}
 	stderr, err := p.cmd.StderrPipe()
 	require.NoError(t, err)
@@ -100,18 +102,20 @@ func serve(t testing.TB, bootstrap []string, flags ...string) *process {
 	listening := make(chan struct{})
 	go p.follow(stderr, listening)
 	t.Cleanup(func() { p.stop(t) })
+
 	select {
 	case <-listening:
 	case err := <-p.exited:
 		p.exited <- err
 		t.Fatalf("coordsvc serve ended: %v\n%s", err, p.logged())
 	case <-time.After(30 * time.Second):
-		t.Fatalf("coordsvc serve does not listen after 30 s\n%s", p.logged())
+		t.Fatalf("coordsvc serve is not listening after 30 s\n%s", p.logged())
 	}
 	return p
 }
 
-// follow keeps the log and picks the addresses out of it.
+// follow copies the process's log to p.log, and takes the listeners' addresses from it. It closes the listening channel
+// once all three addresses are known.
 func (p *process) follow(stderr io.Reader, listening chan<- struct{}) {
 	lines := bufio.NewScanner(stderr)
 	lines.Buffer(nil, 1<<20)
@@ -119,7 +123,7 @@ func (p *process) follow(stderr io.Reader, listening chan<- struct{}) {
 		var line struct{ Msg, Protocol, Address string }
 		_ = json.Unmarshal(lines.Bytes(), &line)
 		if strings.HasPrefix(line.Msg, "call") {
-			continue // a line a call would bury the others
+			continue // one line per call would drown out the rest of the log
 		}
 		fmt.Fprintln(&p.log, lines.Text())
 		if line.Msg == "listening" {
@@ -145,14 +149,14 @@ func (p *process) stop(t testing.TB) {
 		p.exited <- err
 	case <-time.After(20 * time.Second):
 		_ = p.cmd.Process.Kill()
-		t.Errorf("coordsvc serve does not stop\n%s", p.logged())
+		t.Errorf("coordsvc serve did not stop\n%s", p.logged())
 	}
 	if strings.Contains(p.logged(), "DATA RACE") {
 		t.Errorf("data race in coordsvc serve\n%s", p.logged())
 	}
 }
 
-// ready waits until /readyz says yes.
+// ready waits until /readyz returns 200.
 func (p *process) ready(t testing.TB) {
 	t.Helper()
 	require.Eventually(t, func() bool {
@@ -165,7 +169,7 @@ func (p *process) ready(t testing.TB) {
 	}, 20*time.Second, 20*time.Millisecond, "not ready\n%s", p.logged())
 }
 
-// adminNumber returns the number that the pattern captures in a page of the admin port.
+// adminNumber fetches a page from the admin port, and returns the number that the pattern's first group captures.
 func (p *process) adminNumber(t testing.TB, page, pattern string) int {
 	t.Helper()
 	resp, err := http.Get("http://" + p.addresses["admin"] + page)
@@ -180,7 +184,7 @@ func (p *process) adminNumber(t testing.TB, page, pattern string) int {
 	return n
 }
 
-// A row is what any of the ways to ask says of one key.
+// A row is the lookup result for one key, in a form that is the same for gRPC, REST and the command line.
 type row struct {
 	Key    string
 	Node   int32
@@ -188,7 +192,7 @@ type row struct {
 	Reason string
 }
 
-// client asks p over gRPC.
+// client returns a gRPC client for the process.
 func (p *process) client(t testing.TB) coordsvcv1.CoordinatorServiceClient {
 	t.Helper()
 	conn, err := grpc.NewClient(p.addresses["gRPC"], grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -197,7 +201,7 @@ func (p *process) client(t testing.TB) coordsvcv1.CoordinatorServiceClient {
 	return coordsvcv1.NewCoordinatorServiceClient(conn)
 }
 
-// A question is about keys of one type; timeout 0 leaves the default. The cluster may have no name.
+// A question describes a lookup of keys of one type. A zero timeout means the default, and cluster may be empty.
 type question struct {
 	cluster string
 	keyType coordsvcv1.KeyType
@@ -220,7 +224,7 @@ func (q question) send(t testing.TB, client coordsvcv1.CoordinatorServiceClient)
 	return resp
 }
 
-// post asks p over REST.
+// post sends the lookup to the process over REST.
 func (q question) post(p *process) (*http.Response, error) {
 	body, err := protojson.Marshal(q.request())
 	if err != nil {
@@ -229,13 +233,14 @@ func (q question) post(p *process) (*http.Response, error) {
 	return http.Post("http://"+p.addresses["REST"]+"/v1/coordinators:find", "application/json", bytes.NewReader(body))
 }
 
-// An asker is one way to ask.
+// An asker runs lookups through one of coordsvc's interfaces: gRPC, REST or the command line.
 type asker struct {
 	name string
 	ask  func(t testing.TB, q question) []row
 }
 
-// askers are all ways to ask the service p, and the command line, with flags, on the cluster.
+// askers returns an asker for each interface. The gRPC and REST askers call the service p. The command-line asker
+// connects directly to Kafka, using bootstrap and flags.
 func askers(t testing.TB, p *process, bootstrap []string, flags ...string) []asker {
 	t.Helper()
 	client := p.client(t)
@@ -257,7 +262,7 @@ func askers(t testing.TB, p *process, bootstrap []string, flags ...string) []ask
 	}
 }
 
-// run asks a cluster through the command line: keys as arguments, many on standard input.
+// run does the lookup with "coordsvc lookup". It passes up to 100 keys as arguments, and longer lists on standard input.
 func (q question) run(t testing.TB, bootstrap, flags []string) *coordsvcv1.FindCoordinatorsResponse {
 	t.Helper()
 	where := []string{"--kafka-brokers", strings.Join(bootstrap, ",")}
@@ -268,23 +273,27 @@ func (q question) run(t testing.TB, bootstrap, flags []string) *coordsvcv1.FindC
 	if q.timeout > 0 {
 		args = append(args, "--timeout", q.timeout.String())
 	}
+
 	cmd := command(append(append(slices.Clone(args), "--"), q.keys...)...)
 	if len(q.keys) > 100 {
 		cmd = command(append(args, "-")...)
 		cmd.Stdin = strings.NewReader(strings.Join(q.keys, "\n") + "\n")
 	}
+
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if code := cmd.ProcessState.ExitCode(); code != 0 && code != 1 {
 		t.Fatalf("coordsvc lookup: %v\n%s", err, stderr.String())
 	}
+
 	resp := new(coordsvcv1.FindCoordinatorsResponse)
 	require.NoError(t, protojson.Unmarshal(out, resp), "%s", out)
 	return resp
 }
 
-// getOne asks for one key by REST in the form with the key in the path.
+// getOne looks up the first key of q with GET /v1/coordinators/TYPE/KEY. It returns the HTTP status, the result and the
+// body.
 func getOne(t testing.TB, p *process, q question) (int, *coordsvcv1.CoordinatorResult, string) {
 	t.Helper()
 	where := "http://" + p.addresses["REST"] + "/v1/coordinators/" + q.keyType.String() + "/" + url.PathEscape(q.keys[0])

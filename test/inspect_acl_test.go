@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// Two brokers are enough to hide facts: by ACLs, and by a listener that only one of them has. The
-// voters are broker 1 and two nodes that are only controllers.
-func TestKafkaTwoBrokers(t *testing.T) {
+// These subtests share a cluster of two brokers, in which ACLs can hide information from coordsvc, and only broker 1 has
+// the listener FIRST. The controller quorum consists of broker 1 and two dedicated controllers.
+func TestKafkaChecksReportACLQuorumAndListenerProblems(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
 	const login = saslPackage + `plain.PlainLoginModule required user_coordsvc="s3cret" user_team="s3cret" user_admin="s3cret";`
@@ -27,20 +27,22 @@ func TestKafkaTwoBrokers(t *testing.T) {
 			"listener.name.clients.plain.sasl.jaas.config": login,
 			"listener.name.first.plain.sasl.jaas.config":   login,
 			"authorizer.class.name":                        "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-			"super.users":                                  "User:ANONYMOUS;User:admin", // anonymous are the brokers and this test
+			"super.users":                                  "User:ANONYMOUS;User:admin", // the brokers and this test are ANONYMOUS
 		},
 	})
 	require.NoError(t, cluster.Warm(t.Context()))
+
 	password := filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(password, []byte("s3cret"), 0o600))
 	as := func(user string) []string {
 		return []string{"--kafka-sasl-mechanism", "PLAIN", "--kafka-sasl-username", user, "--kafka-sasl-password-file", password}
 	}
-	t.Run("ACLs hide facts", func(t *testing.T) {
+
+	t.Run("ok-to-stop names the missing ACLs", func(t *testing.T) {
 		o := newOperator(t, cluster)
 		aclsHideFacts(t, o, o.on("CLIENTS", append(as("coordsvc"), "--timeout", "3s")...))
 	})
-	t.Run("the advice removes a denial", func(t *testing.T) {
+	t.Run("the suggested ACL command grants access", func(t *testing.T) {
 		adviceRemovesADenial(t, newOperator(t, cluster).on("CLIENTS", append(as("team"), "--timeout", "20s")...))
 	})
 	t.Run("an ACL denies one topic", func(t *testing.T) {
@@ -48,7 +50,7 @@ func TestKafkaTwoBrokers(t *testing.T) {
 		aclDeniesOneTopic(t, o, o.on("CLIENTS", append(as("coordsvc"), "--timeout", "20s")...))
 	})
 	t.Run("controllers stop", func(t *testing.T) { controllersStop(t, newOperator(t, cluster)) })
-	t.Run("keys of every type", func(t *testing.T) { keysOfEveryType(t, newOperator(t, cluster)) })
+	t.Run("explain describes groups and transactions", func(t *testing.T) { keysOfEveryType(t, newOperator(t, cluster)) })
 	t.Run("a listener is missing", func(t *testing.T) {
 		o := newOperator(t, cluster)
 		listenerIsMissing(t, o, o.on("FIRST", append(as("admin"), "--timeout", "20s")...))
@@ -56,8 +58,8 @@ func TestKafkaTwoBrokers(t *testing.T) {
 	t.Run("too few replicas are in sync", func(t *testing.T) { tooFewInSync(t, newOperator(t, cluster)) })
 }
 
-// With ACLs, ok-to-stop names the permission behind everything that it could not see, and
-// is never SAFE before it has seen what decides.
+// aclsHideFacts grants permissions one after the other. For everything that ok-to-stop could not check, it must name the
+// missing permission. It must not report SAFE until it can read the information that the verdict depends on.
 func aclsHideFacts(t *testing.T, admin, user operator) {
 	for _, group := range admin.groupsOf(2, 3) {
 		admin.commitOffset(group)
@@ -79,7 +81,7 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 		admin.allow(kmsg.ACLResourceTypeTopic, topic, kmsg.ACLOperationDescribe)
 	}
 	user.await(func() bool { resp = user.okToStop(2); return len(resp.GetPartitions()) > 0 })
-	require.Equal(t, coordsvcv1.OkToStopResponse_UNKNOWN, resp.GetVerdict(), "min.insync.replicas decides, and is hidden")
+	require.Equal(t, coordsvcv1.OkToStopResponse_UNKNOWN, resp.GetVerdict(), "the verdict depends on min.insync.replicas, which the ACLs hide")
 	require.Zero(t, counted(resp))
 	require.Contains(t, notSeen(resp), "grant coordsvc DESCRIBE_CONFIGS on TOPIC __consumer_offsets")
 	require.Contains(t, notSeen(resp), "grant coordsvc DESCRIBE on CLUSTER")
@@ -103,7 +105,8 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	require.NotEmpty(t, resp.GetNotSeen())
 }
 
-// Metadata omits the topic without an error, and it has only one replica.
+// aclDeniesOneTopic hides a topic whose only replica is on broker 2. Metadata omits the topic without an error, but
+// ok-to-stop must still report that it could not check a topic.
 func aclDeniesOneTopic(t *testing.T, admin, user operator) {
 	admin.placeTopic("salaries", []int32{2})
 	admin.addACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLResourceTypeTopic, "salaries", kmsg.ACLOperationDescribe)
@@ -127,15 +130,15 @@ func controllersStop(t *testing.T, o operator) {
 	require.Contains(t, text, "controller 9 is down")
 
 	o.cluster.Controller(8).Kill()
-	quick := o.on("PLAINTEXT", "--ignore-topic", "salaries") // the default timeout
+	quick := o.on("PLAINTEXT", "--ignore-topic", "salaries") // without --timeout 20s, so the shorter default applies
 	quick.expect("UNKNOWN QUORUM_SILENT", "2")
 	code, text = quick.run("ok-to-stop", "2")
-	require.Equal(t, 1, code, "also without --strict: %s", text)
+	require.Equal(t, 1, code, "ok-to-stop must fail without --strict too: %s", text)
 	require.NoError(t, o.cluster.Controller(8).Restart(t.Context()))
 	o.expect("SAFE", "2")
 }
 
-// allow grants the user coordsvc one operation.
+// allow adds an ACL that lets the Kafka user "coordsvc" do one operation on a resource.
 func (o operator) allow(resource kmsg.ACLResourceType, name string, operation kmsg.ACLOperation) {
 	o.t.Helper()
 	o.addACL(kmsg.ACLPermissionTypeAllow, resource, name, operation)
@@ -153,7 +156,8 @@ func (o operator) addACL(permission kmsg.ACLPermissionType, resource kmsg.ACLRes
 	require.Zero(o.t, resp.Results[0].ErrorCode)
 }
 
-// Clients that use the listener of broker 1 cannot reach the keys of broker 2.
+// listenerIsMissing connects through a listener that only broker 1 has. For the groups that broker 2 coordinates, explain
+// must report LISTENER_MISSING.
 func listenerIsMissing(t *testing.T, everywhere, first operator) {
 	groups := kafkatest.WellFormedKeys(0, "listener", 20)
 	want, got := map[string]string{}, map[string]string{}
@@ -166,7 +170,9 @@ func listenerIsMissing(t *testing.T, everywhere, first operator) {
 	require.Equal(t, want, got)
 }
 
-// A coordinator can serve requests and still fail to commit offsets.
+// tooFewInSync checks that ok-to-stop predicts, and explain then reports, that offset commits fail when
+// __consumer_offsets has fewer in-sync replicas than min.insync.replicas. The coordinator still serves other requests in
+// that state.
 func tooFewInSync(t *testing.T, o operator) {
 	o.configure(kmsg.ConfigResourceTypeTopic, "__consumer_offsets", "min.insync.replicas", "2")
 	o.flags = append(o.flags, "--ignore-topic", "salaries")

@@ -20,8 +20,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// inspectCold runs the commands that must not create a topic on a new cluster. Kafka up to 2.7
-// creates an internal topic that a Metadata request names.
+// inspectCold runs the read-only commands on a new cluster, and checks that they create no internal topic. Up to version
+// 2.7, Kafka creates an internal topic as soon as a Metadata request names it.
 func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 	o := newOperator(t, cluster)
 	require.Equal(t, "TOPIC_MISSING", o.explain("g1").GetFinding())
@@ -40,7 +40,8 @@ func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 	o.awaitPage(t, console, "lookup?keys=g1", "g1 has no coordinator yet")
 	o.awaitPage(t, console, "brokers", "The cluster has no groups yet.")
 
-	// Kafka creates topics one after the other, so an internal topic would exist before this one.
+	// Kafka creates topics in order. Once this new topic exists, any internal topic that the commands above had triggered
+	// would exist too.
 	o.createTopic("by-hand", 1)
 	var names []string
 	o.await(func() bool {
@@ -53,8 +54,8 @@ func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 	require.Equal(t, []string{"by-hand"}, names)
 }
 
-// With one replica, a stopped broker takes its groups along.
-func TestKafkaOneReplica(t *testing.T) {
+// The internal topics have only one replica here, so the groups of a stopped broker have no coordinator.
+func TestKafkaChecksWithSingleReplicaInternalTopics(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2.4.1", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
@@ -68,15 +69,15 @@ func TestKafkaOneReplica(t *testing.T) {
 				},
 			})
 			require.NoError(t, cluster.Warm(t.Context()))
-			t.Run("keys are in their partitions", func(t *testing.T) { keysAreInTheirPartitions(t, cluster) })
+			t.Run("coordsvc and Kafka hash keys alike", func(t *testing.T) { keysAreInTheirPartitions(t, cluster) })
 			t.Run("the only replica stops", func(t *testing.T) { onlyReplicaStops(t, cluster) })
 			t.Run("a broker loads many groups", func(t *testing.T) { brokerLoadsManyGroups(t, cluster) })
 		})
 	}
 }
 
-// Kafka itself agrees with the hashes of Java: explain would return PARTITIONS_CHANGED if the
-// leader of a partition did not coordinate its keys.
+// keysAreInTheirPartitions checks that coordsvc and Kafka both put each key of hashes.tsv in the partition that the file
+// lists. If Kafka chose a partition with another leader, explain would report PARTITIONS_CHANGED instead of SERVING.
 func keysAreInTheirPartitions(t *testing.T, cluster *kafkatest.Cluster) {
 	table, err := os.ReadFile("../service/internal/partitions/testdata/hashes.tsv")
 	require.NoError(t, err)
@@ -87,6 +88,7 @@ func keysAreInTheirPartitions(t *testing.T, cluster *kafkatest.Cluster) {
 		require.NoError(t, json.Unmarshal([]byte(cells[0]), &key), row)
 		want[key] = "SERVING in " + cells[3]
 	}
+
 	client := serve(t, cluster.Bootstrap()).client(t)
 	for _, keyType := range []coordsvcv1.KeyType{coordsvcv1.KeyType_GROUP, coordsvcv1.KeyType_TRANSACTION} {
 		request := &coordsvcv1.FindCoordinatorsRequest{KeyType: keyType, Explain: true}
@@ -94,7 +96,7 @@ func keysAreInTheirPartitions(t *testing.T, cluster *kafkatest.Cluster) {
 			request.Keys = append(request.Keys, key)
 		}
 		got := map[string]string{}
-		newOperator(t, cluster).await(func() bool { // a new coordinator loads its partitions for a moment
+		newOperator(t, cluster).await(func() bool { // a new coordinator needs a moment to load its partitions
 			resp, err := client.FindCoordinators(t.Context(), request)
 			require.NoError(t, err)
 			for _, r := range resp.GetResults() {
@@ -125,8 +127,8 @@ func onlyReplicaStops(t *testing.T, cluster *kafkatest.Cluster) {
 	require.Equal(t, "COORDINATOR_NOT_AVAILABLE", o.explainAll(group)[0].GetError().GetReason())
 }
 
-// Broker 2 starts with 100,000 groups. For a moment, it returns an empty list of groups without an
-// error. Then it loads them for seconds. No answer may treat that as "no groups".
+// brokerLoadsManyGroups restarts broker 2 with 100,000 groups. For a moment, the broker returns an empty list of groups
+// without an error, and then it needs seconds to load them. Meanwhile, ok-to-stop must say that its count is incomplete.
 func brokerLoadsManyGroups(t *testing.T, cluster *kafkatest.Cluster) {
 	const groups = 100_000
 	require.NoError(t, cluster.Broker(2).Restart(t.Context()))
@@ -154,7 +156,7 @@ func brokerLoadsManyGroups(t *testing.T, cluster *kafkatest.Cluster) {
 		out, _ := command(slices.Concat([]string{"ok-to-stop", "2", "-o", "json"}, quick.flags)...).Output()
 		var report coordsvcv1.OkToStopResponse
 		if protojson.Unmarshal(out, &report) != nil || len(report.GetPartitions()) == 0 {
-			return false // the broker does not run yet
+			return false // the broker isn't running yet
 		}
 		answers++
 		counted = 0
@@ -162,7 +164,7 @@ func brokerLoadsManyGroups(t *testing.T, cluster *kafkatest.Cluster) {
 			counted += p.GetKeys()
 		}
 		if counted != groups {
-			require.Regexp(t, "groups (of broker 2: |in __consumer_offsets.* no leader)", strings.Join(report.GetNotSeen(), "\n"), "an answer without all groups must say so")
+			require.Regexp(t, "groups (of broker 2: |in __consumer_offsets.* no leader)", strings.Join(report.GetNotSeen(), "\n"), "a result that doesn't count all groups must say so")
 		}
 		return counted == groups
 	})
@@ -171,14 +173,15 @@ func brokerLoadsManyGroups(t *testing.T, cluster *kafkatest.Cluster) {
 	t.Logf("%d answers until all groups were counted", answers)
 }
 
-// storeOffsets writes an offset for each of many groups into their partitions, as their
-// coordinator does, but in large batches.
+// storeOffsets creates many groups quickly, by producing one offset record for each group directly to __consumer_offsets.
+// It picks only group ids that hash to the given partitions.
 func storeOffsets(t *testing.T, cluster *kafkatest.Cluster, partitions []int32, groups int) {
 	t.Helper()
 	const adminClient = "__admin_client" // Kafka lets no other client write to internal topics
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.ClientID(adminClient), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	require.NoError(t, err)
 	defer client.Close()
+
 	value := kmsg.OffsetCommitValue{Version: 1, Offset: 1, CommitTimestamp: time.Now().UnixMilli(), ExpireTimestamp: time.Now().Add(time.Hour).UnixMilli()}
 	for n := 0; groups > 0; n++ {
 		key := kmsg.OffsetCommitKey{Version: 1, Group: fmt.Sprintf("stored-%d", n), Topic: "by-hand"}
@@ -201,8 +204,9 @@ func storeOffsets(t *testing.T, cluster *kafkatest.Cluster, partitions []int32, 
 	require.NoError(t, client.Flush(t.Context()))
 }
 
-// Brokers read the number of partitions only when they start.
-func TestKafkaTopicCreatedByHand(t *testing.T) {
+// The test creates __consumer_offsets by hand, with 10 partitions instead of the configured 50. A broker reads the actual
+// partition count only when it starts, so explain can report PARTITIONS_CHANGED until the broker restarts.
+func TestKafkaExplainDetectsOffsetsTopicWithOtherPartitionCount(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
 	cluster := kafkatest.Start(t, kafkatest.Options{Version: "4.4.0", Properties: map[string]string{"offsets.topic.replication.factor": "3"}})

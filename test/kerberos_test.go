@@ -21,13 +21,13 @@ const (
 	cacheFlag     = "--kafka-sasl-kerberos-ticket-cache-file"
 	principalFlag = "--kafka-sasl-kerberos-principal"
 
-	// shortTicket is the life of the tickets that must expire during a test.
+	// shortTicket is the lifetime of tickets that must expire during a test.
 	shortTicket = 5 * time.Second
 )
 
-// A kerberized is a broker with GSSAPI, and the KDC of one test.
+// A kerberized combines a cluster whose broker accepts GSSAPI logins with the KDC that one test uses.
 type kerberized struct {
-	*secured
+	*securedCluster
 	kdc *kafkatest.KDC
 }
 
@@ -35,7 +35,7 @@ type kerberized struct {
 func TestKafkaKerberos(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
-	s := &secured{dir: t.TempDir(), authority: kafkatest.NewAuthority(t, "coordsvc test authority")}
+	s := &securedCluster{dir: t.TempDir(), authority: kafkatest.NewAuthority(t, "coordsvc test authority")}
 	s.write(t, "ca.pem", s.authority.PEM)
 	certificate := s.authority.Issue("broker", "localhost")
 	s.Cluster = kafkatest.Start(t, kafkatest.StartKDC(t).Secure(kafkatest.Options{
@@ -52,11 +52,12 @@ func TestKafkaKerberos(t *testing.T) {
 		},
 	}))
 	require.NoError(t, s.Warm(t.Context(), numberOf(coordsvcv1.KeyType_GROUP)))
+
 	for name, test := range map[string]func(*testing.T, kerberized){
 		"logins":           kerberosLogins,
 		"errors":           kerberosErrors,
 		"short tickets":    serviceOutlivesTickets,
-		"new key":          serviceTakesNewKeytab,
+		"replaced keytab":  serviceTakesNewKeytab,
 		"KDC outage":       serviceSurvivesKDCOutage,
 		"many connections": connectionsShareOneLogin,
 		"ACL advice":       adviceNamesShortPrincipal,
@@ -68,11 +69,11 @@ func TestKafkaKerberos(t *testing.T) {
 	}
 }
 
-// TestKafkaKerberosBareTokens uses a release whose tokens travel without Kafka's headers.
-func TestKafkaKerberosBareTokens(t *testing.T) {
+// Kafka 0.10 has no SaslAuthenticate request, so the client sends its GSSAPI tokens without a Kafka request header.
+func TestKafkaKerberosLoginWorksWithoutSaslAuthenticate(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "0.10.2.2")
-	k := kerberized{new(secured), kafkatest.StartKDC(t)}
+	k := kerberized{new(securedCluster), kafkatest.StartKDC(t)}
 	k.Cluster = kafkatest.Start(t, k.kdc.Secure(kafkatest.Options{
 		Version:    "0.10.2.2",
 		Partitions: 1,
@@ -90,12 +91,12 @@ func TestKafkaKerberosBareTokens(t *testing.T) {
 	require.Contains(t, out, "keytab")
 }
 
-// addr returns the address of a listener with the host of the broker's principal.
+// addr returns a listener's address with the host name "localhost", because the broker's principal is kafka/localhost.
 func (k kerberized) addr(listener string) string {
 	return strings.Replace(k.Broker(1).AddrOf(listener), "127.0.0.1", "localhost", 1)
 }
 
-// flags returns the flags for GSSAPI without TLS, followed by more.
+// flags returns the flags for GSSAPI without TLS, and appends any flags that the caller passes.
 func (k kerberized) flags(more ...string) []string {
 	return k.flagsAt(k.addr("SASL_PLAINTEXT"), more...)
 }
@@ -124,6 +125,7 @@ func kerberosLogins(t *testing.T, k kerberized) {
 	guestKeytab := k.kdc.Add(guest)
 	tls := k.flagsAt(k.addr("SASL_SSL"), "--kafka-tls-enabled", "--kafka-tls-ca-file", filepath.Join(k.dir, "ca.pem"))
 	bare := []string{"--kafka-brokers", k.addr("SASL_PLAINTEXT"), "--kafka-sasl-mechanism", "GSSAPI"}
+
 	for name, c := range map[string]struct{ env, flags []string }{
 		"keytab":                       {flags: k.flags(keytabFlag, keytab, principalFlag, "coordsvc@"+kafkatest.Realm)},
 		"keytab over TLS":              {flags: with(tls, keytabFlag, keytab)},
@@ -147,7 +149,8 @@ func kerberosLogins(t *testing.T, k kerberized) {
 	}
 }
 
-// withoutFirstKey removes the first entry of a keytab. The file has a version of two bytes, and each entry starts with its size.
+// withoutFirstKey removes the first entry from a keytab file, and returns the file's path. A keytab starts with a
+// two-byte version, and each entry starts with its size in four bytes.
 func withoutFirstKey(t *testing.T, keytab string) string {
 	t.Helper()
 	content, err := os.ReadFile(keytab)
@@ -186,7 +189,7 @@ func kerberosErrors(t *testing.T, k kerberized) {
 	k.kdc.Pause()
 	time.AfterFunc(6*time.Second, k.kdc.Resume) // longer than the default of kafka.dial-timeout
 	out, err := command(append([]string{"lookup", "orders"}, k.flags(keytabFlag, keytab, "--timeout", "30s")...)...).CombinedOutput()
-	require.NoError(t, err, "a slow KDC: %s", out)
+	require.NoError(t, err, "the lookup must wait for a slow KDC: %s", out)
 
 	k.kdc.ChangeKey("kafka/localhost")
 	fails("old key of the broker", k.flags(keytabFlag, keytab), "keytab")
@@ -198,7 +201,7 @@ func kerberosErrors(t *testing.T, k kerberized) {
 	require.Less(t, time.Since(start), 4*time.Second, "the command must end at its timeout")
 }
 
-// serveWithShortTickets starts a service whose tickets are short and renewable.
+// serveWithShortTickets starts a service whose Kerberos tickets are renewable, and expire after a few seconds.
 func (k kerberized) serveWithShortTickets(t *testing.T) (p *process, keytab string) {
 	t.Helper()
 	keytab = k.kdc.Add("coordsvc", "-maxlife", shortTicket.String())
@@ -207,7 +210,7 @@ func (k kerberized) serveWithShortTickets(t *testing.T) (p *process, keytab stri
 	return p, keytab
 }
 
-// awaitStatus looks up a key until the service responds with an HTTP status.
+// awaitStatus repeats a lookup until the service responds with the wanted HTTP status.
 func awaitStatus(t *testing.T, p *process, want int) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
@@ -248,7 +251,8 @@ func serviceSurvivesKDCOutage(t *testing.T, k kerberized) {
 	awaitStatus(t, p, http.StatusOK)
 }
 
-// connectionsShareOneLogin makes each key a request of its own, so the pool opens many connections.
+// connectionsShareOneLogin checks that the service logs in to the KDC only once, however many connections it opens. It
+// sends each key in a separate request, so that the pool opens many connections.
 func connectionsShareOneLogin(t *testing.T, k kerberized) {
 	p := serve(t, nil, k.flags(keytabFlag, k.kdc.Add("coordsvc"), "--pool-max-connections-per-broker", "16", "--lookup-chunk-keys", "1")...)
 	client := p.client(t)

@@ -23,25 +23,27 @@ import (
 
 const (
 	probePage = "../docs/startup-probe.md"
-	// The page's addresses, as bash writes them after /dev/tcp/.
+	// These values appear in the script in docs/startup-probe.md. The addresses have the host/port form of bash's
+	// /dev/tcp.
 	coordsvcOnPage = "coordsvc.kafka-tools.svc/8080"
 	brokerOnPage   = "127.0.0.1/9092"
 	timerOnPage    = 600 * time.Second
-	// probePatience is how long a test waits for an event. It is shorter than the page's timer, so that timer can't be
-	// the reason why a probe passes.
+	// probePatience is how long a test waits for an event. It is shorter than timerOnPage, so a probe can't pass merely
+	// because its script has given up waiting.
 	probePatience = 3 * time.Minute
 )
 
 var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 
-// A startupProbe is the probe of the page, with the settings that tell a kubelet how to run it.
+// A startupProbe holds the script from docs/startup-probe.md, and the settings that tell a kubelet how to run it.
 type startupProbe struct {
 	initialDelay, timeout, period time.Duration
 	failureThreshold              int
 	script                        string
 }
 
-// probeFromPage returns the page's probe for a coordsvc service and a broker, both given as host:port.
+// probeFromPage reads the probe from docs/startup-probe.md, and points it at the given coordsvc service and broker. Both
+// addresses have the form host:port.
 func probeFromPage(t *testing.T, coordsvc, broker string) startupProbe {
 	t.Helper()
 	requirePrograms(t, "bash", "timeout", "grep")
@@ -49,6 +51,7 @@ func probeFromPage(t *testing.T, coordsvc, broker string) startupProbe {
 	require.NoError(t, err)
 	block := yamlBlock.FindSubmatch(page)
 	require.NotNil(t, block, "the page has no YAML")
+
 	var container struct {
 		Probe struct {
 			InitialDelay     int `yaml:"initialDelaySeconds"`
@@ -62,7 +65,8 @@ func probeFromPage(t *testing.T, coordsvc, broker string) startupProbe {
 	spec := container.Probe
 	require.Len(t, spec.Exec.Command, 3)
 	require.Equal(t, []string{"bash", "-c"}, spec.Exec.Command[:2])
-	return startupProbe{ // with Kubernetes' defaults
+
+	return startupProbe{ // fields that the YAML omits get Kubernetes' defaults
 		initialDelay:     time.Duration(spec.InitialDelay) * time.Second,
 		timeout:          time.Duration(cmp.Or(spec.Timeout, 1)) * time.Second,
 		period:           time.Duration(cmp.Or(spec.Period, 10)) * time.Second,
@@ -79,7 +83,8 @@ func withAddresses(t *testing.T, script, coordsvc, broker string) string {
 
 func devTCP(addr string) string { return strings.Replace(addr, ":", "/", 1) }
 
-// replaceInScript fails the test if the page no longer has the text, so that no script runs with the page's addresses.
+// replaceInScript replaces a text in a script from the documentation. It fails the test if the text is missing, because
+// the script might otherwise connect to the example addresses.
 func replaceInScript(t *testing.T, script, text, replacement string) string {
 	t.Helper()
 	require.Contains(t, script, text)
@@ -95,7 +100,8 @@ func (p startupProbe) withoutPauses(t *testing.T) startupProbe {
 	return p
 }
 
-// withTimer shortens the script's timer. The kubelet's timeout stays as far above the timer as it is on the page.
+// withTimer changes how long the script waits for a healthy cluster before it gives up. It shortens the kubelet's timeout
+// by the same amount.
 func (p startupProbe) withTimer(t *testing.T, timer time.Duration) startupProbe {
 	t.Helper()
 	asCommand := func(d time.Duration) string { return "timeout " + strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + " " }
@@ -176,7 +182,8 @@ func (r *probeRun) requirePasses() {
 	}
 }
 
-// requireWaitsFor waits until a text appears in a transcript several more times. The probe must not end meanwhile.
+// requireWaitsFor waits until the text has appeared in the log the given number of additional times. It fails the test if
+// the probe ends first.
 func (r *probeRun) requireWaitsFor(log *transcript, text string, times int) {
 	r.t.Helper()
 	want := log.count(text) + times
@@ -213,13 +220,14 @@ func (l *transcript) String() string {
 
 func (l *transcript) count(text string) int { return strings.Count(l.String(), text) }
 
-// recordResponses returns an address that forwards to the REST port of a service without changing a byte. Each response
-// is in the transcript before the caller receives it.
+// recordResponses starts a TCP proxy in front of the service's REST port, and returns the proxy's address. The proxy adds
+// each response to the transcript before it passes the response on.
 func recordResponses(t *testing.T, service *process) (addr string, responses *transcript) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
+
 	responses = new(transcript)
 	forward := func(caller net.Conn) {
 		defer caller.Close()
@@ -233,6 +241,7 @@ func recordResponses(t *testing.T, service *process) (addr string, responses *tr
 		responses.Write(response)
 		caller.Write(response)
 	}
+
 	go func() {
 		for {
 			caller, err := listener.Accept()

@@ -19,9 +19,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestLongListsAreReadOnce(t *testing.T) { listAndExplain(t, 10_000, 6, 4) }
+func TestListingManyGroupsFetchesThemFromKafkaOnlyOnce(t *testing.T) { listAndExplain(t, 10_000, 6, 4) }
 
-// TestCostOfListsAndExplanations guards the memory and traffic that "make bench-lists" measures.
+// TestCostOfListsAndExplanations puts limits on the memory and the broker traffic that "make bench-lists" measures.
 func TestCostOfListsAndExplanations(t *testing.T) {
 	onlyIfMeasuring(t)
 	require.Less(t, listAndExplain(t, 100_000, 100, 64), 200<<20)
@@ -30,7 +30,7 @@ func TestCostOfListsAndExplanations(t *testing.T) {
 // listAndExplain reads all groups of a cluster, and then lets many callers list and explain them at the same time. It
 // returns the peak memory of the service, in bytes.
 func listAndExplain(t *testing.T, groups, listers, explainers int) (peak int) {
-	var listed atomic.Int64 // groups in the responses of the brokers
+	var listed atomic.Int64 // counts the groups in all ListGroups responses
 	layout := democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {
 		if list, ok := resp.(*kafkawire.ListGroupsResponse); ok {
 			listed.Add(int64(len(list.Groups)))
@@ -51,7 +51,7 @@ func listAndExplain(t *testing.T, groups, listers, explainers int) (peak int) {
 	out, err := command("keys", "--kafka-brokers", cluster.Addrs()[0], "--timeout", "30s").Output()
 	require.NoError(t, err)
 	require.Equal(t, groups, bytes.Count(out, []byte("a-group")))
-	require.EqualValues(t, groups, listed.Swap(0), "the terminal reads once")
+	require.EqualValues(t, groups, listed.Swap(0), "the command must fetch each group from Kafka only once")
 
 	seen := 0
 	for token := ""; seen == 0 || token != ""; {
@@ -67,7 +67,7 @@ func listAndExplain(t *testing.T, groups, listers, explainers int) (peak int) {
 		seen, token = seen+len(page.Keys), page.NextPageToken
 	}
 	require.Equal(t, groups, seen)
-	require.EqualValues(t, groups, listed.Load(), "all pages read once")
+	require.EqualValues(t, groups, listed.Load(), "paging through the list must fetch each group from Kafka only once")
 
 	explain, err := json.Marshal(map[string]any{"keys": layout.Groups[:groups/10], "explain": true, "timeout": "30s"})
 	require.NoError(t, err)

@@ -16,7 +16,8 @@ import (
 
 var bothCPUs sync.Mutex
 
-// heavy runs a test that keeps the CPUs busy in parallel with the tests that mostly wait, but never with another heavy test.
+// heavy marks a test that keeps the CPUs busy. Such a test runs in parallel with tests that mostly wait, but never with
+// another heavy test.
 func heavy(t *testing.T) {
 	t.Helper()
 	t.Parallel()
@@ -24,14 +25,14 @@ func heavy(t *testing.T) {
 	t.Cleanup(bothCPUs.Unlock)
 }
 
-// load are callers that ask without an end, until stop.
+// A load is a set of goroutines that keep making calls until stop is called.
 type load struct {
 	cancel  context.CancelFunc
 	callers sync.WaitGroup
 }
 
-// startLoad begins callers that call ask again and again, with a pause between.
-// It is stopped at the end of the test, if not before.
+// startLoad starts goroutines that call ask repeatedly, with a pause after each call. They stop when the test ends, at
+// the latest.
 func startLoad(t *testing.T, callers int, pause time.Duration, ask func(ctx context.Context, caller int)) *load {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -39,7 +40,7 @@ func startLoad(t *testing.T, callers int, pause time.Duration, ask func(ctx cont
 	for caller := range callers {
 		l.callers.Go(func() {
 			for ctx.Err() == nil {
-				// A call under way at stop is brought to its end.
+				// Stopping the load doesn't cancel a call that is in progress.
 				ask(context.WithoutCancel(ctx), caller)
 				select {
 				case <-ctx.Done():
@@ -57,8 +58,8 @@ func (l *load) stop() {
 	l.callers.Wait()
 }
 
-// inSync says whether every partition of the groups' internal topic has so many
-// replicas in sync: an operator waits for this before the next broker is stopped.
+// inSync returns an error unless the number of running brokers, and the ISR size of each partition of __consumer_offsets,
+// both equal replicas. An operator waits for this state before stopping the next broker.
 func inSync(addr string, replicas int) error {
 	conn, err := net.DialTimeout("tcp", addr, time.Second)
 	if err != nil {
@@ -68,7 +69,8 @@ func inSync(addr string, replicas int) error {
 	if err := conn.SetDeadline(time.Now().Add(2 * time.Second)); err != nil {
 		return err
 	}
-	const version = 5 // every release from 1.0 on answers it
+
+	const version = 5 // every Kafka version since 1.0 supports Metadata v5
 	frame, err := kafkawire.AppendRequest(nil, kafkawire.RequestHeader{Version: version, CorrelationID: 1, ClientID: "test"},
 		&kafkawire.MetadataRequest{Topics: []string{"__consumer_offsets"}})
 	if err != nil {
@@ -77,6 +79,7 @@ func inSync(addr string, replicas int) error {
 	if _, err := conn.Write(frame); err != nil {
 		return err
 	}
+
 	var size [4]byte
 	if _, err := io.ReadFull(conn, size[:]); err != nil {
 		return err
@@ -93,6 +96,7 @@ func inSync(addr string, replicas int) error {
 	if err := m.Decode(body, version); err != nil {
 		return err
 	}
+
 	if len(m.Brokers) != replicas || len(m.Topics) != 1 || len(m.Topics[0].Partitions) == 0 {
 		return fmt.Errorf("%d brokers, %d topics", len(m.Brokers), len(m.Topics))
 	}

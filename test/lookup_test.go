@@ -19,7 +19,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An environment is a cluster, what to expect of it, and coordsvc in front of it.
+// An environment holds a Kafka cluster's addresses, the results to expect from its version, and a coordsvc service that
+// is connected to it.
 type environment struct {
 	release
 	bootstrap []string
@@ -27,7 +28,7 @@ type environment struct {
 	service   *process
 }
 
-// newEnvironment starts coordsvc before a cluster.
+// newEnvironment starts coordsvc for the cluster at bootstrap, and waits until the service is ready.
 func newEnvironment(t *testing.T, r release, bootstrap []string) *environment {
 	t.Helper()
 	service := serve(t, bootstrap, r.flags()...)
@@ -35,12 +36,13 @@ func newEnvironment(t *testing.T, r release, bootstrap []string) *environment {
 	return &environment{release: r, bootstrap: bootstrap, service: service, askers: askers(t, service, bootstrap, r.flags()...)}
 }
 
-// question is one about keys, with the patience that the release deserves.
+// question returns a lookup of the keys, with a timeout that suits the key type and the Kafka version.
 func (e *environment) question(t coordsvcv1.KeyType, keys []string) question {
 	return question{keyType: t, keys: keys, timeout: e.timeout(t)}
 }
 
-// want is what the cluster itself says, asked one raw request a key.
+// want returns the expected results for the keys. If lookups of the key type work on this Kafka version, it gets the
+// coordinators directly from a broker, with one raw request per key.
 func (e *environment) want(t *testing.T, keyType coordsvcv1.KeyType, keys []string) []row {
 	t.Helper()
 	rows := make([]row, len(keys))
@@ -53,33 +55,33 @@ func (e *environment) want(t *testing.T, keyType coordsvcv1.KeyType, keys []stri
 	raw, err := kafkatest.RawFindAll(t.Context(), e.bootstrap[0], e.highest, numberOf(keyType), keys)
 	require.NoError(t, err)
 	for i, key := range keys {
-		require.Zero(t, raw[i].Code, "the cluster is warm")
+		require.Zero(t, raw[i].Code, "the internal topic must already exist and have leaders")
 		rows[i] = row{Key: key, Node: raw[i].Node, Addr: fmt.Sprintf("%s:%d", raw[i].Host, raw[i].Port)}
 	}
 	return rows
 }
 
-// oddKeys are group and transactional ids that tools get wrong.
+// oddKeys are valid group ids and transactional ids that tools tend to mishandle.
 var oddKeys = []string{
 	"", " ", strings.Repeat("x", 249), "😀-group", "gruppe-ä", "a/b", "100%", "%2F", "a%2Fb", "a:b", "a#b", "a?b=c&d",
 	".", "..", "a//b", "/lead", "trail/", `back\slash`, `"quoted"`, "{}", "a b", "a\tb", "-x", "--help", "null", "find",
 	"coordinators:find", "2147483646", "a,b", "é́", "polygenelubricants",
 }
 
-// oddShareKeys are the same for share partitions.
+// oddShareKeys are valid share partition keys that tools tend to mishandle.
 var oddShareKeys = []string{
 	"a/b:nT3i4OXyR0mr0my1RZx9pQ:0", "😀:nT3i4OXyR0mr0my1RZx9pQ:2147483647", "100%:___________________8_A:7",
 	strings.Repeat("x", 249) + ":nT3i4OXyR0mr0my1RZx9pQ:1",
 }
 
-func odd(t coordsvcv1.KeyType) []string {
+func oddKeysOf(t coordsvcv1.KeyType) []string {
 	if t == coordsvcv1.KeyType_SHARE {
 		return oddShareKeys
 	}
 	return oddKeys
 }
 
-// lookupCases are asked of every cluster, in every way.
+// lookupCases are the sets of keys that the tests look up on every cluster, over gRPC, REST and the command line.
 var lookupCases = []struct {
 	name string
 	keys func(r *release, t coordsvcv1.KeyType) []string
@@ -94,7 +96,7 @@ var lookupCases = []struct {
 		keys := kafkatest.WellFormedKeys(numberOf(t), "twice", 3)
 		return slices.Concat(keys, keys[1:], keys[:1])
 	}},
-	{"odd keys", func(_ *release, t coordsvcv1.KeyType) []string { return odd(t) }},
+	{"odd keys", func(_ *release, t coordsvcv1.KeyType) []string { return oddKeysOf(t) }},
 }
 
 func runLookupCases(t *testing.T, e *environment) {
@@ -116,11 +118,11 @@ func runLookupCases(t *testing.T, e *environment) {
 	}
 }
 
-// statusOf is the HTTP status with which GetCoordinator tells a reason.
-var statusOf = map[string]int{cannotCarry: http.StatusNotImplemented, neverThere: http.StatusServiceUnavailable, refused: http.StatusBadRequest}
+// statusOf maps the reason for a failed lookup to the HTTP status that GetCoordinator returns.
+var statusOf = map[string]int{unsupportedType: http.StatusNotImplemented, notAvailable: http.StatusServiceUnavailable, refused: http.StatusBadRequest}
 
 func askInPath(t *testing.T, e *environment, keyType coordsvcv1.KeyType) {
-	keys := odd(keyType)
+	keys := oddKeysOf(keyType)
 	for i, want := range e.want(t, keyType, keys) {
 		status, got, body := getOne(t, e.service, e.question(keyType, keys[i:i+1]))
 		if want.Reason != "" {
@@ -142,8 +144,8 @@ func TestLookupsOnAnInProcessCluster(t *testing.T) {
 	runLookupCases(t, newEnvironment(t, release{version: "fake", highest: 6, bulk: 5_000}, fake.ListenAddrs()))
 }
 
-// TestKafkaLookups is the matrix: every release, cold and warm, every type of key,
-// every way to ask. Other tests that need many releases use the same clusters.
+// TestKafkaLookups looks up every key type through every interface on every Kafka version, both before and after the
+// internal topics exist. Other checks that need many Kafka versions run here as subtests, to reuse the clusters.
 func TestKafkaLookups(t *testing.T) {
 	t.Parallel()
 	var rows observed
@@ -153,16 +155,19 @@ func TestKafkaLookups(t *testing.T) {
 		r := expectationsFor(t, version)
 		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers, Partitions: cmp.Or(r.partitions, kafkatest.FewPartitions)})
 		e := newEnvironment(t, r, cluster.Bootstrap())
-		if r.transaction == "" { // before, nothing shows whether an internal topic exists
-			t.Run("inspect cold", func(t *testing.T) { inspectCold(t, cluster) })
+		// On Kafka versions without transactions, coordsvc can't tell whether an internal topic exists.
+		if r.transaction == "" {
+			t.Run("read-only commands create no topic", func(t *testing.T) { inspectCold(t, cluster) })
 		}
-		t.Run("cold", func(t *testing.T) { askCold(t, e, cluster) })
+		t.Run("before the internal topics exist", func(t *testing.T) { askCold(t, e, cluster) })
+
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		require.NoError(t, cluster.Warm(ctx))
 		runLookupCases(t, e)
-		t.Run("brokers", func(t *testing.T) { listBrokers(t, e) })
+		t.Run("ListBrokers", func(t *testing.T) { listBrokers(t, e) })
 		t.Run("explain", func(t *testing.T) { explainOnEveryRelease(t, cluster, version) })
+
 		got := observe(t, e)
 		require.Equal(t, r.expected(), got)
 		rows.Store(version, got)
@@ -173,17 +178,19 @@ func TestKafkaLookups(t *testing.T) {
 	})
 }
 
-// askCold asks in every way at once while the internal topics do not exist: Kafka
-// makes them on the first lookup, and the call waits for it within its timeout.
+// askCold looks up keys through all interfaces at once, before the internal topics exist. The first lookup makes Kafka
+// create the topic, and each call must wait for that instead of failing.
 func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 	topics, err := filepath.Glob(filepath.Join(cluster.Dir(), "broker-*", "data", "__*_*-*"))
 	require.NoError(t, err)
-	require.NotContains(t, strings.Join(topics, " "), "__consumer_offsets-", "the cluster is not cold")
+	require.NotContains(t, strings.Join(topics, " "), "__consumer_offsets-", "__consumer_offsets must not exist yet")
+
 	for _, keyType := range keyTypes {
 		q := e.question(keyType.api, kafkatest.WellFormedKeys(keyType.number, "cold", 2))
 		if q.timeout == 0 {
 			q.timeout = 25 * time.Second
 		}
+
 		answers := make([][]row, len(e.askers))
 		var asked sync.WaitGroup
 		for i, a := range e.askers {
@@ -193,7 +200,8 @@ func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 			asked.Go(func() { answers[i] = a.ask(t, q) })
 		}
 		asked.Wait()
-		if e.reason(keyType.api) == "" { // the broker that want asks may hear of the new topic last
+
+		if e.reason(keyType.api) == "" { // e.want queries one broker, which may be the last to learn of the new topic
 			require.NoError(t, cluster.Warm(t.Context(), keyType.number))
 		}
 		want := e.want(t, keyType.api, q.keys)
@@ -203,19 +211,18 @@ func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 	}
 }
 
-// harmedByAPIVersions: a network thread of 0.9.0.0 and 0.9.0.1 that reads a request it
-// does not know drops what it has read from other connections at that moment
-// (KAFKA-3547). The command line asks ApiVersions each time it is started; what is
-// dropped may be what the controller tells the broker of a new topic.
+// harmedByAPIVersions reports whether ApiVersions requests can disturb a broker of this version. When a network thread of
+// Kafka 0.9.0.0 or 0.9.0.1 reads an unknown request, it drops what it has just read from other connections (KAFKA-3547).
+// That may be the controller's message about a new topic. Each run of the command line sends ApiVersions.
 func harmedByAPIVersions(version string) bool { return strings.HasPrefix(version, "0.9.0.") }
 
-// listBrokers checks that an operator sees each broker, and what was negotiated.
+// listBrokers checks that ListBrokers returns each broker, with the FindCoordinator version that coordsvc negotiated.
 func listBrokers(t *testing.T, e *environment) {
 	list, err := e.service.client(t).ListBrokers(t.Context(), &coordsvcv1.ListBrokersRequest{})
 	require.NoError(t, err)
 	require.Len(t, list.GetBrokers(), len(e.bootstrap))
 	for i, b := range list.GetBrokers() {
-		if e.version != "0.8.2.2" { // where Metadata names no broker until a topic exists
+		if e.version != "0.8.2.2" { // in 0.8.2.2, Metadata lists no brokers until a topic exists
 			require.EqualValues(t, i+1, b.GetNodeId())
 		}
 		require.Equal(t, e.bootstrap[i], fmt.Sprintf("%s:%d", b.GetHost(), b.GetPort()))
@@ -224,15 +231,16 @@ func listBrokers(t *testing.T, e *environment) {
 	}
 }
 
-// observe looks up keys of each type through a proxy that counts, and says in the
-// words of the README what came of it.
+// observe looks up keys of each type through a proxy that counts requests. It returns the results as a row of the table
+// in docs/protocol.md.
 func observe(t *testing.T, e *environment) releaseRow {
 	t.Helper()
-	const keys = 100 // fewer than those of which only a sample is sent
+	const keys = 100 // few enough that the service sends every key to Kafka, and not just a sample
 	proxy := kafkatest.NewProxy(t, e.bootstrap[0])
 	service := serve(t, []string{proxy.Addr()}, append(e.flags(), "--kafka-discover-brokers=false")...)
 	service.ready(t)
 	client := service.client(t)
+
 	row := releaseRow{version: e.version}
 	for _, keyType := range keyTypes {
 		proxy.Forget()
@@ -250,8 +258,8 @@ func observe(t *testing.T, e *environment) releaseRow {
 		default:
 			row.share = outcome
 		}
-		if e.reason(keyType.api) == cannotCarry {
-			require.Zero(t, proxy.Requests(kafkawire.APIKeyFindCoordinator), "what the broker would mistake was sent")
+		if e.reason(keyType.api) == unsupportedType {
+			require.Zero(t, proxy.Requests(kafkawire.APIKeyFindCoordinator), "coordsvc sent a key type that this broker would misread")
 		}
 	}
 	return row

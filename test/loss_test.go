@@ -19,39 +19,41 @@ import (
 )
 
 const (
-	// lossCallers ask at the same time.
+	// lossCallers is the number of concurrent callers.
 	lossCallers = 32
-	// lossRequestTimeout is the service's kafka.request-timeout.
+	// lossRequestTimeout is the value of kafka.request-timeout for the service under test.
 	lossRequestTimeout = 2 * time.Second
-	// lossSlack is what a busy machine may add to a time.
+	// lossSlack is the extra time that the test allows for a busy machine.
 	lossSlack = 250 * time.Millisecond
-	// staleFor is how long after the cluster knows of a new coordinator the old one
-	// may still be named.
+	// staleFor is how long a lookup may still return the old coordinator after the cluster has chosen a new one.
 	staleFor = 2 * time.Second
-	// pollTimeout is how long the oracle waits for a broker: one that is paused while
-	// it is asked must not keep the oracle from the others.
+	// pollTimeout limits each request that polls a broker for the coordinators, so that a paused broker can't hold up the
+	// polling of the others.
 	pollTimeout = time.Second
-	// slow is what no call takes that meets only live brokers on an idle machine.
+	// slow is the duration above which a call counts as slow. On an idle machine, a call that reaches only live brokers
+	// is faster.
 	slow = 500 * time.Millisecond
 )
 
-// A stay is a time during which a node coordinated a key; until is zero for now.
+// A stay is a period during which a broker was the coordinator of a key. The field until is zero if the period hasn't
+// ended.
 type stay struct {
 	node        int32
 	from, until time.Time
 }
 
-// An oracle asks live brokers, in raw bytes, who coordinates the keys, and keeps the history.
+// An oracle records which broker coordinated each key at what time, so that the test can verify coordsvc's results. It
+// polls the live brokers with raw FindCoordinator requests, independently of coordsvc.
 type oracle struct {
 	keys []string
 
 	mu    sync.Mutex
-	asked map[string]time.Time // the live brokers, and when each was last asked
+	asked map[string]time.Time // when each live broker was last polled, by address
 	stays map[string][]stay
 	polls int
 }
 
-// watch asks the live brokers in turn, every 50 ms, until ctx ends.
+// watch polls the live brokers in turn, one every 50 ms, until ctx ends.
 func (o *oracle) watch(ctx context.Context) {
 	for turn := 0; ctx.Err() == nil; turn++ {
 		o.mu.Lock()
@@ -70,12 +72,13 @@ func (o *oracle) watch(ctx context.Context) {
 	}
 }
 
-// record takes what a broker said. A change may have come at any time since every
-// broker was last known to say otherwise.
+// record adds a broker's response to the history. If a key has a new coordinator, the exact time of the change is
+// unknown, so record assumes the earliest possible time: the oldest of the live brokers' latest polls.
 func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.polls++
+
 	earliest := begin
 	for _, at := range o.asked {
 		if at.Before(earliest) {
@@ -85,6 +88,7 @@ func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin tim
 	if _, live := o.asked[addr]; live {
 		o.asked[addr] = begin
 	}
+
 	for i, f := range found {
 		stays := o.stays[o.keys[i]]
 		if f.Code != 0 || len(stays) > 0 && stays[len(stays)-1].node == f.Node {
@@ -97,8 +101,8 @@ func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin tim
 	}
 }
 
-// ask is told which brokers are live.
-func (o *oracle) ask(brokers ...*kafkatest.Broker) {
+// setLive sets the brokers that the oracle polls.
+func (o *oracle) setLive(brokers ...*kafkatest.Broker) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	before := o.asked
@@ -111,7 +115,7 @@ func (o *oracle) ask(brokers ...*kafkatest.Broker) {
 	}
 }
 
-// coordinates counts the keys that the cluster says are a node's.
+// coordinates returns how many of the keys the broker currently coordinates.
 func (o *oracle) coordinates(node int32) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -124,8 +128,8 @@ func (o *oracle) coordinates(node int32) int {
 	return n
 }
 
-// agrees says whether node coordinated key at a moment between the question and its
-// answer, by what was known to the brokers: they do not learn of a change all at once.
+// agrees reports whether the broker was the key's coordinator at some moment during a call, or up to staleFor before the
+// call. The margin is needed because the brokers don't all learn of a change at once.
 func (o *oracle) agrees(key string, node int32, asked, answered time.Time) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -137,14 +141,15 @@ func (o *oracle) agrees(key string, node int32, asked, answered time.Time) bool 
 	return false
 }
 
-// An odd answer is judged once the oracle knows more.
-type oddAnswer struct {
+// An unconfirmedResult is a lookup result that the oracle's history didn't confirm when it arrived. The test checks the
+// result again at the end, when the history is complete.
+type unconfirmedResult struct {
 	key             string
 	node            int32
 	asked, answered time.Time
 }
 
-// A slowCall is one that took longer than slow.
+// A slowCall records a call that took longer than the constant slow allows.
 type slowCall struct {
 	asked time.Time
 	took  time.Duration
@@ -152,47 +157,49 @@ type slowCall struct {
 
 func (c slowCall) String() string { return fmt.Sprintf("%s+%v", c.asked.Format("05.000"), c.took) }
 
-// witnesses are what the callers saw.
-type witnesses struct {
+// callStats collects the failures, results and durations of the callers' lookups.
+type callStats struct {
 	failures failures
 
 	mu         sync.Mutex
 	calls      int
-	odd        []oddAnswer
-	slow       [lossCallers][]slowCall // calls that took longer than slow, since forget
-	slowest    time.Duration           // since forget
+	odd        []unconfirmedResult
+	slow       [lossCallers][]slowCall // each caller's slow calls since forget was last called
+	slowest    time.Duration           // the longest duration of a call since forget was last called
 	answeredBy map[string]time.Time
 }
 
-func (w *witnesses) forget() {
+func (w *callStats) forget() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.slow, w.slowest = [lossCallers][]slowCall{}, 0
 }
 
-func (w *witnesses) lastAnswer(addr string) time.Time {
+func (w *callStats) lastAnswer(addr string) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.answeredBy[addr]
 }
 
-func (w *witnesses) take(o *oracle, caller int, asked time.Time, resp *coordsvcv1.FindCoordinatorsResponse, err error) {
+func (w *callStats) take(o *oracle, caller int, asked time.Time, resp *coordsvcv1.FindCoordinatorsResponse, err error) {
 	now := time.Now()
 	if err != nil {
 		w.failures.add("the call failed as a whole after %v: %v", now.Sub(asked), err)
 	}
-	var odd []oddAnswer
+
+	var odd []unconfirmedResult
 	for _, r := range resp.GetResults() {
 		if r.GetError() != nil {
 			w.failures.add("%s after %v: %v", r.GetKey(), now.Sub(asked), r.GetError())
 			continue
 		}
 		if node := r.GetCoordinator().GetNodeId(); !o.agrees(r.GetKey(), node, asked, now) {
-			odd = append(odd, oddAnswer{r.GetKey(), node, asked, now})
+			odd = append(odd, unconfirmedResult{r.GetKey(), node, asked, now})
 		}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	w.calls++
 	w.odd = append(w.odd, odd...)
 	for _, r := range resp.GetResults() {
@@ -205,18 +212,17 @@ func (w *witnesses) take(o *oracle, caller int, asked time.Time, resp *coordsvcv
 	}
 }
 
-// TestKafkaBrokersLostUnderLoad loses one of three brokers in every way, one after
-// the other, while 32 callers ask.
-func TestKafkaBrokersLostUnderLoad(t *testing.T) {
+// While 32 callers look up keys, the test kills, stops, pauses and restarts brokers, one at a time.
+func TestKafkaLookupsSucceedUnderLoadWhileBrokersFail(t *testing.T) {
 	kafkatest.RequireReal(t, "4.4.0")
 	cluster := kafkatest.Start(t, kafkatest.Options{Version: "4.4.0", Brokers: 3, Partitions: kafkatest.FewPartitions, SessionTimeout: 3 * time.Second})
 	require.NoError(t, cluster.Warm(t.Context(), numberOf(coordsvcv1.KeyType_GROUP)))
 	service := serve(t, cluster.Bootstrap(), "--kafka-request-timeout", lossRequestTimeout.String(), "--log-level", "debug")
 	service.ready(t)
-	l := &loss{
+	l := &lossTest{
 		cluster: cluster, service: service, client: service.client(t),
 		oracle:    &oracle{keys: kafkatest.WellFormedKeys(0, "lost", 60), stays: map[string][]stay{}},
-		witnesses: &witnesses{answeredBy: map[string]time.Time{}},
+		witnesses: &callStats{answeredBy: map[string]time.Time{}},
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -224,7 +230,7 @@ func TestKafkaBrokersLostUnderLoad(t *testing.T) {
 			t.Logf("the service's log is in %s (%v)", file, os.WriteFile(file, []byte(service.logged()), 0o644))
 		}
 	})
-	l.oracle.ask(cluster.Brokers()...)
+	l.oracle.setLive(cluster.Brokers()...)
 	var watching sync.WaitGroup
 	ctx, cancel := context.WithCancel(t.Context())
 	watching.Go(func() { l.oracle.watch(ctx) })
@@ -249,7 +255,7 @@ func TestKafkaBrokersLostUnderLoad(t *testing.T) {
 	l.witnesses.failures.report(t)
 	t.Logf("%d calls, %d polls of the oracle", l.witnesses.calls, l.oracle.polls)
 	for _, odd := range l.witnesses.odd {
-		require.True(t, l.oracle.agrees(odd.key, odd.node, odd.asked, odd.answered), "%v is not what the cluster says: %v", odd, l.oracle.stays[odd.key])
+		require.True(t, l.oracle.agrees(odd.key, odd.node, odd.asked, odd.answered), "the result %v doesn't match the history of coordinators: %v", odd, l.oracle.stays[odd.key])
 	}
 	l.countDials(t)
 	require.Eventually(t, func() bool { return descriptors(t, service) <= before+3*maxConnections }, 5*time.Second, 100*time.Millisecond,
@@ -259,20 +265,20 @@ func TestKafkaBrokersLostUnderLoad(t *testing.T) {
 // maxConnections is the default of pool.max-connections-per-broker.
 const maxConnections = 4
 
-// loss is a cluster that loses brokers, and those who watch.
-type loss struct {
+// lossTest holds the cluster whose brokers the test takes down, the service under test, and what the test has observed.
+type lossTest struct {
 	cluster   *kafkatest.Cluster
 	service   *process
 	client    coordsvcv1.CoordinatorServiceClient
 	oracle    *oracle
-	witnesses *witnesses
+	witnesses *callStats
 
-	down    time.Duration // how long brokers were away, in sum
-	returns int           // how often one came back
+	down    time.Duration // the total time that brokers were down
+	returns int           // how many times a broker came back
 }
 
-// ask asks for ten of the keys.
-func (l *loss) ask(ctx context.Context, caller int) {
+// ask looks up ten of the keys, and records the outcome.
+func (l *lossTest) ask(ctx context.Context, caller int) {
 	begin := time.Now()
 	keys := make([]string, 10)
 	for i := range keys {
@@ -282,13 +288,14 @@ func (l *loss) ask(ctx context.Context, caller int) {
 	l.witnesses.take(l.oracle, caller, begin, resp, err)
 }
 
-// lose takes a broker away, waits until the cluster has moved its keys, looks at what
-// that did to the callers, and brings it back.
-func (l *loss) lose(t *testing.T, b *kafkatest.Broker, how string, away, back func(*kafkatest.Broker) error, check func(*testing.T, string)) {
+// lose takes a broker down by calling away, and waits until its keys have moved to other brokers. It then calls check to
+// verify the effect on the callers, and restores the broker by calling back, unless back is nil.
+func (l *lossTest) lose(t *testing.T, b *kafkatest.Broker, how string, away, back func(*kafkatest.Broker) error, check func(*testing.T, string)) {
 	t.Helper()
 	require.Positive(t, l.oracle.coordinates(b.ID), "broker %d coordinates no key, so losing it proves nothing", b.ID)
-	l.oracle.ask(slices.DeleteFunc(slices.Clone(l.cluster.Brokers()), func(other *kafkatest.Broker) bool { return other == b })...)
+	l.oracle.setLive(slices.DeleteFunc(slices.Clone(l.cluster.Brokers()), func(other *kafkatest.Broker) bool { return other == b })...)
 	l.witnesses.forget()
+
 	begin := time.Now()
 	require.NoError(t, away(b))
 	require.Eventually(t, func() bool { return l.oracle.coordinates(b.ID) == 0 }, time.Minute, 20*time.Millisecond,
@@ -296,20 +303,22 @@ func (l *loss) lose(t *testing.T, b *kafkatest.Broker, how string, away, back fu
 	moved := time.Since(begin)
 	time.Sleep(staleFor + time.Second)
 	check(t, how)
+
 	if back != nil {
 		require.NoError(t, back(b))
 	}
 	l.down += time.Since(begin)
 	l.returns++
 	returned := time.Now()
-	l.oracle.ask(l.cluster.Brokers()...)
+	l.oracle.setLive(l.cluster.Brokers()...)
 	require.Eventually(t, func() bool { return l.witnesses.lastAnswer(b.Addr()).After(returned) }, 15*time.Second, 20*time.Millisecond,
 		"broker %d is not used again after it was %s", b.ID, how)
 	again := time.Since(returned)
 	require.Eventually(t, func() bool { return inSync(b.Addr(), 3) == nil }, time.Minute, 100*time.Millisecond)
+
 	l.witnesses.mu.Lock()
 	defer l.witnesses.mu.Unlock()
-	t.Logf("broker %d %s: its keys moved after %.1f s; the slowest call took %.2f s, %d callers met a slow one; used again %.1f s after its return",
+	t.Logf("broker %d %s: its keys moved after %.1f s; the slowest call took %.2f s, %d callers had a slow call; used again %.1f s after its return",
 		b.ID, how, moved.Seconds(), l.witnesses.slowest.Seconds(), callersWith(l.witnesses.slow), again.Seconds())
 }
 
@@ -323,8 +332,9 @@ func callersWith(calls [lossCallers][]slowCall) int {
 	return n
 }
 
-// nobodyWaits is for a broker whose end the operating system tells of.
-func (l *loss) nobodyWaits(t *testing.T, how string) {
+// nobodyWaits checks that no call took as long as the request timeout. That must hold if the broker's process has exited,
+// because the operating system then closes its connections.
+func (l *lossTest) nobodyWaits(t *testing.T, how string) {
 	t.Helper()
 	w := l.witnesses
 	w.mu.Lock()
@@ -332,9 +342,8 @@ func (l *loss) nobodyWaits(t *testing.T, how string) {
 	require.Less(t, w.slowest, lossRequestTimeout, "with a broker %s: %v", how, w.slow)
 }
 
-// eachWaitsOnce is for a broker that goes silent: it costs each caller one request
-// timeout at the most.
-func (l *loss) eachWaitsOnce(t *testing.T, how string) {
+// eachWaitsOnce checks that a broker that stops responding delays each caller by at most one request timeout in total.
+func (l *lossTest) eachWaitsOnce(t *testing.T, how string) {
 	t.Helper()
 	w := l.witnesses
 	w.mu.Lock()
@@ -348,8 +357,8 @@ func (l *loss) eachWaitsOnce(t *testing.T, how string) {
 	}
 }
 
-// watchConnections asks ten times a second how many connections there are.
-func (l *loss) watchConnections(ctx context.Context) {
+// watchConnections checks ten times per second that no broker has more than maxConnections connections from the service.
+func (l *lossTest) watchConnections(ctx context.Context) {
 	for ctx.Err() == nil {
 		if list, err := l.client.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{}); err == nil {
 			for _, b := range list.GetBrokers() {
@@ -365,17 +374,17 @@ func (l *loss) watchConnections(ctx context.Context) {
 	}
 }
 
-// countDials counts, in the log, the dials that succeeded and those that failed.
-func (l *loss) countDials(t *testing.T) {
+// countDials counts the successful and the failed dials in the service's log, and checks that there aren't too many.
+func (l *lossTest) countDials(t *testing.T) {
 	t.Helper()
 	made := strings.Count(l.service.logged(), `"msg":"connected"`)
 	refused := strings.Count(l.service.logged(), `"msg":"cannot connect to the broker"`)
-	t.Logf("%d connections made, %d dials failed; brokers were away for %.0f s in sum and came back %d times", made, refused, l.down.Seconds(), l.returns)
-	// All places to each broker may be filled once at the beginning, and once more
-	// for each return; each may lose one in between to whatever ends connections.
+	t.Logf("%d connections made, %d dials failed; brokers were down for %.0f s in total and came back %d times", made, refused, l.down.Seconds(), l.returns)
+	// The pool may open maxConnections to each broker at the start, and again whenever a broker returns. The factor of 2
+	// allows each connection to be lost and replaced once.
 	require.LessOrEqual(t, made, 2*maxConnections*(len(l.cluster.Brokers())+l.returns))
-	// The backoff is 100 ms, doubling to 1 s, moved by a fifth: four quick dials an
-	// outage, then one in 0.8 s at the most.
+	// The dial backoff starts at 100 ms and doubles up to 1 s, with 20% jitter. That allows four quick dials per outage,
+	// and then at most one dial every 0.8 s.
 	require.LessOrEqual(t, refused, 4*l.returns+int(l.down.Seconds()/0.8))
 }
 

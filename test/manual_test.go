@@ -16,7 +16,7 @@ import (
 
 const repairsPage = "../docs/repairs.md"
 
-// A step is one numbered step of the manual.
+// A step is one numbered step of a procedure in docs/repairs.md.
 type step struct {
 	// text is the step's first paragraph, and commands is its shell block, if it has one.
 	text, commands string
@@ -29,7 +29,7 @@ var (
 	sharedSteps = regexp.MustCompile(`^\[[^\]]+\]\(#([a-z-]+)\)`)
 )
 
-// sectionUnder returns the text between a heading and the next one.
+// sectionUnder returns a document's text from the heading with the given anchor to the next heading.
 func sectionUnder(t *testing.T, document, anchor string) string {
 	t.Helper()
 	content, err := os.ReadFile(document)
@@ -39,7 +39,7 @@ func sectionUnder(t *testing.T, document, anchor string) string {
 	return heading.Split(string(content), -1)[index+1]
 }
 
-// chapterFrom is like sectionUnder, but goes on until the next heading of the second level.
+// chapterFrom is like sectionUnder, but includes all text up to the next "##" heading.
 func chapterFrom(t *testing.T, document, anchor string) string {
 	t.Helper()
 
@@ -67,7 +67,8 @@ func stepsIn(t *testing.T, text string) []step {
 	return steps
 }
 
-// A terminal runs the commands of the manual in one directory, with coordsvc and the tools of the cluster's release.
+// A terminal runs shell commands from the manual in a temporary directory. Its PATH has coordsvc, and the Kafka tools of
+// the cluster's version.
 type terminal struct {
 	t   *testing.T
 	dir string
@@ -79,7 +80,7 @@ func newTerminal(o operator) *terminal {
 	tools, err := o.cluster.Tools(o.t.Context())
 	require.NoError(o.t, err)
 	tools["coordsvc"] = []string{program}
-	tools["ssh"] = []string{"sh", "-c", `cd "$0" && eval "$1"`} // the host of a broker is its directory
+	tools["ssh"] = []string{"sh", "-c", `cd "$0" && eval "$1"`} // this fake ssh takes a broker's directory as the host
 	bin := o.t.TempDir()
 	for name, words := range tools {
 		script := "#!/bin/sh\nexec " + shell.Line(words...) + ` "$@"`
@@ -94,7 +95,7 @@ func newTerminal(o operator) *terminal {
 
 func (term *terminal) set(variable, value string) { term.env = append(term.env, variable+"="+value) }
 
-// try returns what the commands print, and an error if one of them fails.
+// try runs the commands and returns their output. It returns an error if a command fails.
 func (term *terminal) try(commands string) (string, error) {
 	term.t.Helper()
 	shorter := strings.ReplaceAll(commands, "--wait 10m", "--wait 3m --stable-for 0s")
@@ -106,7 +107,8 @@ func (term *terminal) try(commands string) (string, error) {
 	return string(out), err
 }
 
-// run is try for commands that must work. Kafka's tools report many errors with exit code 0, so it reads the output too.
+// run is like try, but fails the test if a command fails. It also searches the output for errors, because Kafka's tools
+// often exit with code 0 after an error.
 func (term *terminal) run(commands string) string {
 	term.t.Helper()
 	out, err := term.try(commands)
@@ -115,7 +117,7 @@ func (term *terminal) run(commands string) string {
 	return out
 }
 
-// runUntil repeats commands until they work and their output is accepted.
+// runUntil repeats the commands until they succeed and accept returns true for their output.
 func (term *terminal) runUntil(o operator, commands string, accept func(out string) bool) {
 	term.t.Helper()
 	var done bool

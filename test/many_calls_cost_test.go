@@ -26,12 +26,14 @@ func onlyIfMeasuring(t *testing.T) {
 	}
 }
 
-// inContainer gives later processes the GOMEMLIMIT of a container of so many MiB.
+// inContainer sets GOMEMLIMIT for the processes that the test starts afterward, as if their container had the given
+// memory limit in MiB.
 func inContainer(t *testing.T, mib int) {
 	t.Setenv("GOMEMLIMIT", fmt.Sprintf("%dMiB", min(mib*9/10, mib-32)))
 }
 
-// largeCluster has groups with names of 50 bytes, and topics of 10 partitions.
+// largeCluster starts a simulated cluster with the given numbers of brokers, groups and partitions. Each group id has 50
+// bytes, and each topic has 10 partitions. It returns the brokers' addresses and the group ids.
 func largeCluster(t *testing.T, brokers int32, groups, partitions int) (addrs, names []string) {
 	layout := democluster.Layout{Brokers: brokers}
 	for n := range groups {
@@ -48,7 +50,7 @@ func largeCluster(t *testing.T, brokers int32, groups, partitions int) (addrs, n
 	return cluster.Addrs(), layout.Groups
 }
 
-// rest sends GET, or POST if there is a body.
+// rest sends a GET request to the process's REST port, or a POST request if body is not nil.
 func (p *process) rest(t *testing.T, path string, body []byte) (status int, text []byte) {
 	method := http.MethodGet
 	if body != nil {
@@ -68,8 +70,9 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 	return resp.StatusCode, text
 }
 
-// droppable is a third of the program's text, in bytes. The peak includes the text, but the kernel drops it before it
-// kills a container. Without this margin, a late garbage collection would fail the tests.
+// droppable is how many bytes the peak RSS may exceed a container's limit by. It is about a third of the binary's code,
+// which counts toward the RSS, but which the kernel evicts before it kills a container. Without this margin, a late
+// garbage collection would fail the tests.
 const droppable = 8 << 20
 
 // TestCostOfManyCalls checks that no mix of calls makes the process outgrow its container.
@@ -82,6 +85,7 @@ func TestCostOfManyCalls(t *testing.T) {
 	}
 	file := t.TempDir() + "/coordsvc.yaml"
 	require.NoError(t, os.WriteFile(file, []byte(settings), 0o600))
+
 	find := func(cluster string, explain bool) []byte {
 		body, _ := json.Marshal(map[string]any{"keys": groups[:10_000], "explain": explain, "timeout": "30s", "cluster": cluster})
 		return body
@@ -93,6 +97,7 @@ func TestCostOfManyCalls(t *testing.T) {
 		}
 		return p.rest(t, paths[kind]+"timeout=30s&cluster="+cluster, nil)
 	}
+
 	all := []string{"verdict", "list", "explain", "whole", "lookup"}
 	for _, container := range []int{256, 120} {
 		for _, load := range []struct {
@@ -116,6 +121,7 @@ func TestCostOfManyCalls(t *testing.T) {
 					service = serve(t, nil, "--config", file)
 				}
 				service.ready(t)
+
 				var mu sync.Mutex
 				var calls sync.WaitGroup
 				answered := map[string]int{}
@@ -134,6 +140,7 @@ func TestCostOfManyCalls(t *testing.T) {
 					})
 				}
 				calls.Wait()
+
 				peak := service.peakRSS(t)
 				t.Logf("answered %v, at most %d MiB", answered, peak>>20)
 				require.NotEmpty(t, answered)
@@ -143,7 +150,8 @@ func TestCostOfManyCalls(t *testing.T) {
 	}
 }
 
-// peakOfCommand runs a command to its end. It polls the peak memory, in bytes, until then.
+// peakOfCommand runs a coordsvc command, and returns its output and its peak RSS in bytes. It polls the RSS while the
+// command is running.
 func peakOfCommand(t *testing.T, args ...string) (stdout, stderr string, peak int) {
 	var out, errs strings.Builder
 	cmd := command(args...)
@@ -165,15 +173,17 @@ func peakOfCommand(t *testing.T, args ...string) (stdout, stderr string, peak in
 	}
 }
 
-// TestCostOfHalfAMillionGroups checks the memory that docs/scaling.md recommends for them.
+// TestCostOfHalfAMillionGroups checks that the memory that docs/scaling.md recommends for 500,000 groups is enough, and
+// that coordsvc stays within smaller limits too.
 func TestCostOfHalfAMillionGroups(t *testing.T) {
 	onlyIfMeasuring(t)
 	const groups = 500_000
 	addrs, names := largeCluster(t, 1, groups, 0)
 	lookup, err := json.Marshal(map[string]any{"keys": names[:10_000], "timeout": "30s"})
 	require.NoError(t, err)
+
 	for _, c := range []struct {
-		container, pages int // by REST
+		container, pages int // the memory limit in MiB, and how many pages to read over REST
 		printed          bool
 	}{{640, 50, true}, {256, 3, false}, {120, 0, false}} {
 		t.Run(fmt.Sprint(c.container, " MiB"), func(t *testing.T) {
@@ -189,6 +199,7 @@ func TestCostOfHalfAMillionGroups(t *testing.T) {
 					assert.Contains(t, errs, "limits.max-calls-memory")
 				}
 			}
+
 			service := serve(t, addrs)
 			service.ready(t)
 			var page struct {
@@ -208,6 +219,7 @@ func TestCostOfHalfAMillionGroups(t *testing.T) {
 				require.Len(t, page.Keys, 10_000)
 			}
 			t.Logf("%d pages: %v, at most %d MiB", c.pages, time.Since(began).Round(time.Millisecond), service.peakRSS(t)>>20)
+
 			var calls sync.WaitGroup
 			for range 20 {
 				calls.Go(func() { service.rest(t, "/v1/keys?timeout=30s", nil) })

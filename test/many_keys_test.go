@@ -16,8 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// manyKeysWhileBrokerStops compares calls with thousands of keys, of which the Finder sends few, with a
-// client that sends each key in a request of its own. Then a broker stops, and its leaders move.
+// manyKeysWhileBrokerStops looks up thousands of keys per call, of which the Finder sends only a sample to Kafka. The
+// results must match those of one request per key. It then repeats the calls while a broker stops, and each result must
+// be either the key's old coordinator or its new one.
 func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *kafkatest.Broker) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
@@ -36,7 +37,7 @@ func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *ka
 	for _, keyType := range []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction} {
 		before[keyType] = oneByOne(ctx, t, cluster, keyType, keys)
 		sent.keys.Store(0)
-		require.Equal(t, before[keyType], together(ctx, t, finder, keyType, keys), keyType)
+		require.Equal(t, before[keyType], findInOneCall(ctx, t, finder, keyType, keys), keyType)
 		require.Less(t, int(sent.keys.Load()), 1_000, "%v: keys sent", keyType)
 	}
 
@@ -51,7 +52,7 @@ func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *ka
 		default:
 		}
 		for keyType := range before {
-			during[keyType] = append(during[keyType], together(ctx, t, finder, keyType, keys))
+			during[keyType] = append(during[keyType], findInOneCall(ctx, t, finder, keyType, keys))
 		}
 	}
 	for keyType, calls := range during {
@@ -75,7 +76,7 @@ func randomKeys(n int) []string {
 	return keys
 }
 
-func together(ctx context.Context, t *testing.T, finder *service.Finder, keyType kafkawire.KeyType, keys []string) map[string]int32 {
+func findInOneCall(ctx context.Context, t *testing.T, finder *service.Finder, keyType kafkawire.KeyType, keys []string) map[string]int32 {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
@@ -89,7 +90,7 @@ func together(ctx context.Context, t *testing.T, finder *service.Finder, keyType
 	return found
 }
 
-// oneByOne sends each key in a request of its own.
+// oneByOne looks up each key with a separate FindCoordinator request, and returns the coordinator's id for each key.
 func oneByOne(ctx context.Context, t *testing.T, cluster *pool.Cluster, keyType kafkawire.KeyType, keys []string) map[string]int32 {
 	t.Helper()
 	lease, err := cluster.Acquire(ctx, 1)
@@ -111,7 +112,7 @@ func oneByOne(ctx context.Context, t *testing.T, cluster *pool.Cluster, keyType 
 	return found
 }
 
-// sentKeys counts the keys in requests to brokers.
+// sentKeys is an observer for the Finder that counts how many keys the Finder sends to brokers.
 type sentKeys struct{ keys atomic.Int64 }
 
 func (s *sentKeys) Acquired(time.Duration, bool)                 {}

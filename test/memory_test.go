@@ -25,10 +25,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// TestMemoryOfLargeCalls has 64 callers at once, half by gRPC and half by REST, ask
-// for 10,000 keys of 400 bytes each, 4 MB a call, of a broker that takes its time.
-// Those that do not fit are refused with the limit's name; memory stays near the
-// limit; a caller with one key is answered meanwhile; and afterwards all is free.
+// TestMemoryOfLargeCalls makes 64 concurrent calls of 4 MB each, half over gRPC and half over REST, while the broker is
+// slow. Calls that exceed limits.max-calls-memory must be rejected with an error that names this setting, and the peak
+// RSS must stay below twice that limit. Small calls must succeed meanwhile, and large calls must succeed again afterward.
 func TestMemoryOfLargeCalls(t *testing.T) {
 	heavy(t)
 	const (
@@ -55,7 +54,7 @@ func TestMemoryOfLargeCalls(t *testing.T) {
 	require.NoError(t, err)
 	t.Logf("%d bytes in JSON", len(body))
 	ask := func(caller int) (code codes.Code, text string) {
-		if caller%2 == 0 { // the answer is larger than a client takes by default
+		if caller%2 == 0 { // the response exceeds a gRPC client's default size limit
 			_, err := client.FindCoordinators(context.Background(), req, grpc.MaxCallRecvMsgSize(16<<20))
 			return status.Code(err), status.Convert(err).Message()
 		}
@@ -70,6 +69,7 @@ func TestMemoryOfLargeCalls(t *testing.T) {
 		}
 		return codeOf(resp.StatusCode), string(answer)
 	}
+
 	var mu sync.Mutex
 	outcomes := map[codes.Code]int{}
 	for range testenv.Size(2, 5) {
@@ -87,17 +87,18 @@ func TestMemoryOfLargeCalls(t *testing.T) {
 		}
 		asking.Go(func() {
 			if _, err := client.GetCoordinator(context.Background(), &coordsvcv1.GetCoordinatorRequest{Key: "one"}); err != nil {
-				t.Errorf("a small call: %v", err)
+				t.Errorf("a small call failed: %v", err)
 			}
 		})
 		asking.Wait()
 	}
+
 	peak := service.peakRSS(t)
 	t.Logf("outcomes %v; at most %d MiB of memory", outcomes, peak>>20)
 	require.NotZero(t, outcomes[codes.OK])
 	require.NotZero(t, outcomes[codes.ResourceExhausted])
-	require.Len(t, outcomes, 2, "no connection breaks")
-	if len(buildFlags) == 0 { // the race detector takes memory of its own
+	require.Len(t, outcomes, 2, "each call must either succeed or be rejected by the limit")
+	if len(buildFlags) == 0 { // skip this check under the race detector, which needs extra memory
 		require.Less(t, peak, mostRSS)
 	}
 	require.Eventually(t, func() bool {

@@ -18,8 +18,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// People open the console when a broker hangs. The gate must still answer then.
-func TestOpenPagesDoNotBlockTheGate(t *testing.T) {
+// When a broker hangs, people open the console, and its pages then wait for that broker. These pages must not use up the
+// memory that ok-to-stop, is-whole and explain need.
+func TestHungConsolePagesDoNotBlockOkToStopOrOtherChecks(t *testing.T) {
 	hang := make(chan struct{})
 	groups := democluster.Names(60_000)
 	sick, err := democluster.Start(democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {
@@ -40,7 +41,8 @@ func TestOpenPagesDoNotBlockTheGate(t *testing.T) {
 	var open sync.WaitGroup
 	defer open.Wait()
 	defer close(hang)
-	for n := range 10 { // one after the other, so that they hold different lists of the other brokers
+	// Open the pages one after the other, so that each page holds its own copy of the groups from the responsive brokers.
+	for n := range 10 {
 		open.Go(func() {
 			status, page := service.rest(t, "/console/keys?cluster=sick&timeout=30s", nil)
 			assert.Equal(t, http.StatusOK, status)

@@ -18,7 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// TestOpenAPIMatchesTheService covers the parts of the document that generated clients enforce or depend on.
+// TestOpenAPIMatchesTheService compares the service with those parts of the OpenAPI document that generated clients
+// enforce or depend on.
 func TestOpenAPIMatchesTheService(t *testing.T) {
 	t.Parallel()
 	document, err := openapi3.NewLoader().LoadFromData(openapi.JSON3)
@@ -40,7 +41,7 @@ func TestOpenAPIMatchesTheService(t *testing.T) {
 		return resp.StatusCode, body
 	}
 
-	t.Run("the pattern of timeout", func(t *testing.T) {
+	t.Run("the timeout pattern matches what the service accepts", func(t *testing.T) {
 		pattern := regexp.MustCompile(schemas["v1FindCoordinatorsRequest"].Value.Properties["timeout"].Value.Pattern)
 		for _, path := range document.Paths.Map() {
 			if path.Get == nil {

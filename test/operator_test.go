@@ -21,31 +21,33 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// An operator runs commands on a cluster, as in an incident, and checks them with a client of
-// another project.
+// An operator runs coordsvc commands against a real Kafka cluster. It also has a franz-go client, to change the cluster
+// and to verify coordsvc's results independently.
 type operator struct {
 	t       *testing.T
 	cluster *kafkatest.Cluster
 	kafka   *kgo.Client
-	flags   []string // of every command
+	flags   []string // added to every command
 }
 
 func newOperator(t *testing.T, cluster *kafkatest.Cluster) operator {
 	t.Helper()
-	// From Kafka 4.1 on, commits can name topics by their ids, which commitOffset does not know.
+	// Limit the API versions, because from Kafka 4.1 on, OffsetCommit can identify topics by id, and commitOffset sets
+	// only names.
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.MaxVersions(kversion.V3_7_0()))
 	require.NoError(t, err)
 	t.Cleanup(client.Close)
 	return operator{t, cluster, client, nil}.on("PLAINTEXT", "--timeout", "20s")
 }
 
-// on returns an operator that uses another listener and other flags.
+// on returns a copy of the operator that connects through the given listener, and whose flags are replaced by the given
+// ones.
 func (o operator) on(listener string, flags ...string) operator {
 	o.flags = slices.Concat(flags, []string{"--kafka-brokers", strings.Join(o.cluster.BootstrapOf(listener), ",")})
 	return o
 }
 
-// run returns the exit code and the text of a command.
+// run runs a coordsvc command, and returns its exit code and its combined stdout and stderr.
 func (o operator) run(args ...string) (int, string) {
 	o.t.Helper()
 	cmd := command(slices.Concat(args, o.flags)...)
@@ -56,7 +58,7 @@ func (o operator) run(args ...string) (int, string) {
 	return cmd.ProcessState.ExitCode(), string(out)
 }
 
-// read fills m with the JSON of a command.
+// read runs a coordsvc command with -o json, and unmarshals the output into m.
 func (o operator) read(m proto.Message, args ...string) {
 	o.t.Helper()
 	out, _ := command(slices.Concat(args, o.flags, []string{"-o", "json"})...).Output() // the exit code is 1 if something is wrong with the cluster
@@ -76,7 +78,7 @@ func (o operator) explain(key string) *coordsvcv1.Explanation {
 	return o.explainAll(key)[0].GetExplanation()
 }
 
-// awaitFinding waits until explain returns a finding for the key.
+// awaitFinding waits until explain reports the given finding for the key, such as "SERVING".
 func (o operator) awaitFinding(key, finding string) *coordsvcv1.Explanation {
 	o.t.Helper()
 	var last *coordsvcv1.Explanation
@@ -85,7 +87,8 @@ func (o operator) awaitFinding(key, finding string) *coordsvcv1.Explanation {
 	return last
 }
 
-// await returns once the condition is true, or after two minutes. The caller checks the result.
+// await returns once the condition is true, or after two minutes. It doesn't fail the test, so the caller must check
+// whether the condition was met.
 func (o operator) await(condition func() bool) {
 	for end := time.Now().Add(2 * time.Minute); !condition() && time.Now().Before(end); {
 		time.Sleep(100 * time.Millisecond)
@@ -106,7 +109,7 @@ func texts(nodes []int32) (list []string) {
 	return list
 }
 
-// groupsOf returns groups that a broker coordinates.
+// groupsOf returns n group ids that the given broker coordinates.
 func (o operator) groupsOf(node int32, n int) (groups []string) {
 	o.t.Helper()
 	for _, r := range o.explainAll(kafkatest.WellFormedKeys(0, "of", 100)...) {
@@ -126,7 +129,7 @@ func (o operator) topics() []kmsg.MetadataResponseTopic {
 	return resp.Topics
 }
 
-// leaders returns the leader of each partition that has one, by its name.
+// leaders maps partition names like "orders-0" to the ids of their leaders. It omits partitions without a leader.
 func (o operator) leaders() map[string]int32 {
 	o.t.Helper()
 	leaders := make(map[string]int32)
@@ -140,7 +143,7 @@ func (o operator) leaders() map[string]int32 {
 	return leaders
 }
 
-// replicasInSync reports whether all of them are.
+// replicasInSync reports whether all replicas of all partitions are in sync.
 func (o operator) replicasInSync() bool {
 	for _, t := range o.topics() {
 		for _, p := range t.Partitions {
@@ -183,8 +186,8 @@ func (o operator) tryCommit(group string) error {
 	return kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
-// predict asks what happens if brokers stop together, stops them, and compares the leaders with
-// the prediction.
+// predict runs ok-to-stop for the given brokers, and then calls stop, which must stop them. It checks that each partition
+// ends up with the leader that ok-to-stop predicted.
 func (o operator) predict(stop func(), nodes ...int32) *coordsvcv1.OkToStopResponse {
 	o.t.Helper()
 	o.await(o.replicasInSync)

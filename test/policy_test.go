@@ -18,11 +18,11 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// TestAPolicyHidesClustersAndKeys asks every RPC and every page of the console.
-func TestAPolicyHidesClustersAndKeys(t *testing.T) {
+// The test calls every RPC and opens every page of the console, as callers with different permissions.
+func TestAuthPolicyHidesForbiddenClustersAndKeys(t *testing.T) {
 	t.Parallel()
 	groups := []string{"orders-1", "secret-group", "Orders-2"}
-	for n := range 5_000 { // the service keeps only suggestions from long lists
+	for n := range 5_000 { // the service caches a suggested group id only if it had to search a long list
 		groups = append(groups, fmt.Sprint("secret-", n))
 	}
 	var lists atomic.Int32
@@ -74,7 +74,7 @@ rules:
 		code, body := get("admin", path+"&cluster=secret")
 		require.Equal(t, http.StatusOK, code, "%s: %s", path, body)
 		code, body = get("shop", path)
-		require.Equal(t, http.StatusOK, code, "%s means the only cluster of the caller: %s", path, body)
+		require.Equal(t, http.StatusOK, code, "%s must default to the only cluster that the caller may see: %s", path, body)
 		require.NotContains(t, body, "secret", path)
 		_, body = get("both", path)
 		require.NotContains(t, body, "secret", path)
@@ -103,5 +103,5 @@ rules:
 	before := lists.Load()
 	_, body = get("shop", absent)
 	require.Contains(t, body, "orders-1")
-	require.Equal(t, before, lists.Load(), "the service keeps the suggestion for each caller")
+	require.Equal(t, before, lists.Load(), "the service must cache the suggestion for each caller")
 }

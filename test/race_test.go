@@ -2,5 +2,5 @@
 
 package test
 
-// buildFlags build the program under the race detector when the tests are.
+// buildFlags makes TestMain build coordsvc with the race detector, because the tests themselves are built with it.
 var buildFlags = []string{"-race"}

@@ -14,29 +14,33 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// TestReadinessUnderLoad asks /readyz while callers keep the instance busy. TestCostOfReadiness has the bound on its time.
-func TestReadinessUnderLoad(t *testing.T) {
+// This test checks only that /readyz succeeds while callers keep the instance busy. Its latency is checked by
+// TestCostOfReadinessProbeIsUnderASecondUnderLoad.
+func TestReadinessProbeSucceedsUnderLoad(t *testing.T) {
 	heavy(t)
 	probeUnderLoad(t)
 }
 
-// probeUnderLoad checks that every probe and every call succeeds, and returns the 99th percentile of the probes' times.
+// probeUnderLoad requests /readyz 200 times while 64 callers look up keys, and checks that every request succeeds. It
+// returns the 99th percentile of the latency of /readyz.
 func probeUnderLoad(t *testing.T) time.Duration {
 	t.Helper()
 	fake := kafkatest.Fake(t, 3)
 	service := serve(t, fake.ListenAddrs())
 	service.ready(t)
 	client := service.client(t)
+
 	lost := &failures{}
 	callers := startLoad(t, 64, 0, func(ctx context.Context, caller int) {
 		keys := []string{fmt.Sprintf("group-%d", caller)}
-		if caller == 0 { // one that asks for many
+		if caller == 0 { // one caller looks up many keys at once
 			keys = kafkatest.WellFormedKeys(0, "many", 2_000)
 		}
 		if _, err := client.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{Keys: keys}); err != nil {
 			lost.add("%v", err)
 		}
 	})
+
 	probes := &http.Client{Transport: &http.Transport{}}
 	t.Cleanup(probes.CloseIdleConnections)
 	var took []time.Duration
@@ -49,9 +53,10 @@ func probeUnderLoad(t *testing.T) time.Duration {
 		took = append(took, time.Since(began))
 		time.Sleep(5 * time.Millisecond)
 	}
+
 	callers.stop()
 	lost.report(t)
 	slices.Sort(took)
-	t.Logf("readiness under load: median %v, p99 %v, most %v", took[100], took[197], took[199])
+	t.Logf("readiness under load: median %v, p99 %v, max %v", took[100], took[197], took[199])
 	return took[197]
 }

@@ -24,7 +24,8 @@ var (
 	waitingExample = regexp.MustCompile(`(?m)^ +coordsvc .*--wait (.*\\\n)*.*`)
 )
 
-// restartRecipes returns all documented commands that guard a restart, as shell scripts.
+// restartRecipes returns, as shell scripts, all examples in the manual and the help texts that check a cluster before or
+// after a broker restart.
 func restartRecipes(t *testing.T) map[string]string {
 	t.Helper()
 	const page = "../docs/rolling-restart.md"
@@ -50,7 +51,8 @@ func restartRecipes(t *testing.T) map[string]string {
 	return recipes
 }
 
-// startClusterWithID returns the brokers of a healthy cluster that doesn't look like the demo.
+// startClusterWithID starts a healthy simulated cluster that reports the given cluster id instead of the demo's. It
+// returns the brokers' addresses.
 func startClusterWithID(t *testing.T, id string) []string {
 	t.Helper()
 	layout := democluster.Scene("staging")
@@ -66,6 +68,8 @@ func startClusterWithID(t *testing.T, id string) []string {
 	return cluster.Addrs()
 }
 
+// Each documented restart script must check the cluster that it names, even if a COORDSVC_ environment variable points to
+// another cluster. Otherwise the script could approve a restart after checking the wrong cluster.
 func TestNoVariableRedirectsARestartRecipe(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "sh")
@@ -73,7 +77,7 @@ func TestNoVariableRedirectsARestartRecipe(t *testing.T) {
 	prod := strings.Join(startClusterWithID(t, "prod"), ",")
 	decoy := startClusterWithID(t, "decoy")
 	clusters := consoletest.File(t, fmt.Sprintf("clusters: {prod: {brokers: %q}, decoy: {brokers: %q}}", prod, decoy[0]))
-	service := serve(t, decoy, "--config", clusters) // its unnamed cluster is the decoy too
+	service := serve(t, decoy, "--config", clusters) // a call that names no cluster also reaches the decoy
 	service.ready(t)
 	url := "http://" + service.addresses["REST"]
 

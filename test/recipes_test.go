@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// standIns replace the programs of the recipes. They log each restart, and keep the lock in the
-// working directory. The restart of the broker in $FAILS fails.
+// standIns defines shell functions that replace the programs in the documented restart scripts. The functions print each
+// restart, and use a directory named "lock" as the lock. Restarting the broker whose id is in $FAILS fails.
 const standIns = `
 restart() { echo "restarted $1"; [ "$1" != "$FAILS" ]; }
 coordsvc() { command "$PROGRAM" "$@" --stable-for 0s; }
@@ -31,8 +31,9 @@ kubectl() {
 }
 `
 
-// A recipe must fail if its gate, its lock or a restart fails, also that of the last broker.
-func TestRestartRecipes(t *testing.T) {
+// A script from docs/rolling-restart.md must fail if coordsvc's check fails, if the lock is taken, or if any restart
+// fails, even the last one. In every case, the script must leave the lock as it found it.
+func TestDocumentedRestartScriptsStopAtTheFirstFailure(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash")
 	for name, c := range map[string]struct {
@@ -40,10 +41,10 @@ func TestRestartRecipes(t *testing.T) {
 		locked       bool
 		restarts     int
 	}{
-		"all return":            {scene: "staging", restarts: 3},
-		"the last one fails":    {scene: "staging", fails: "3", restarts: 3},
-		"the second is needed":  {scene: "scratch", restarts: 1},
-		"somebody has the lock": {scene: "staging", locked: true},
+		"all return":                            {scene: "staging", restarts: 3},
+		"the last restart fails":                {scene: "staging", fails: "3", restarts: 3},
+		"the second broker is not safe to stop": {scene: "scratch", restarts: 1},
+		"somebody has the lock":                 {scene: "staging", locked: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -54,6 +55,7 @@ func TestRestartRecipes(t *testing.T) {
 			t.Cleanup(cluster.Close)
 			p := serve(t, cluster.Addrs())
 			p.ready(t)
+
 			shorter := strings.NewReplacer("https://coordsvc.example", "http://"+p.addresses["REST"], "--cluster prod", "--cluster=",
 				"kafka-1.example:9092,kafka-2.example:9092,kafka-3.example:9092", strings.Join(cluster.Addrs(), ","))
 			for _, sign := range []string{"systemctl", "kubectl"} {
@@ -64,6 +66,7 @@ func TestRestartRecipes(t *testing.T) {
 				cmd := exec.CommandContext(t.Context(), "bash", "-c", standIns+shorter.Replace(recipe))
 				cmd.Dir, cmd.Env = dir, slices.Concat(command().Env, []string{"PROGRAM=" + program, "FAILS=" + c.fails})
 				out, err := cmd.CombinedOutput()
+
 				about := fmt.Sprintf("%s\n%s", recipe, out)
 				require.Equal(t, name == "all return", err == nil, about)
 				require.Equal(t, c.restarts, strings.Count(string(out), "restarted "), about)

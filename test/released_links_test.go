@@ -14,18 +14,20 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// releasedLinks has each link into the manual that a released binary, alert or chart contains.
+// releasedLinks is the file that lists every link into the manual from a released binary, alert or chart.
 const releasedLinks = "testdata/released-links.txt"
 
 var recordLinks = flag.String("record-links", "", "add the links of the checkout in this directory to "+releasedLinks)
 
 var (
 	manualLink = regexp.MustCompile(`\bdocs/[a-z-]+\.md(?:#[a-z0-9_-]+)?`)
-	// pageConstant matches a Go constant that holds the address of a page, to which other constants add an anchor.
+	// pageConstant matches a Go constant that holds the URL of a page of the manual. Other constants append anchors to
+	// such a URL.
 	pageConstant = regexp.MustCompile(`(\w+) += "https://\S+/(docs/[a-z-]+\.md)"`)
 )
 
-// TestLinksIntoTheManual checks the links that users can meet outside of the manual, in this version and all earlier ones.
+// TestLinksIntoTheManual checks that the links in messages, alerts and the chart point to existing pages and headings of
+// the manual. It also checks the links of all earlier releases, because users still follow them.
 func TestLinksIntoTheManual(t *testing.T) {
 	content, err := os.ReadFile(releasedLinks)
 	require.NoError(t, err)
@@ -37,7 +39,7 @@ func TestLinksIntoTheManual(t *testing.T) {
 		require.NoError(t, os.WriteFile(releasedLinks, []byte(strings.Join(links, "\n")+"\n"), 0o600))
 	}
 	current := shippedLinks(t, "..")
-	require.Contains(t, current, "docs/repairs.md#replace-a-permanently-lost-broker", "a link that a message puts together")
+	require.Contains(t, current, "docs/repairs.md#replace-a-permanently-lost-broker", "the test must find links that are concatenated from constants")
 	for _, link := range slices.Concat(links, current) {
 		page, anchor, _ := strings.Cut(link, "#")
 		if assert.FileExists(t, "../"+page) && anchor != "" {
@@ -46,7 +48,8 @@ func TestLinksIntoTheManual(t *testing.T) {
 	}
 }
 
-// shippedLinks returns the links in the sources of the binary, the alerts, the chart and the packages of a checkout.
+// shippedLinks returns the links into the manual from all files of a checkout that end up in a release: the binary's
+// sources, the alerts, the chart and the packages.
 func shippedLinks(t *testing.T, checkout string) (links []string) {
 	t.Helper()
 	for _, dir := range []string{"api", "cmd", "deploy", "internal", "kafkawire", "pool", "service"} {

@@ -17,54 +17,55 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A release is what lookups on one Kafka release are expected to bring.
+// A release describes how to test one Kafka version, and which lookup results to expect from it.
 type release struct {
 	version string
-	// highest is the FindCoordinator version in use with it.
+	// highest is the FindCoordinator version that coordsvc uses with this Kafka version.
 	highest int16
-	// transaction and share are the reasons with which lookups of these types
-	// end; empty where they succeed. Lookups of groups always do.
+	// transaction and share are the error reasons expected from lookups of these key types, or "" if the lookups succeed.
+	// Group lookups succeed on every version.
 	transaction, share string
-	// dialTimeout is set where the default (5 s) would make each command wait:
-	// 0.9.0 never answers ApiVersions, and each new process must find out.
+	// dialTimeout replaces the default of 5 s, unless it is zero. Kafka 0.9.0 never responds to ApiVersions, so each new
+	// coordsvc process has to wait for this timeout.
 	dialTimeout time.Duration
-	// brokers and bulk are how many to start and how many keys a large call has;
-	// 0 means 1 and 1,000.
+	// brokers is the number of brokers to start (default 1), and bulk is the number of keys in a large call (default
+	// 1,000).
 	brokers, bulk int
-	// stopsBroker adds manyKeysWhileBrokerStops. TestKafkaThreeBrokers has it for other releases.
+	// stopsBroker makes TestKafkaLookups also run manyKeysWhileBrokerStops. For other Kafka versions, that check is part
+	// of TestKafkaOkToStopPredictsTheNewLeaders.
 	stopsBroker bool
-	// partitions is the size of the internal topics; 0 means few.
+	// partitions is the partition count of each internal topic. Zero means kafkatest.FewPartitions.
 	partitions int
 }
 
 const (
-	cannotCarry = "UNSUPPORTED_KEY_TYPE"
-	neverThere  = "COORDINATOR_NOT_AVAILABLE"
-	refused     = "INVALID_REQUEST" // by 4.0, where share groups are off unless unstable APIs are on
+	unsupportedType = "UNSUPPORTED_KEY_TYPE"
+	notAvailable    = "COORDINATOR_NOT_AVAILABLE"
+	refused         = "INVALID_REQUEST" // from Kafka 4.0, where share groups need unstable APIs to be enabled
 )
 
-// releases are the expected outcomes on real Kafka, of which the table in
-// docs/protocol.md is made. Below 0.10 there is no ApiVersions: 0.8.2 closes the connection, 0.9.0
-// says nothing, and only what no broker can mistake is sent (FindCoordinator v0, for
-// groups). TRANSACTION needs v1 (KIP-98), many keys a request v4 (KIP-699), SHARE v6
-// (KIP-932). 3.9 takes SHARE but has no coordinator for it, ever.
+// releases lists the expected results for each Kafka version. The table in docs/protocol.md must match this list.
+//
+// Kafka has no ApiVersions before 0.10: 0.8.2 closes the connection, and 0.9.0 never responds. To these brokers, coordsvc
+// sends only FindCoordinator v0, which supports only groups. TRANSACTION needs v1 (KIP-98), several keys per request need
+// v4 (KIP-699), and SHARE needs v6 (KIP-932). Kafka 3.9 accepts SHARE keys, but never has a coordinator for them.
 var releases = []release{
-	{version: "0.8.2.2", highest: 0, transaction: cannotCarry, share: cannotCarry},
-	{version: "0.9.0.1", highest: 0, transaction: cannotCarry, share: cannotCarry, dialTimeout: time.Second},
-	{version: "0.10.1.1", highest: 0, transaction: cannotCarry, share: cannotCarry},
-	{version: "0.10.2.2", highest: 0, transaction: cannotCarry, share: cannotCarry},
-	{version: "1.1.1", highest: 1, share: cannotCarry, brokers: 3, stopsBroker: true},
-	{version: "2.3.1", highest: 2, share: cannotCarry},
-	{version: "2.4.1", highest: 3, share: cannotCarry},
-	{version: "2.7.2", highest: 3, share: cannotCarry, brokers: 2},
-	{version: "2.8.2", highest: 3, share: cannotCarry},
-	{version: "3.0.2", highest: 4, share: cannotCarry, brokers: 3, stopsBroker: true},
-	{version: "3.7.2", highest: 4, share: cannotCarry},
-	{version: "3.9.2", highest: 6, share: neverThere},
+	{version: "0.8.2.2", highest: 0, transaction: unsupportedType, share: unsupportedType},
+	{version: "0.9.0.1", highest: 0, transaction: unsupportedType, share: unsupportedType, dialTimeout: time.Second},
+	{version: "0.10.1.1", highest: 0, transaction: unsupportedType, share: unsupportedType},
+	{version: "0.10.2.2", highest: 0, transaction: unsupportedType, share: unsupportedType},
+	{version: "1.1.1", highest: 1, share: unsupportedType, brokers: 3, stopsBroker: true},
+	{version: "2.3.1", highest: 2, share: unsupportedType},
+	{version: "2.4.1", highest: 3, share: unsupportedType},
+	{version: "2.7.2", highest: 3, share: unsupportedType, brokers: 2},
+	{version: "2.8.2", highest: 3, share: unsupportedType},
+	{version: "3.0.2", highest: 4, share: unsupportedType, brokers: 3, stopsBroker: true},
+	{version: "3.7.2", highest: 4, share: unsupportedType},
+	{version: "3.9.2", highest: 6, share: notAvailable},
 	{version: "4.4.0", highest: 6, brokers: 3, bulk: 5_000, partitions: 50},
 }
 
-// keyTypes are the types of keys and their number in the protocol.
+// keyTypes pairs each key type of coordsvc's API with its number in the Kafka protocol.
 var keyTypes = []struct {
 	api    coordsvcv1.KeyType
 	number int8
@@ -74,7 +75,7 @@ var keyTypes = []struct {
 
 func numberOf(t coordsvcv1.KeyType) int8 { return int8(t) - int8(coordsvcv1.KeyType_GROUP) }
 
-// reason is why a lookup of the type fails, or empty.
+// reason returns the error reason expected from a lookup of the key type, or "" if the lookup should succeed.
 func (r *release) reason(t coordsvcv1.KeyType) string {
 	switch t {
 	case coordsvcv1.KeyType_TRANSACTION:
@@ -86,16 +87,16 @@ func (r *release) reason(t coordsvcv1.KeyType) string {
 	}
 }
 
-// timeout is how long to wait for the type; 0 leaves the default. What never comes
-// is not waited for long.
+// timeout returns the timeout for lookups of the key type, or 0 for the default. The timeout is short if the type never
+// gets a coordinator, because such a lookup retries until its time is up.
 func (r *release) timeout(t coordsvcv1.KeyType) time.Duration {
-	if r.reason(t) == neverThere {
+	if r.reason(t) == notAvailable {
 		return time.Second
 	}
 	return 0
 }
 
-// flags are what commands need on this release.
+// flags returns the extra flags that coordsvc needs for this Kafka version.
 func (r *release) flags() []string {
 	if r.dialTimeout == 0 {
 		return nil
@@ -110,7 +111,7 @@ type releaseRow struct {
 	how                       string
 }
 
-// expected is the row that the expectations make.
+// expected returns the row that the table in docs/protocol.md should have for this Kafka version.
 func (r *release) expected() releaseRow {
 	return releaseRow{
 		version: r.version, highest: fmt.Sprint(r.highest),
@@ -133,14 +134,14 @@ func howText(batched bool) string {
 	return "pipelined"
 }
 
-// The block of docs/protocol.md that holds the table.
+// The table of Kafka versions is between these two markers in docs/protocol.md.
 const (
 	releasePage = "../docs/protocol.md"
 	tableBegins = "<!-- releases:begin -->\n"
 	tableEnds   = "<!-- releases:end -->"
 )
 
-// releaseTable returns the table. Neighbors with the same results share a row.
+// releaseTable formats the rows as a Markdown table. Consecutive Kafka versions with the same results share one row.
 func releaseTable(rows []releaseRow) string {
 	var b strings.Builder
 	b.WriteString("| Kafka | FindCoordinator | GROUP | TRANSACTION | SHARE | requests |\n|---|---|---|---|---|---|\n")
@@ -159,12 +160,13 @@ func releaseTable(rows []releaseRow) string {
 	return b.String()
 }
 
-var updateReleases = flag.Bool("update-releases", false, "write what a run on all releases met into the table of docs/protocol.md")
+var updateReleases = flag.Bool("update-releases", false, "write the results of a run on all Kafka versions into the table of docs/protocol.md")
 
-// observed has the rows that this run met, by release.
+// observed maps each Kafka version to the releaseRow that this test run measured.
 type observed struct{ sync.Map }
 
-// publish writes the table, if it was asked for and the run was complete and good.
+// publish rewrites the table in docs/protocol.md if -update-releases is set. It refuses if a test failed or a Kafka
+// version was skipped.
 func (o *observed) publish(t *testing.T) {
 	t.Helper()
 	if !*updateReleases {
@@ -181,7 +183,7 @@ func (o *observed) publish(t *testing.T) {
 	require.NoError(t, os.WriteFile(releasePage, []byte(before+releaseTable(rows)+after), 0o644))
 }
 
-// aroundTable is what stands before and after the table.
+// aroundTable returns the text of docs/protocol.md before and after the table of Kafka versions.
 func aroundTable(t *testing.T) (string, string) {
 	t.Helper()
 	text, err := os.ReadFile(releasePage)
@@ -193,8 +195,8 @@ func aroundTable(t *testing.T) (string, string) {
 	return before + tableBegins, tableEnds + after
 }
 
-// What docs/protocol.md says of each release is what the tests on real Kafka expect.
-func TestReleaseTable(t *testing.T) {
+// The table in docs/protocol.md must list the same results that the tests on real Kafka expect.
+func TestDocumentedVersionTableMatchesExpectedResults(t *testing.T) {
 	var rows []releaseRow
 	var versions []string
 	for i := range releases {
@@ -208,24 +210,25 @@ func TestReleaseTable(t *testing.T) {
 	require.Equal(t, before+releaseTable(rows)+after, string(text), "run make test-kafka-table")
 }
 
-// expectationsFor is the row of releases for a version, or one made of when Kafka's
-// APIs changed: KAFKA_VERSIONS may name any release since 0.8.2.
+// expectationsFor returns the entry of releases for a Kafka version. KAFKA_VERSIONS may name any version since 0.8.2, so
+// for an unlisted version it derives the entry from the API versions that the brokers support.
 func expectationsFor(t *testing.T, version string) release {
 	t.Helper()
 	if i := slices.IndexFunc(releases, func(r release) bool { return r.version == version }); i >= 0 {
 		return releases[i]
 	}
+
 	apis, err := kafkatest.ReleaseAPIs(version)
 	require.NoError(t, err)
 	r := release{version: version, highest: int16(apis[kafkawire.APIKeyFindCoordinator].Max)}
 	if r.highest < 1 {
-		r.transaction = cannotCarry
+		r.transaction = unsupportedType
 	}
 	switch {
 	case r.highest < 6:
-		r.share = cannotCarry
+		r.share = unsupportedType
 	case strings.HasPrefix(version, "3."):
-		r.share = neverThere
+		r.share = notAvailable
 	case strings.HasPrefix(version, "4.0."):
 		r.share = refused
 	}
@@ -235,8 +238,9 @@ func expectationsFor(t *testing.T, version string) release {
 	return r
 }
 
-// TestExpectationsForOtherReleases holds the derived rows against those written down.
-func TestExpectationsForOtherReleases(t *testing.T) {
+// The test empties the list of releases, so that expectationsFor has to derive each entry. The results must match the
+// list.
+func TestDerivedExpectationsMatchTheListedKafkaVersions(t *testing.T) {
 	written := releases
 	defer func() { releases = written }()
 	releases = nil

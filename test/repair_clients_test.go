@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A clientLoop is the part that producers and consumers share: a Kafka client that works until it is stopped.
+// A clientLoop runs a Kafka client in the background until it is stopped. The types producer and consumer both embed it.
 type clientLoop struct {
 	o     operator
 	topic string
@@ -53,7 +53,7 @@ type producer struct {
 	clientLoop
 
 	written      atomic.Int64
-	acknowledged sync.Map // by the value of the record
+	acknowledged sync.Map // a set of record values
 }
 
 func (p *producer) start() {
@@ -67,17 +67,17 @@ func (p *producer) start() {
 	})
 }
 
-// An offsetStore says how a consumer keeps its position.
+// An offsetStore says how a consumer stores its offset: in Kafka, with or without a leader epoch, or outside Kafka.
 type offsetStore int
 
 const (
-	withoutEpoch offsetStore = iota // like Java's commitSync(Map), so the client can't notice that the log was cut
+	withoutEpoch offsetStore = iota // like Java's commitSync(Map), so the client can't detect log truncation
 	withEpoch
 	outsideKafka
 )
 
-// A consumer reads a topic with one partition. It starts at the first record. After a restart, it has Kafka's default
-// auto.offset.reset=latest.
+// A consumer reads a topic with one partition. On its first start, it reads from the first record. After a restart, it
+// uses Kafka's default auto.offset.reset=latest, so it skips records if its offset was lost.
 type consumer struct {
 	clientLoop
 
@@ -87,7 +87,7 @@ type consumer struct {
 	restarted bool
 	// position is the offset that the consumer has last stored.
 	position atomic.Int64
-	seen     sync.Map // by the value of the record
+	seen     sync.Map // a set of record values
 }
 
 func (c *consumer) start() {
@@ -134,7 +134,7 @@ func missing(values []string, set *sync.Map) (list []string) {
 	return list
 }
 
-// endOffset returns the end of a topic's first partition, or -1 if Kafka can't tell now.
+// endOffset returns the end offset of a topic's first partition, or -1 if the request fails.
 func (o operator) endOffset(topic string) int64 {
 	partition := kmsg.NewListOffsetsRequestTopicPartition()
 	partition.Timestamp = -1

@@ -12,18 +12,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// stoppedGroups are the groups that kafka-consumer-groups.sh doesn't list. The streams group reads "payments", and has
-// "orders" as its repartition topic. The share group reads "orders", and exists only if that log is cut.
+// stoppedGroups describes a streams group and a share group, both without members. They need extra steps in a repair,
+// because kafka-consumer-groups.sh doesn't list them. The streams group reads "payments", and uses "orders" as its
+// repartition topic. The share group reads "orders", and exists only in tests that truncate that topic.
 type stoppedGroups struct {
 	streams, share string
-	// After the repair, their offsets in "orders" must be within these bounds.
+	// After the repair, both groups' offsets in "orders" must be within these bounds.
 	lowest, highest int64
 }
 
-// firstCommit is the offset that the streams group has in both topics before any damage.
+// firstCommit is the offset that the streams group commits for "payments" and "orders" before the test damages the
+// cluster.
 const firstCommit = 1
 
-// addStoppedGroups does nothing if the brokers have no streams groups.
+// addStoppedGroups creates a streams group with committed offsets and no members. It does nothing if the brokers don't
+// support streams groups.
 func (in *incident) addStoppedGroups() {
 	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(in.t.Context(), in.kafka)
 	require.NoError(in.t, err)
@@ -38,7 +41,8 @@ func (in *incident) addStoppedGroups() {
 	}
 }
 
-// survivingGroup returns an id that doesn't hash to the first partition of __consumer_offsets.
+// survivingGroup returns a group id that doesn't hash to the first partition of __consumer_offsets, which the test
+// damages.
 func (in *incident) survivingGroup(prefix string) string {
 	for n := 0; ; n++ {
 		id := prefix + strconv.Itoa(n)
@@ -67,7 +71,7 @@ func (in *incident) startAndStopStreams() {
 		{SubtopologyID: "1", RepartitionSourceTopics: []kmsg.TopicInfo{{Topic: "orders"}}},
 	}}
 
-	client, err := kgo.NewClient(kgo.SeedBrokers(in.cluster.Bootstrap()...), kgo.MaxVersions(nil)) // its usual versions lack this API
+	client, err := kgo.NewClient(kgo.SeedBrokers(in.cluster.Bootstrap()...), kgo.MaxVersions(nil)) // franz-go's default versions lack this API
 	require.NoError(in.t, err)
 	defer client.Close()
 
@@ -83,7 +87,8 @@ func (in *incident) commitForStreams(topic string, offset int64) {
 	in.eventually("a commit", func() bool { return in.commitTo(in.t.Context(), topic, in.stopped.streams, offset) == nil })
 }
 
-// advanceStoppedGroups moves both groups beyond the stale replica, whose log ends at the given offset at the latest.
+// advanceStoppedGroups sets the offsets of the streams group and the share group beyond the end of the out-of-sync
+// replica of "orders". That replica's end offset is at most cut.
 func (in *incident) advanceStoppedGroups(cut int64) {
 	if in.stopped == nil {
 		return
@@ -101,7 +106,8 @@ func (in *incident) shareCommand(arguments string) string {
 	return `kafka-share-groups.sh --bootstrap-server "$BROKER" --group ` + in.stopped.share + " " + arguments
 }
 
-// checkStoppedGroups checks where the groups would go on.
+// checkStoppedGroups checks that the streams group and the share group would resume at the right offsets after the
+// repair.
 func (in *incident) checkStoppedGroups() {
 	if in.stopped == nil {
 		return

@@ -10,7 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// saveTooLittle makes the mistakes with which the saved epochs would be incomplete. The election must not follow.
+// saveTooLittle runs the step that saves the leader epochs with wrong log directories or missing hosts. Each time, the
+// step must fail, and the leader election that comes next must fail too.
 func (in *incident) saveTooLittle(hosts string) {
 	firstHost, _, _ := strings.Cut(hosts, "\n")
 	for host := range strings.Lines(hosts) {
@@ -33,9 +34,11 @@ func (in *incident) saveTooLittle(hosts string) {
 		require.Error(in.t, err, "the election must not run")
 	}
 
-	in.term.write("before.json", "{}") // the next try must replace what an earlier one has saved
+	in.term.write("before.json", "{}") // the next attempt must overwrite the file of an earlier attempt
 }
 
+// saveAfterElection checks that repeating the step that saves the leader epochs doesn't change the saved epochs once the
+// election is over.
 func (in *incident) saveAfterElection() {
 	saved := in.term.read("before.json")
 	require.Contains(in.t, saved, "orders-0")
@@ -44,7 +47,8 @@ func (in *incident) saveAfterElection() {
 	require.Equal(in.t, saved, in.term.read("before.json"))
 }
 
-// enlargeCut adds so many partitions to cut.json that it no longer fits into one argument of a command.
+// enlargeCut adds so many partitions to cut.json that the file's content no longer fits into one command-line argument.
+// The later steps of the repair must still work.
 func (in *incident) enlargeCut() {
 	var cut map[string]int64
 	require.NoError(in.t, json.Unmarshal([]byte(in.term.read("cut.json")), &cut))

@@ -12,10 +12,10 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-// follow does the steps under a heading of the repairs page, in the order in which the page has them.
+// follow performs the numbered steps under a heading of docs/repairs.md, in order.
 func (in *incident) follow(anchor string) { in.followSteps(sectionUnder(in.t, repairsPage, anchor)) }
 
-// followToEnd is like follow, but reads on through the next sections of the same repair.
+// followToEnd is like follow, but also performs the steps in the remaining sections of the same repair.
 func (in *incident) followToEnd(anchor string) {
 	in.followSteps(chapterFrom(in.t, repairsPage, anchor))
 }
@@ -42,8 +42,8 @@ func (in *incident) followSteps(text string) {
 	}
 }
 
-// do does what a step says. A client is stopped or started only if the step has the words for it. A step without any
-// of these phrases must consist of commands.
+// do performs one step of the manual. If the step's text contains one of the phrases below, do runs the matching action,
+// so the test stops or starts a client only where the manual says to. Any other step must have commands, which do runs.
 func (in *incident) do(s step) {
 	in.t.Helper()
 	actions := map[string]func(step){
@@ -64,6 +64,7 @@ func (in *incident) do(s step) {
 		"Only then start the producers":                in.startConsumersAndProducers,
 		"Start the consumers and the applications":     in.startConsumers,
 	}
+
 	for phrase, action := range actions {
 		if strings.Contains(s.text, phrase) {
 			action(s)
@@ -125,7 +126,7 @@ func (in *incident) replaceDisk(step) {
 }
 
 func (in *incident) startLostBroker(s step) {
-	if in.kraft { // otherwise the test kit would format the disk itself
+	if in.kraft { // check that the repair has formatted the disk, because Restart would silently do so
 		require.FileExists(in.t, filepath.Join(in.lostPath(firstDisk), "meta.properties"))
 	}
 	require.NoError(in.t, in.cluster.Broker(lostBroker).Restart(in.t.Context()))
@@ -198,7 +199,8 @@ func (in *incident) startConsumersAndProducers(s step) {
 	}
 }
 
-// startConsumers first waits for new records, which a consumer without an offset would skip.
+// startConsumers starts the stopped consumers. It first waits for new records, so that a consumer that has lost its
+// offset would skip some and fail the test.
 func (in *incident) startConsumers(step) {
 	in.awaitRecords(10)
 	for _, c := range in.consumers {

@@ -24,7 +24,7 @@ const (
 	// lostBroker leads the partitions that go offline, and staleBroker has their other replica, which is out of sync.
 	lostBroker  = 3
 	staleBroker = 2
-	// The log directories of a broker. Only the repair of a disk uses the second one.
+	// firstDisk and secondDisk are a broker's log directories. Only the test that replaces a disk uses secondDisk.
 	firstDisk    = "data"
 	secondDisk   = "data2"
 	offsetsTopic = "__consumer_offsets"
@@ -33,9 +33,9 @@ const (
 // TestKafkaRepairs damages a cluster, and follows the steps of docs/repairs.md while producers and consumers are running.
 // Afterward, each consumer must have read every record that is in its topic.
 //
-// The page's function streams_offsets names each streams group, because --all-groups omits them, and
-// kafka-streams-groups.sh omits their repartition topics. It adds a made-up group, because the export of a single group
-// lacks its name.
+// The shell function streams_offsets in docs/repairs.md may look odd. It names each streams group explicitly, because
+// --all-groups omits streams groups, and kafka-streams-groups.sh omits their repartition topics. It also passes a made-up
+// group, because the export of a single group doesn't include the group's name.
 func TestKafkaRepairs(t *testing.T) {
 	t.Parallel()
 	repairs := []struct {
@@ -48,11 +48,13 @@ func TestKafkaRepairs(t *testing.T) {
 		{"add replicas", addReplicas},
 		{"save and restore offsets", saveAndRestoreOffsets},
 	}
+
 	versions := strings.Split(*allRepairs, ",")
 	if *allRepairs == "" {
 		versions = kafkatest.Releases[len(kafkatest.Releases)-1:]
 		repairs = repairs[:1]
 	}
+
 	for _, version := range versions {
 		for _, repair := range repairs {
 			t.Run(version+"/"+repair.name, func(t *testing.T) {
@@ -64,7 +66,8 @@ func TestKafkaRepairs(t *testing.T) {
 	}
 }
 
-// replaceBroker makes a mistake, whereas the other repairs follow the same steps exactly.
+// replaceBroker follows the repair for a permanently lost broker, but deliberately leaves the producers running. The
+// other repairs that share these steps stop the producers as documented.
 func replaceBroker(t *testing.T, version string) *incident {
 	in := newIncident(t, kafkatest.Options{Version: version})
 	in.takePartitionsOffline(in.loseBroker)
@@ -77,7 +80,8 @@ func replaceBroker(t *testing.T, version string) *incident {
 func replaceDisk(t *testing.T, version string) *incident {
 	twoDisks := func(b *kafkatest.Broker, properties map[string]string) {
 		properties["log.dirs"] += "," + filepath.Join(filepath.Dir(b.Log()), secondDisk)
-		properties["replica.high.watermark.checkpoint.interval.ms"] = "500" // this write finds the failed disk
+		// The broker notices the failed disk when it writes a checkpoint.
+		properties["replica.high.watermark.checkpoint.interval.ms"] = "500"
 	}
 	in := newIncident(t, kafkatest.Options{Version: version, Edit: twoDisks})
 	in.moveToSecondDisk("orders", "scratch", offsetsTopic)
@@ -131,19 +135,21 @@ type incident struct {
 	kraft     bool
 	producers map[string]*producer // by topic
 	consumers []*consumer
-	// lateGroup has not started yet. Its offsets will be in the first partition of __consumer_offsets.
+	// lateGroup is a group that starts only after staleBroker has stopped. Its offsets go to the first partition of
+	// __consumer_offsets.
 	lateGroup string
 	// furthest has the highest offset that a consumer of each topic had stored before the damage.
 	furthest map[string]int64
-	// survivors are the records of "orders" that the stale replica has.
+	// survivors are the records of "orders" that staleBroker received before it stopped. The repair must keep them.
 	survivors []string
 
-	// stopped is nil if the Kafka version has no streams groups.
+	// stopped describes the streams group and the share group. It is nil if the Kafka version has no streams groups.
 	stopped *stoppedGroups
-	// forgetsProducers makes the operator leave all producers running.
+	// forgetsProducers makes the test leave all producers running, although the manual says to stop some of them.
 	forgetsProducers bool
 
-	// The operator repeats these steps later.
+	// The test repeats these two steps later: one saves the leader epochs, and the other finds groups with offsets that
+	// are too high.
 	saveStep step
 	findStep step
 }
@@ -182,8 +188,8 @@ func fileExists(path string) bool {
 	return err == nil
 }
 
-// groupsByPartition returns group ids that hash to the first partition of __consumer_offsets, and ids that don't. They
-// look like an error and have blanks, quotes and a comma, because the commands parse tables and CSV.
+// groupsByPartition returns group ids that hash to the first partition of __consumer_offsets, and ids that don't. The ids
+// contain "Error", spaces, quotes and a comma, to test how the manual's commands parse tables and CSV.
 func (in *incident) groupsByPartition() (onFirst, elsewhere []string) {
 	var ids []string
 	for n := range 20 {
@@ -237,7 +243,7 @@ func (in *incident) lostPath(name string) string {
 	return filepath.Join(filepath.Dir(in.cluster.Broker(lostBroker).Log()), name)
 }
 
-// awaitRecords returns once each running producer has written more records.
+// awaitRecords waits until each running producer has sent more than n additional records.
 func (in *incident) awaitRecords(n int64) {
 	for topic, p := range in.producers {
 		if p.running() {
@@ -247,15 +253,17 @@ func (in *incident) awaitRecords(n int64) {
 	}
 }
 
-// takePartitionsOffline lets the stale broker fall behind, and then does the damage. Afterward, "orders" and the first
-// partition of __consumer_offsets have only an out-of-sync replica, and "scratch" has none.
+// takePartitionsOffline stops staleBroker until its replicas are behind, and calls damage to destroy the replicas on
+// lostBroker. Afterward, "orders" and the first partition of __consumer_offsets have only an out-of-sync replica, and
+// "scratch" has no replica at all.
 func (in *incident) takePartitionsOffline(damage func()) {
 	in.reassign(offsetsTopic, lostBroker, staleBroker)
 	in.eventually("the reassignment", func() bool { return len(in.partition(offsetsTopic).Replicas) == 2 && in.replicasInSync() })
 	in.awaitRecords(50)
 	in.survivors = in.logOf("orders")
+
 	require.NoError(in.t, in.cluster.Broker(staleBroker).Stop())
-	in.consume("payments", in.lateGroup, withoutEpoch) // the stale replica has none of its commits
+	in.consume("payments", in.lateGroup, withoutEpoch) // staleBroker misses all commits of this group
 	cut := in.endOffset("orders")
 	for _, c := range in.consumers {
 		if c.running() && c.topic == "orders" {
@@ -263,6 +271,7 @@ func (in *incident) takePartitionsOffline(damage func()) {
 		}
 	}
 	in.advanceStoppedGroups(cut)
+
 	damage()
 	require.NoError(in.t, in.cluster.Broker(staleBroker).Restart(in.t.Context()))
 	for _, topic := range []string{"orders", "scratch", offsetsTopic} {
@@ -278,7 +287,7 @@ func (in *incident) loseBroker() {
 	require.NoError(in.t, os.RemoveAll(in.lostPath(firstDisk)))
 }
 
-// failSecondDisk puts a file in the place of the log directory.
+// failSecondDisk simulates a disk failure, by replacing the lost broker's second log directory with a regular file.
 func (in *incident) failSecondDisk() {
 	disk := in.lostPath(secondDisk)
 	require.NoError(in.t, os.Rename(disk, disk+".dead"))
@@ -286,7 +295,7 @@ func (in *incident) failSecondDisk() {
 	in.eventually("the disk to fail", func() bool { return in.partition("orders").Leader < 0 })
 }
 
-// moveToSecondDisk moves the lost broker's replica of each topic's first partition.
+// moveToSecondDisk moves the first partition of each topic to the second log directory of lostBroker.
 func (in *incident) moveToSecondDisk(topics ...string) {
 	dir := kmsg.AlterReplicaLogDirsRequestDir{Dir: in.lostPath(secondDisk)}
 	for _, topic := range topics {
@@ -302,7 +311,8 @@ func (in *incident) moveToSecondDisk(topics ...string) {
 	}
 }
 
-// changeLeaderAgain moves the leader of "orders" to the new broker, which adds an epoch that begins far beyond the cut.
+// changeLeaderAgain makes the replacement broker the leader of "orders". That adds a leader epoch that starts far beyond
+// the offset at which the log was truncated, and the repair must not confuse the two offsets.
 func (in *incident) changeLeaderAgain() {
 	in.eventually("the new replicas", in.replicasInSync)
 	in.term.run(`kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --topic orders --partition 0`)
@@ -311,8 +321,8 @@ func (in *incident) changeLeaderAgain() {
 	in.awaitRecords(10)
 }
 
-// letProducersOvertake plays an operator who takes time between two steps. Meanwhile, a producer that is still running
-// fills a shortened log beyond the offsets that were committed before the damage.
+// letProducersOvertake simulates an operator who pauses between two steps. It waits until each running producer has
+// filled its topic beyond the offsets that were committed before the damage, which hides that the log was truncated.
 func (in *incident) letProducersOvertake() {
 	for topic, p := range in.producers {
 		if p.running() && in.partition(topic).Leader >= 0 {
@@ -325,7 +335,7 @@ func (in *incident) requireNothingSkipped() {
 	in.t.Helper()
 	in.checkStoppedGroups()
 	for _, c := range in.consumers {
-		if !c.running() { // the one that was stopped all along
+		if !c.running() { // newIncident stopped one consumer before the damage
 			c.start()
 		}
 	}

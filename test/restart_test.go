@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
-	_ "google.golang.org/grpc/health" // clients follow the health of servers
+	_ "google.golang.org/grpc/health" // enables client-side health checking
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/resolver/manual"
@@ -27,14 +27,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// TestRestarts restarts two instances in turn while callers of both protocols ask
-// without an end, and counts the calls that are lost: none. The callers do what a
-// Service of Kubernetes and a gRPC client do: they follow readiness, and what is
-// sent already they wait for. CI sets COORDSVC_TEST_RESTARTS for more restarts.
+// TestRestarts restarts two coordsvc instances in turn while REST and gRPC callers keep calling, and checks that no call
+// fails. Like a Kubernetes Service or a gRPC client, the callers send new calls only to ready instances, and wait for
+// calls that are already in flight. CI sets COORDSVC_TEST_RESTARTS to do more restarts.
 func TestRestarts(t *testing.T) {
 	restarts, delay := 4, "300ms"
 	if len(buildFlags) > 0 {
-		delay = "1s" // under the race detector the callers notice later
+		delay = "1s" // with the race detector, callers take longer to notice that an instance is draining
 	}
 	if text := os.Getenv("COORDSVC_TEST_RESTARTS"); text != "" {
 		var err error
@@ -51,7 +50,7 @@ func TestRestarts(t *testing.T) {
 	}
 	byREST, byGRPC := followREST(t, instances), followGRPC(t, instances)
 
-	// Health over gRPC follows /readyz with a small delay: the callers begin once they know both.
+	// The gRPC health status lags slightly behind /readyz, so wait until both instances have answered a gRPC call.
 	answeredBy := map[string]bool{}
 	for len(answeredBy) < len(instances) {
 		var by peer.Peer
@@ -62,7 +61,7 @@ func TestRestarts(t *testing.T) {
 
 	lost := &failures{}
 	var answered [2]atomic.Int64
-	var seen sync.Map // by address: when it answered last
+	var seen sync.Map // when each address last answered a call
 	callers := startLoad(t, 8, time.Millisecond, func(ctx context.Context, caller int) {
 		keys := []string{fmt.Sprintf("group-%d", caller), "another"}
 		if caller%2 == 0 {
@@ -95,7 +94,8 @@ func TestRestarts(t *testing.T) {
 		old.stop(t)
 		instances[i%2] = serve(t, fake.ListenAddrs(), flags[i%2]...)
 		instances[i%2].ready(t)
-		// minReadySeconds, as it were: the other goes once callers have found this one.
+		// Before stopping the other instance, wait until callers are using this one. In Kubernetes, minReadySeconds does
+		// that.
 		back := time.Now()
 		require.Eventually(t, func() bool {
 			for _, protocol := range []string{"REST", "gRPC"} {
@@ -122,7 +122,8 @@ type restFollower struct {
 	client    *http.Client
 }
 
-// followREST asks each instance often whether it is ready, as a kubelet does.
+// followREST returns a REST client that, like a kubelet, polls each instance's /readyz to learn which instances are
+// ready.
 func followREST(t *testing.T, instances []*process) *restFollower {
 	t.Helper()
 	f := &restFollower{ready: make([]atomic.Bool, len(instances)), client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 10}}}
@@ -156,6 +157,7 @@ func (f *restFollower) post(ctx context.Context, keys []string) (where string, s
 			return f.addresses[i], 0, err
 		}
 		req.Header.Set("Content-Type", "application/json")
+
 		resp, err := f.client.Do(req)
 		if err != nil {
 			return f.addresses[i], 0, err
@@ -167,8 +169,8 @@ func (f *restFollower) post(ctx context.Context, keys []string) (where string, s
 	return "no address", 0, errors.New("no instance is ready")
 }
 
-// followGRPC is a client that spreads its calls over the instances whose health
-// service says SERVING: three lines of a service config.
+// followGRPC returns a gRPC client that spreads its calls over the instances whose health status is SERVING. It needs
+// only a service config for that.
 func followGRPC(t *testing.T, instances []*process) coordsvcv1.CoordinatorServiceClient {
 	t.Helper()
 	names := manual.NewBuilderWithScheme("instances")

@@ -17,21 +17,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// The state of a broker in a rolling upgrade.
+// These are the stages that a broker goes through in a rolling upgrade.
 const (
 	beforeUpgrade int32 = iota
 	inUpgrade
 	afterUpgrade
 )
 
-// An upgrade is what is known of the brokers while they are upgraded one by one.
+// An upgrade tracks each broker's stage during a rolling upgrade, and the FindCoordinator versions that the broker has
+// used.
 type upgrade struct {
 	stage    map[string]*atomic.Int32 // by address
 	old, new int32                    // FindCoordinator versions
 	failures failures
 
 	mu   sync.Mutex
-	seen map[string]map[int32]int // answers, by address and version
+	seen map[string]map[int32]int // counts the results by broker address and API version
 }
 
 func (u *upgrade) stages() map[string]int32 {
@@ -42,7 +43,8 @@ func (u *upgrade) stages() map[string]int32 {
 	return now
 }
 
-// check takes the answer to a call that began at the stages before.
+// check records a failure if a call failed, or if a result has the wrong API version. The map before has each broker's
+// stage at the start of the call.
 func (u *upgrade) check(way string, keys []string, resp *coordsvcv1.FindCoordinatorsResponse, err error, before map[string]int32) {
 	if err != nil {
 		u.failures.add("%s: the call failed: %v", way, err)
@@ -61,7 +63,7 @@ func (u *upgrade) check(way string, keys []string, resp *coordsvcv1.FindCoordina
 	}
 }
 
-// checkVersion holds an answer against the release that its broker had meanwhile.
+// checkVersion checks that a result's FindCoordinator version fits the Kafka version that its broker ran during the call.
 func (u *upgrade) checkVersion(way string, r *coordsvcv1.CoordinatorResult, before, after int32) {
 	addr, v := r.GetAnsweredBy(), r.GetApiVersion()
 	u.mu.Lock()
@@ -72,7 +74,7 @@ func (u *upgrade) checkVersion(way string, r *coordsvcv1.CoordinatorResult, befo
 	u.mu.Unlock()
 	switch {
 	case u.stage[addr] == nil:
-		u.failures.add("%s: answered by %q, which is no broker", way, addr)
+		u.failures.add("%s: answered by %q, which is not a broker", way, addr)
 	case v != u.old && v != u.new,
 		before == beforeUpgrade && after == beforeUpgrade && v != u.old,
 		before == afterUpgrade && v != u.new:
@@ -80,8 +82,8 @@ func (u *upgrade) checkVersion(way string, r *coordsvcv1.CoordinatorResult, befo
 	}
 }
 
-// awaitAnswer waits until a broker has answered with a version. The service may avoid a broker for a
-// while after its restart.
+// awaitAnswer waits until the broker has answered a lookup with the given FindCoordinator version. That can take time,
+// because the service may avoid a broker for a while after the broker restarts.
 func (u *upgrade) awaitAnswer(t *testing.T, b *kafkatest.Broker, version int32) {
 	t.Helper()
 	require.Eventually(t, func() bool {
@@ -91,15 +93,16 @@ func (u *upgrade) awaitAnswer(t *testing.T, b *kafkatest.Broker, version int32) 
 	}, 45*time.Second, 20*time.Millisecond, "broker %d was not used with v%d", b.ID, version)
 }
 
-// TestKafkaRollingUpgrade upgrades three brokers one by one under bulk lookups: none
-// fails, and each connection uses what its own broker offers.
-func TestKafkaRollingUpgrade(t *testing.T) {
+// The test upgrades three brokers one by one during bulk lookups. No lookup may fail, and each connection must use the
+// FindCoordinator version that its own broker supports.
+func TestKafkaLookupsSucceedDuringARollingUpgrade(t *testing.T) {
 	const from, to = "2.8.2", "3.7.2"
 	kafkatest.RequireReal(t, from, to)
 	old, newer := expectationsFor(t, from), expectationsFor(t, to)
 	cluster := kafkatest.Start(t, kafkatest.Options{
 		Version: from, Brokers: 3, Partitions: kafkatest.FewPartitions,
-		// With its own protocol, Kafka 2.8 sometimes logs "Failed to enqueue ISR change", and the replica never rejoins.
+		// With its default inter-broker protocol, Kafka 2.8 sometimes logs "Failed to enqueue ISR change", and the
+		// replica then never rejoins the ISR.
 		Properties: map[string]string{"inter.broker.protocol.version": "2.6"},
 	})
 	require.NoError(t, cluster.Warm(t.Context(), numberOf(coordsvcv1.KeyType_GROUP)))
@@ -143,7 +146,7 @@ func TestKafkaRollingUpgrade(t *testing.T) {
 	t.Logf("%d calls of %d keys; answers by broker and version: %v", calls.Load(), len(q.keys), u.seen)
 }
 
-// askREST is for callers that may not end the test.
+// askREST does a lookup over REST. It returns errors instead of failing the test, so any goroutine may call it.
 func askREST(p *process, q question) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	resp, err := q.post(p)
 	if err != nil {

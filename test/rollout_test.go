@@ -30,18 +30,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// TestRollout plays a rolling update as Kubernetes makes one, with the times of a
-// rendered chart (make test-rollout), while callers ask over a Service and over the
-// headless Service: no call is lost.
+// TestRollout simulates Kubernetes rolling updates of coordsvc, with the timings of the rendered Helm chart. No call may
+// fail, whether it goes through the normal Service or the headless one. Run the test with make test-rollout.
 //
-// What is played: a new Pod; a probe until it is ready; minReadySeconds; the removal of
-// an old Pod from the Services, preStop beside it, then SIGTERM, and SIGKILL at the end
-// of the grace period. DNS answers are five seconds old (the time to live of CoreDNS),
-// and gRPC clients resolve at most every thirty seconds (grpc-go's own limit).
+// For each old Pod, the simulation starts a new Pod, probes it until it is ready, and waits for minReadySeconds. It then
+// removes the old Pod from the Services while preStop runs, sends SIGTERM, and sends SIGKILL if the grace period ends.
+// DNS responses are five seconds old, which is CoreDNS's TTL. As in grpc-go, clients resolve at most every thirty
+// seconds.
 func TestRollout(t *testing.T) {
 	file := os.Getenv("COORDSVC_CHART_RENDERED")
 	if file == "" {
-		t.Skip("make test-rollout runs it: it takes some minutes")
+		t.Skip("this test takes minutes; run it with make test-rollout")
 	}
 	chart := readRendered(t, file)
 	t.Logf("%d Pods, minReadySeconds %v, preStop %v, drain %v and %v, grace %v", chart.replicas, chart.minReady, chart.preStop,
@@ -55,11 +54,11 @@ func TestRollout(t *testing.T) {
 
 	lost := &failures{}
 	callers := map[string]func(ctx context.Context, keys []string) error{
-		"REST by the Service":                      c.rest(t, false),
-		"gRPC by the Service":                      c.grpcClient(t, "passthrough:///service", ""),
-		"gRPC by the headless Service":             c.grpcClient(t, "pods:///headless", `{"loadBalancingConfig":[{"round_robin":{}}]}`),
-		"gRPC by the headless Service and health":  c.grpcClient(t, "pods:///headless", `{"loadBalancingConfig":[{"round_robin":{}}],"healthCheckConfig":{"serviceName":"coordsvc.v1.CoordinatorService"}}`),
-		"REST by the Service, a connection a call": c.rest(t, true),
+		"REST by the Service":                          c.rest(t, false),
+		"gRPC by the Service":                          c.grpcClient(t, "passthrough:///service", ""),
+		"gRPC by the headless Service":                 c.grpcClient(t, "pods:///headless", `{"loadBalancingConfig":[{"round_robin":{}}]}`),
+		"gRPC by the headless Service and health":      c.grpcClient(t, "pods:///headless", `{"loadBalancingConfig":[{"round_robin":{}}],"healthCheckConfig":{"serviceName":"coordsvc.v1.CoordinatorService"}}`),
+		"REST by the Service, one connection per call": c.rest(t, true),
 	}
 	answered := map[string]*atomic.Int64{}
 	var loads []*load
@@ -78,7 +77,7 @@ func TestRollout(t *testing.T) {
 	}
 
 	began := time.Now()
-	const updates = 2 // the second comes while clients may not resolve again yet
+	const updates = 2 // the second update starts before the gRPC clients are allowed to resolve again
 	for range updates {
 		c.update(t)
 	}
@@ -94,19 +93,20 @@ func TestRollout(t *testing.T) {
 	t.Logf("%d rolling updates of %d Pods in %v, %d calls lost", updates, chart.replicas, time.Since(began).Round(time.Second), lost.count)
 }
 
-// rendered are the numbers of a rendered chart.
-type rendered struct {
+// chartValues holds the replica count, the timings and the coordsvc settings of the rendered Helm chart.
+type chartValues struct {
 	replicas                 int
 	minReady, preStop, grace time.Duration
 	probe                    time.Duration
 	settings                 *config.Loaded
 }
 
-func readRendered(t *testing.T, file string) rendered {
+func readRendered(t *testing.T, file string) chartValues {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
-	var r rendered
+
+	var r chartValues
 	for decoder := yaml.NewDecoder(bytes.NewReader(text)); ; {
 		var object struct {
 			Kind string
@@ -129,6 +129,7 @@ func readRendered(t *testing.T, file string) rendered {
 				}
 			}
 		}
+
 		err := decoder.Decode(&object)
 		if errors.Is(err, io.EOF) {
 			break
@@ -148,6 +149,7 @@ func readRendered(t *testing.T, file string) rendered {
 			r.probe = time.Duration(pod.Containers[0].ReadinessProbe.PeriodSeconds) * time.Second
 		}
 	}
+
 	require.NotNil(t, r.settings, "no settings in %s", file)
 	require.Greater(t, r.replicas, 1)
 	require.Positive(t, r.grace)
@@ -157,22 +159,22 @@ func readRendered(t *testing.T, file string) rendered {
 }
 
 const (
-	dnsAge      = 5 * time.Second
-	resolveRest = 30 * time.Second
+	dnsAge             = 5 * time.Second
+	minResolveInterval = 30 * time.Second
 )
 
-// rollingCluster is what Kubernetes knows of the Pods.
+// A rollingCluster simulates how Kubernetes manages the coordsvc Pods and their Services.
 type rollingCluster struct {
-	chart    rendered
+	chart    chartValues
 	brokers  []string
 	stopping sync.WaitGroup
 
 	mu      sync.Mutex
-	serving []*process // the ready Pods: what the Services send calls to
+	serving []*process // the ready Pods, to which the Services send calls
 	history []endpoints
 }
 
-// endpoints are the Pods behind the Services from some time on.
+// endpoints records which Pods were behind the Services, starting at a given time.
 type endpoints struct {
 	since time.Time
 	pods  []*process
@@ -184,7 +186,7 @@ func (c *rollingCluster) start(t *testing.T) *process {
 	p := serve(t, c.brokers, "--shutdown-drain-delay", drain.DrainDelay.String(), "--shutdown-drain-timeout", drain.DrainTimeout.String(),
 		"--limits-max-connection-age", c.chart.settings.Limits.MaxConnectionAge.String())
 	p.ready(t)
-	time.Sleep(c.chart.probe) // so long it may take the kubelet to see it
+	time.Sleep(c.chart.probe) // the kubelet may need one probe period to notice that the Pod is ready
 	return p
 }
 
@@ -205,7 +207,7 @@ func (c *rollingCluster) change(to func([]*process) []*process) {
 	c.history = append(c.history, endpoints{time.Now(), c.serving})
 }
 
-// update replaces each Pod, one more than wanted at a time, none less.
+// update replaces the Pods one at a time, as with maxSurge=1 and maxUnavailable=0.
 func (c *rollingCluster) update(t *testing.T) {
 	t.Helper()
 	c.mu.Lock()
@@ -218,7 +220,7 @@ func (c *rollingCluster) update(t *testing.T) {
 	}
 }
 
-// delete takes a Pod out of the Services, and stops it meanwhile.
+// delete removes a Pod from the Services, and terminates the Pod in the background.
 func (c *rollingCluster) delete(t *testing.T, p *process) {
 	t.Helper()
 	c.remove(p)
@@ -239,7 +241,8 @@ func (c *rollingCluster) delete(t *testing.T, p *process) {
 	})
 }
 
-// pick is what a Service does: one of the Pods that are ready, for the life of a connection.
+// pick returns a dial function that acts like a Kubernetes Service: it connects each new connection to a random ready
+// Pod.
 func (c *rollingCluster) pick(protocol string) func(ctx context.Context, address string) (net.Conn, error) {
 	return func(ctx context.Context, _ string) (net.Conn, error) {
 		c.mu.Lock()
@@ -257,6 +260,7 @@ func (c *rollingCluster) rest(t *testing.T, once bool) func(context.Context, []s
 		DialContext:       func(ctx context.Context, _, address string) (net.Conn, error) { return dial(ctx, address) },
 	}}
 	t.Cleanup(client.CloseIdleConnections)
+
 	return func(ctx context.Context, keys []string) error {
 		body := fmt.Sprintf(`{"keys":["%s"]}`, strings.Join(keys, `","`))
 		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://service/v1/coordinators:find", strings.NewReader(body))
@@ -277,7 +281,8 @@ func (c *rollingCluster) rest(t *testing.T, once bool) func(context.Context, []s
 	}
 }
 
-// grpcClient asks at a target: the Service, or the Pods that DNS names.
+// grpcClient returns a function that looks up keys over gRPC. Without a service config, the client connects through the
+// Service. Otherwise, it resolves the Pods' addresses through the headless Service.
 func (c *rollingCluster) grpcClient(t *testing.T, target, serviceConfig string) func(context.Context, []string) error {
 	t.Helper()
 	options := []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}
@@ -290,9 +295,11 @@ func (c *rollingCluster) grpcClient(t *testing.T, target, serviceConfig string) 
 	require.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
 	client := coordsvcv1.NewCoordinatorServiceClient(conn)
-	// Connecting is not what is tested: the first call waits for it.
+
+	// Wait for the first connection here, because the test is only about calls during the updates.
 	_, err = client.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"first"}}, grpc.WaitForReady(true))
 	require.NoError(t, err)
+
 	return func(ctx context.Context, keys []string) error {
 		resp, err := client.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{Keys: keys})
 		if err == nil && resp.GetFailed() > 0 {
@@ -302,14 +309,14 @@ func (c *rollingCluster) grpcClient(t *testing.T, target, serviceConfig string) 
 	}
 }
 
-// podNames resolves the headless Service, as the DNS resolver of grpc-go does: when a
-// connection has ended, and not again for thirty seconds.
+// podNames builds gRPC resolvers for the simulated headless Service. Like grpc-go's DNS resolver, they resolve again
+// after a connection has ended, but at most every thirty seconds.
 type podNames struct{ cluster *rollingCluster }
 
-// Scheme is pods.
+// Scheme implements resolver.Builder.
 func (*podNames) Scheme() string { return "pods" }
 
-// Build resolves at once, and then whenever the client asks for it.
+// Build returns a resolver that resolves the Pods' addresses immediately, and again when the gRPC client requests it.
 func (n *podNames) Build(_ resolver.Target, cc resolver.ClientConn, _ resolver.BuildOptions) (resolver.Resolver, error) {
 	r := &podResolver{cluster: n.cluster, to: cc, asked: make(chan struct{}, 1), closed: make(chan struct{})}
 	r.resolve()
@@ -323,7 +330,7 @@ type podResolver struct {
 	asked, closed chan struct{}
 }
 
-// ResolveNow asks for a resolution soon.
+// ResolveNow makes the resolver resolve again as soon as its rate limit allows.
 func (r *podResolver) ResolveNow(resolver.ResolveNowOptions) {
 	select {
 	case r.asked <- struct{}{}:
@@ -331,7 +338,7 @@ func (r *podResolver) ResolveNow(resolver.ResolveNowOptions) {
 	}
 }
 
-// Close ends it.
+// Close stops the resolver's goroutine.
 func (r *podResolver) Close() { close(r.closed) }
 
 func (r *podResolver) run() {
@@ -339,7 +346,7 @@ func (r *podResolver) run() {
 		select {
 		case <-r.closed:
 			return
-		case <-time.After(resolveRest):
+		case <-time.After(minResolveInterval):
 		}
 		select {
 		case <-r.closed:
@@ -350,7 +357,7 @@ func (r *podResolver) run() {
 	}
 }
 
-// resolve answers with the Pods that were ready dnsAge ago.
+// resolve gives the gRPC client the addresses of the Pods that were ready dnsAge ago, like a cached DNS response.
 func (r *podResolver) resolve() {
 	c := r.cluster
 	c.mu.Lock()

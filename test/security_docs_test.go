@@ -15,9 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// TestSecurityDocs runs the steps of docs/security.md as they stand there, but for
-// the ports, which others may use.
-func TestSecurityDocs(t *testing.T) {
+// The test runs the commands in docs/security.md. It changes only their ports, which other programs may be using.
+func TestCommandsInSecurityDocsWork(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash", "openssl", "curl")
 	text, err := os.ReadFile("../docs/security.md")
@@ -27,8 +26,8 @@ func TestSecurityDocs(t *testing.T) {
 		steps.Write(block[1])
 	}
 	script := steps.String()
-	require.Equal(t, 4, strings.Count(script, "\nstart "), "each section starts the service")
-	rest := kafkatest.ReservePort(t) // it must stay free between the sections
+	require.Equal(t, 4, strings.Count(script, "\nstart "), "each section must start the service")
+	rest := kafkatest.ReservePort(t) // keep the port reserved while the service restarts between sections
 	script = strings.ReplaceAll(script, ":8080", ":"+rest)
 	script = strings.ReplaceAll(script, "localhost:9092", kafkatest.ReserveAddr(t))
 
@@ -53,7 +52,8 @@ func TestSecurityDocs(t *testing.T) {
 	require.NotContains(t, got, "level=WARN msg=\"listening on a non-loopback")
 	require.NotContains(t, got, "level=WARN msg=\"every user")
 
-	// Python 3.13 and later verify like this.
+	// Python 3.13 and later verify certificates in strict mode, so the certificates from the documented steps must pass
+	// in that mode.
 	for ca, isValid := range map[string]bool{"ca.crt": true, "tls.crt": false} {
 		verify := exec.CommandContext(ctx, "openssl", "verify", "-x509_strict", "-CAfile", ca, "tls.crt", "client.crt")
 		verify.Dir = dir
@@ -62,7 +62,7 @@ func TestSecurityDocs(t *testing.T) {
 	}
 }
 
-func TestSecurityDocsStopWaitingIfServeFails(t *testing.T) {
+func TestStartScriptInSecurityDocsExitsIfServeFails(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash")
 	start := regexp.MustCompile(`(?s)start\(\) \{.*?\n\}\n`).FindString(blockWith(t, "../docs/security.md", "start()"))

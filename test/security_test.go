@@ -28,14 +28,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/oidctest"
 )
 
-// The secrets of these tests. None of them may ever be printed.
+// coordsvc must never print these passwords.
 const (
 	alicePassword = "alice-s3cret-password"
 	wrongPassword = "wr0ng-s3cret-password"
 )
 
-// scramHashes are how brokers derive what they store of a password, by Kafka's number
-// of the mechanism.
+// scramHashes has the functions that compute a SCRAM salted password, by Kafka's mechanism number: 1 is SCRAM-SHA-256,
+// and 2 is SCRAM-SHA-512.
 var scramHashes = map[int8]func(password string, salt []byte, iterations int) []byte{
 	1: func(password string, salt []byte, iterations int) []byte {
 		return derive(sha256.New, password, salt, iterations)
@@ -53,11 +53,11 @@ func derive[H hash.Hash](newHash func() H, password string, salt []byte, iterati
 	return key
 }
 
-// reauthEvery is the brokers' connections.max.reauth.ms.
+// reauthEvery is how often the brokers make clients re-authenticate (connections.max.reauth.ms).
 const reauthEvery = 3 * time.Second
 
-// A secured is a cluster with a listener for each way of being secured.
-type secured struct {
+// A securedCluster is a Kafka cluster with listeners for various TLS and SASL configurations.
+type securedCluster struct {
 	*kafkatest.Cluster
 	dir       string
 	authority *kafkatest.Authority
@@ -68,11 +68,11 @@ const (
 	pemType     = "PEM"
 )
 
-// startSecured starts one broker. With oidc, one listener takes the tokens of that
-// provider.
-func startSecured(t *testing.T, version string, oidc *oidctest.Server) *secured {
+// startSecured starts a cluster of one broker with TLS and SASL listeners. If oidc is not nil, an additional listener
+// accepts that provider's tokens.
+func startSecured(t *testing.T, version string, oidc *oidctest.Server) *securedCluster {
 	t.Helper()
-	s := &secured{dir: t.TempDir(), authority: kafkatest.NewAuthority(t, "coordsvc test authority")}
+	s := &securedCluster{dir: t.TempDir(), authority: kafkatest.NewAuthority(t, "coordsvc test authority")}
 	s.write(t, "ca.pem", s.authority.PEM)
 	broker := s.authority.Issue("broker", "localhost", "127.0.0.1")
 	elsewhere := s.authority.Issue("broker", "elsewhere.test")
@@ -85,7 +85,7 @@ func startSecured(t *testing.T, version string, oidc *oidctest.Server) *secured 
 	}
 	for name, certificate := range map[string]kafkatest.Certificate{"tls": broker, "mtls": broker, "expired": expired, "elsewhere": elsewhere, "secure": broker} {
 		prefix := "listener.name." + name + ".ssl."
-		// In the settings themselves, for Kafka 2.8 wants keys in files to be encrypted.
+		// Put the keys directly into the broker config, because Kafka 2.8 requires keys in files to be encrypted.
 		properties[prefix+"keystore.type"], properties[prefix+"truststore.type"] = pemType, pemType
 		properties[prefix+"keystore.key"] = string(certificate.KeyPEM)
 		properties[prefix+"keystore.certificate.chain"] = string(certificate.CertPEM)
@@ -135,7 +135,7 @@ func addMechanisms(properties map[string]string, listener string, mechanisms map
 	properties[prefix+"sasl.enabled.mechanisms"] = strings.Join(names, ",")
 }
 
-func (s *secured) write(t *testing.T, name string, content []byte) string {
+func (s *securedCluster) write(t *testing.T, name string, content []byte) string {
 	t.Helper()
 	path := filepath.Join(s.dir, name)
 	require.NoError(t, os.WriteFile(path+".new", content, 0o600))
@@ -143,8 +143,8 @@ func (s *secured) write(t *testing.T, name string, content []byte) string {
 	return path
 }
 
-// ask sends requests as the brokers' own user.
-func (s *secured) ask(t *testing.T) *kgo.Client {
+// adminClient returns a Kafka client that connects without authentication, and so has the same principal as the brokers.
+func (s *securedCluster) adminClient(t *testing.T) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(s.Bootstrap()...))
 	require.NoError(t, err)
@@ -152,26 +152,26 @@ func (s *secured) ask(t *testing.T) *kgo.Client {
 	return client
 }
 
-func (s *secured) addScramUser(t *testing.T, name, password string) {
+func (s *securedCluster) addScramUser(t *testing.T, name, password string) {
 	t.Helper()
 	const iterations = 8192
-	for mechanism, hash := range scramHashes { // one a request: Kafka takes no more for a user
+	for mechanism, hash := range scramHashes { // Kafka accepts only one credential per user in a request
 		request := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
 		u := kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
 		u.Name, u.Mechanism, u.Iterations, u.Salt = name, mechanism, iterations, []byte("salt of "+name)
 		u.SaltedPassword = hash(password, u.Salt, iterations)
 		request.Upsertions = append(request.Upsertions, u)
-		answer, err := request.RequestWith(t.Context(), s.ask(t))
+		answer, err := request.RequestWith(t.Context(), s.adminClient(t))
 		require.NoError(t, err)
 		require.Zero(t, answer.Results[0].ErrorCode)
 	}
-	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} { // the broker learns of them later
+	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} { // the broker needs a moment to learn the new credentials
 		s.awaitLookup(t, 0, "orders", "--kafka-sasl-mechanism", mechanism, "--kafka-sasl-username", name, "--kafka-sasl-password", password)
 	}
 }
 
-// awaitLookup waits until a lookup on the listener SASL has an exit code.
-func (s *secured) awaitLookup(t *testing.T, code int, key string, flags ...string) {
+// awaitLookup repeats coordsvc lookup on the listener named SASL until the command exits with the given code.
+func (s *securedCluster) awaitLookup(t *testing.T, code int, key string, flags ...string) {
 	t.Helper()
 	require.Eventually(t, func() bool {
 		cmd := command(with([]string{"lookup", key, "--kafka-brokers", s.BootstrapOf("SASL")[0]}, flags...)...)
@@ -180,8 +180,8 @@ func (s *secured) awaitLookup(t *testing.T, code int, key string, flags ...strin
 	}, time.Minute, 20*time.Millisecond, "lookup %s does not exit with %d", key, code)
 }
 
-// deny takes DESCRIBE on a group from a user.
-func (s *secured) deny(t *testing.T, principal, group string) {
+// deny adds an ACL that denies the principal DESCRIBE on the group.
+func (s *securedCluster) deny(t *testing.T, principal, group string) {
 	t.Helper()
 	acl := kmsg.NewCreateACLsRequestCreation()
 	acl.ResourceType, acl.ResourceName, acl.ResourcePatternType = kmsg.ACLResourceTypeGroup, group, kmsg.ACLResourcePatternTypeLiteral
@@ -189,12 +189,12 @@ func (s *secured) deny(t *testing.T, principal, group string) {
 	acl.Operation, acl.PermissionType = kmsg.ACLOperationDescribe, kmsg.ACLPermissionTypeDeny
 	request := kmsg.NewPtrCreateACLsRequest()
 	request.Creations = append(request.Creations, acl)
-	answer, err := request.RequestWith(t.Context(), s.ask(t))
+	answer, err := request.RequestWith(t.Context(), s.adminClient(t))
 	require.NoError(t, err)
 	require.Zero(t, answer.Results[0].ErrorCode)
 }
 
-// token is one of those that brokers take unsigned.
+// token returns an unsigned JWT with the given lifetime. Kafka's default OAUTHBEARER validator accepts such tokens.
 func token(life time.Duration) []byte {
 	part := func(v any) string {
 		text, _ := json.Marshal(v)
@@ -207,7 +207,7 @@ func token(life time.Duration) []byte {
 
 // lookupOn runs coordsvc lookup on a listener, and returns its exit code and what it
 // printed.
-func (s *secured) lookupOn(t *testing.T, listener string, flags ...string) (code int, out, stderr string) {
+func (s *securedCluster) lookupOn(t *testing.T, listener string, flags ...string) (code int, out, stderr string) {
 	t.Helper()
 	args := append([]string{"lookup", "--kafka-brokers", strings.Join(s.BootstrapOf(listener), ","), "--log-level", "debug", "--timeout", "5s"}, flags...)
 	cmd := command(append(args, "orders", "payments")...)
@@ -225,8 +225,8 @@ func requireNoSecret(t testing.TB, text string) {
 	}
 }
 
-// TestKafkaSecurity tries each way of being secured on real brokers.
-func TestKafkaSecurity(t *testing.T) {
+// The test connects to real brokers with TLS, client certificates, and the SASL mechanisms PLAIN, SCRAM and OAUTHBEARER.
+func TestKafkaLookupsOverTLSAndSASL(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"4.4.0", "2.8.2"} {
 		t.Run("kafka-"+version, func(t *testing.T) {
@@ -237,18 +237,18 @@ func TestKafkaSecurity(t *testing.T) {
 				oidc = oidctest.Start(t)
 			}
 			s := startSecured(t, version, oidc)
-			t.Run("good", func(t *testing.T) { secureLookups(t, s, oidc) })
-			t.Run("refused", func(t *testing.T) { refusedLookups(t, s) })
+			t.Run("valid settings work", func(t *testing.T) { secureLookups(t, s, oidc) })
+			t.Run("failed connections are explained", func(t *testing.T) { refusedLookups(t, s) })
 			t.Run("certificate replaced", func(t *testing.T) { certificateReplaced(t, s) })
 			t.Run("re-authentication", func(t *testing.T) { reauthentication(t, s) })
 			if oidc != nil {
-				t.Run("ACL", func(t *testing.T) { deniedGroup(t, s) })
+				t.Run("an ACL denies one group", func(t *testing.T) { deniedGroup(t, s) })
 			}
 		})
 	}
 }
 
-func secureLookups(t *testing.T, s *secured, oidc *oidctest.Server) {
+func secureLookups(t *testing.T, s *securedCluster, oidc *oidctest.Server) {
 	client := s.authority.Issue("coordsvc")
 	tls := []string{"--kafka-tls-enabled", "--kafka-tls-ca-file", filepath.Join(s.dir, "ca.pem")}
 	password := []string{"--kafka-sasl-username", "alice", "--kafka-sasl-password-file", s.write(t, "password", []byte(alicePassword+"\n"))}
@@ -257,8 +257,8 @@ func secureLookups(t *testing.T, s *secured, oidc *oidctest.Server) {
 		flags          []string
 	}{
 		{"TLS", "TLS", tls},
-		{"TLS by another name", "ELSEWHERE", with(tls, "--kafka-tls-server-name", "elsewhere.test")},
-		{"TLS unchecked", "EXPIRED", []string{"--kafka-tls-enabled", "--kafka-tls-insecure-skip-verify"}},
+		{"TLS with another server name", "ELSEWHERE", with(tls, "--kafka-tls-server-name", "elsewhere.test")},
+		{"TLS without verification", "EXPIRED", []string{"--kafka-tls-enabled", "--kafka-tls-insecure-skip-verify"}},
 		{"client certificate", "MTLS", with(tls, "--kafka-tls-cert-file", s.write(t, "client.pem", client.CertPEM),
 			"--kafka-tls-key-file", s.write(t, "client-key.pem", client.KeyPEM))},
 		{"PLAIN", "SASL", with(password, "--kafka-sasl-mechanism", "PLAIN")},
@@ -269,6 +269,7 @@ func secureLookups(t *testing.T, s *secured, oidc *oidctest.Server) {
 		{"OAUTHBEARER from a file", "SASL", []string{"--kafka-sasl-mechanism", "OAUTHBEARER",
 			"--kafka-sasl-token-file", s.write(t, "token", token(time.Hour))}},
 	}
+
 	if oidc != nil {
 		cases = append(cases, struct {
 			name, listener string
@@ -279,6 +280,7 @@ func secureLookups(t *testing.T, s *secured, oidc *oidctest.Server) {
 			"--kafka-sasl-oauth-client-secret-file", s.write(t, "client-secret", []byte(oidctest.ClientSecret)),
 		}})
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			code, out, stderr := s.lookupOn(t, c.listener, c.flags...)
@@ -293,7 +295,7 @@ func with(flags []string, more ...string) []string {
 	return append(append([]string{}, flags...), more...)
 }
 
-func refusedLookups(t *testing.T, s *secured) {
+func refusedLookups(t *testing.T, s *securedCluster) {
 	ca := filepath.Join(s.dir, "ca.pem")
 	another := kafkatest.NewAuthority(t, "another authority")
 	other, stranger := s.write(t, "other-ca.pem", another.PEM), another.Issue("coordsvc")
@@ -301,6 +303,7 @@ func refusedLookups(t *testing.T, s *secured) {
 	as := func(mechanism, user, password string) []string {
 		return []string{"--kafka-sasl-mechanism", mechanism, "--kafka-sasl-username", user, "--kafka-sasl-password", password}
 	}
+
 	for _, c := range []struct {
 		name, listener string
 		flags          []string
@@ -321,8 +324,8 @@ func refusedLookups(t *testing.T, s *secured) {
 		{"unknown user", "SASL", as("SCRAM-SHA-512", "mallory", wrongPassword), []string{"rejected the credentials (SCRAM-SHA-512)"}},
 		{"mechanism not offered", "SECURE", with(tls, as("SCRAM-SHA-256", "alice", alicePassword)...),
 			[]string{"does not offer the mechanism SCRAM-SHA-256; set kafka.sasl.mechanism to one that it offers", "PLAIN", "SCRAM-SHA-512"}},
-		{"no SASL wanted", "PLAINTEXT", as("PLAIN", "alice", alicePassword), []string{"does not use SASL", "kafka.sasl.mechanism"}},
-		{"SASL wanted", "SASL", nil, []string{"SASL"}},
+		{"SASL to a listener without SASL", "PLAINTEXT", as("PLAIN", "alice", alicePassword), []string{"does not use SASL", "kafka.sasl.mechanism"}},
+		{"no SASL to a SASL listener", "SASL", nil, []string{"SASL"}},
 		{"expired token", "SASL", []string{"--kafka-sasl-mechanism", "OAUTHBEARER", "--kafka-sasl-token-file", s.write(t, "old-token", token(-time.Hour))},
 			[]string{"the broker rejected the token"}},
 	} {
@@ -348,9 +351,9 @@ func firstLineWith(text, prefix string) string {
 	return text
 }
 
-// certificateReplaced replaces the client's certificate by one of another authority,
-// by none at all, and by a good one, while the service runs.
-func certificateReplaced(t *testing.T, s *secured) {
+// certificateReplaced starts the service with a client certificate from an untrusted CA, and then replaces the files with
+// a valid certificate. The service must reload the files and recover without a restart.
+func certificateReplaced(t *testing.T, s *securedCluster) {
 	write := func(c kafkatest.Certificate) (cert, key string) {
 		return s.write(t, "service.pem", c.CertPEM), s.write(t, "service-key.pem", c.KeyPEM)
 	}
@@ -366,10 +369,10 @@ func certificateReplaced(t *testing.T, s *secured) {
 	require.Contains(t, p.logged(), "reloaded the changed files")
 }
 
-// reauthentication looks up under load while each connection authenticates anew every
-// three seconds, by each mechanism, and no lookup may fail.
-func reauthentication(t *testing.T, s *secured) {
-	const renewals = 4 // they take longer than two tokens last
+// reauthentication checks that no lookup fails under load while the broker makes each connection re-authenticate every
+// three seconds. It covers PLAIN, SCRAM and OAUTHBEARER.
+func reauthentication(t *testing.T, s *securedCluster) {
+	const renewals = 4 // four re-authentications outlast two token lifetimes
 	tokenFile := s.write(t, "fresh-token", token(5*time.Second))
 	stop := make(chan struct{})
 	var renewing sync.WaitGroup
@@ -385,6 +388,7 @@ func reauthentication(t *testing.T, s *secured) {
 	})
 	defer renewing.Wait()
 	defer close(stop)
+
 	password := []string{"--kafka-sasl-username", "alice", "--kafka-sasl-password", alicePassword}
 	mechanisms := map[string][]string{
 		"PLAIN": password, "SCRAM-SHA-256": password, "SCRAM-SHA-512": password,
@@ -396,6 +400,7 @@ func reauthentication(t *testing.T, s *secured) {
 		p.ready(t)
 		services = append(services, p)
 	}
+
 	var enough atomic.Bool
 	var asked, failed atomic.Int64
 	var callers sync.WaitGroup
@@ -419,10 +424,12 @@ func reauthentication(t *testing.T, s *secured) {
 	}
 	stopCallers := func() { enough.Store(true); callers.Wait() }
 	defer stopCallers()
+
 	for _, p := range services {
 		awaitRenewals(t, p, renewals)
 	}
 	stopCallers()
+
 	t.Logf("%d keys asked, %d failed", asked.Load(), failed.Load())
 	for _, p := range services {
 		requireNoSecret(t, p.logged())
@@ -447,7 +454,7 @@ func awaitRenewals(t *testing.T, p *process, n int) {
 	}
 }
 
-func deniedGroup(t *testing.T, s *secured) {
+func deniedGroup(t *testing.T, s *securedCluster) {
 	s.deny(t, "User:alice", "secret-group")
 	alice := []string{"--kafka-sasl-mechanism", "SCRAM-SHA-256", "--kafka-sasl-username", "alice", "--kafka-sasl-password", alicePassword}
 	s.awaitLookup(t, 1, "secret-group", alice...)

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// callersShareRequests counts, in front of each broker of a warm cluster,
-// what a thousand callers at once cost it.
+// callersShareRequests checks that coordsvc batches 1,000 concurrent single-key calls into at most 40 FindCoordinator
+// requests. A proxy in front of each broker counts the requests. The internal topics must already exist.
 func callersShareRequests(t *testing.T, cluster *kafkatest.Cluster) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -33,7 +33,8 @@ func callersShareRequests(t *testing.T, cluster *kafkatest.Cluster) {
 	defer conn.Close()
 	client := coordsvcv1.NewCoordinatorServiceClient(conn)
 
-	// ask has every key asked by a caller of its own, all at once, and returns the requests it cost.
+	// ask makes one concurrent call per key, and returns the number of FindCoordinator requests that the brokers
+	// received.
 	ask := func(keys []string) int {
 		for _, p := range proxies {
 			p.Forget()
@@ -68,6 +69,6 @@ func callersShareRequests(t *testing.T, cluster *kafkatest.Cluster) {
 		n, m := ask(different), ask(same)
 		t.Logf("1,000 callers: %d requests for 1,000 keys, %d for one key", n, m)
 		require.LessOrEqual(t, n, 40)
-		require.LessOrEqual(t, m, 40, "callers for one key wait for each other as others do")
+		require.LessOrEqual(t, m, 40, "calls for the same key must be batched too")
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSecondSignal: the first one drains, the second one does not wait for that, also where SIGINT
-// was ignored at the start, as shells have it for what a script runs in the background.
-func TestSecondSignal(t *testing.T) {
+// The first signal makes serve drain, and a second signal ends it at once. This must also work if the process started
+// with SIGINT ignored, which is how a shell script starts its background commands.
+func TestSecondSignalEndsServeWithoutWaitingForTheDrain(t *testing.T) {
 	for name, end := range map[string]syscall.Signal{"SIGTERM": syscall.SIGTERM, "ignored SIGINT": syscall.SIGINT} {
 		t.Run(name, func(t *testing.T) { testSecondSignal(t, end) })
 	}
@@ -24,7 +24,7 @@ func TestSecondSignal(t *testing.T) {
 
 func testSecondSignal(t *testing.T, end syscall.Signal) {
 	if end == syscall.SIGINT {
-		signal.Ignore(end) // what is started from now on inherits it
+		signal.Ignore(end) // child processes inherit the ignored signal
 		defer signal.Reset(end)
 	}
 	cmd := command("serve", "--kafka-brokers", "127.0.0.1:1", "--shutdown-drain-delay", "5m",
@@ -40,7 +40,7 @@ func testSecondSignal(t *testing.T, end syscall.Signal) {
 		case strings.Contains(text, "protocol=admin"):
 			require.NoError(t, cmd.Process.Signal(end))
 		case strings.Contains(text, "the readiness check now fails"):
-			go func() { // one that comes while the first is still being handled counts for nothing
+			go func() { // repeat the signal, because it is lost if the first one is still being handled
 				for cmd.Process.Signal(end) == nil {
 					time.Sleep(200 * time.Millisecond)
 				}
@@ -50,16 +50,17 @@ func testSecondSignal(t *testing.T, end syscall.Signal) {
 	var exit *exec.ExitError
 	require.True(t, errors.As(cmd.Wait(), &exit))
 	if end == syscall.SIGINT {
-		require.Equal(t, 128+int(end), exit.ExitCode(), "it ended otherwise")
+		require.Equal(t, 128+int(end), exit.ExitCode(), "serve must end because of the second signal")
 		return
 	}
-	require.Equal(t, end, exit.Sys().(syscall.WaitStatus).Signal(), "it ended otherwise")
+	require.Equal(t, end, exit.Sys().(syscall.WaitStatus).Signal(), "serve must end because of the second signal")
 }
 
-// TestTerminalCloses: serve drains as for SIGTERM, unless nohup keeps it running.
-func TestTerminalCloses(t *testing.T) {
+// When its terminal closes, serve gets SIGHUP and shuts down gracefully. Under nohup, which ignores SIGHUP, it keeps
+// running.
+func TestServeStopsOnSIGHUPExceptUnderNohup(t *testing.T) {
 	caught := make(chan os.Signal, 1)
-	signal.Notify(caught, syscall.SIGHUP) // the tests may run under nohup themselves
+	signal.Notify(caught, syscall.SIGHUP) // if the tests run under nohup, serve must not inherit an ignored SIGHUP
 	p := serve(t, []string{"127.0.0.1:1"})
 	require.NoError(t, p.cmd.Process.Signal(syscall.SIGHUP))
 	select {
@@ -67,17 +68,17 @@ func TestTerminalCloses(t *testing.T) {
 		require.NoError(t, err, p.logged())
 		p.exited <- err
 	case <-time.After(20 * time.Second):
-		t.Fatal("serve goes on after SIGHUP")
+		t.Fatal("serve is still running after SIGHUP")
 	}
 
-	signal.Ignore(syscall.SIGHUP) // what it starts from now on inherits
+	signal.Ignore(syscall.SIGHUP) // child processes inherit the ignored signal, as under nohup
 	defer signal.Reset(syscall.SIGHUP)
 	p = serve(t, []string{"127.0.0.1:1"})
 	require.NoError(t, p.cmd.Process.Signal(syscall.SIGHUP))
 	select {
 	case err := <-p.exited:
 		p.exited <- err
-		t.Fatal("serve ended although nohup keeps SIGHUP from it")
+		t.Fatal("serve ended although it was started with SIGHUP ignored")
 	case <-time.After(time.Second):
 	}
 }

@@ -28,7 +28,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// codeOf is the code that stands behind an answer of REST.
+// codeOf returns the gRPC code that corresponds to the HTTP status of a REST response.
 func codeOf(status int) codes.Code {
 	for code, of := range map[codes.Code]int{codes.OK: 200, codes.ResourceExhausted: 429, codes.Unavailable: 503, codes.DeadlineExceeded: 504} {
 		if status == of {
@@ -38,11 +38,10 @@ func codeOf(status int) codes.Code {
 	return codes.Unknown
 }
 
-// TestStalledKafka has 5,000 callers at once, four fifths by gRPC and one by REST,
-// ask a cluster that has fallen silent. Those within the limit end at their own
-// deadline, all others are refused at once; memory stays bounded; and once Kafka
-// answers again so does the service.
-func TestStalledKafka(t *testing.T) {
+// The test makes 5,000 concurrent calls, 80% over gRPC and 20% over REST, while Kafka doesn't respond. Calls within
+// limits.max-calls-in-flight must time out, the others must be rejected, and memory must stay bounded. Once Kafka
+// responds again, calls must succeed again.
+func TestServiceShedsLoadWhileKafkaHangsAndThenRecovers(t *testing.T) {
 	heavy(t)
 	const (
 		timeout = 3 * time.Second
@@ -50,7 +49,7 @@ func TestStalledKafka(t *testing.T) {
 	)
 	callers, inFlight := 5_000, 2_000
 	if len(buildFlags) > 0 {
-		callers, inFlight = 1_000, 400 // under the race detector each costs many times as much
+		callers, inFlight = 1_000, 400 // each call costs far more with the race detector
 	}
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	var silent atomic.Bool
@@ -63,7 +62,7 @@ func TestStalledKafka(t *testing.T) {
 	service.ready(t)
 
 	var clients []coordsvcv1.CoordinatorServiceClient
-	for range 8 { // 1,000 streams a connection
+	for range 8 { // one connection allows only 1,000 concurrent streams
 		conn, err := grpc.NewClient(service.addresses["gRPC"], grpc.WithTransportCredentials(insecure.NewCredentials()))
 		require.NoError(t, err)
 		t.Cleanup(func() { conn.Close() })
@@ -118,23 +117,23 @@ func TestStalledKafka(t *testing.T) {
 	asking.Wait()
 	peak := service.peakRSS(t)
 	t.Logf("outcomes %v, the last of each after %v; at most %d MiB of memory", counts, took, peak>>20)
-	// On a machine that is too busy for the stub to take a connection in time, that is
-	// what callers hear at their deadline.
+	// A call that times out can also end with Unavailable, if the machine is so busy that the stub doesn't accept a
+	// connection in time.
 	late := counts[codes.DeadlineExceeded] + counts[codes.Unavailable]
 	require.Equal(t, callers, counts[codes.ResourceExhausted]+late)
 	require.GreaterOrEqual(t, counts[codes.ResourceExhausted], 1)
 	require.GreaterOrEqual(t, late, inFlight/2)
-	if len(buildFlags) == 0 { // the race detector takes memory of its own
+	if len(buildFlags) == 0 { // skip this check under the race detector, which needs extra memory
 		require.Less(t, peak, mostRSS)
 	}
 
 	silent.Store(false)
 	recovering := time.Now() // package simulation checks in simulated time how long this may take
 	require.Eventually(t, func() bool { return ask(0) == codes.OK && ask(4) == codes.OK }, 10*time.Second, 10*time.Millisecond)
-	t.Logf("it answers again after %v", time.Since(recovering))
+	t.Logf("the service recovered after %v", time.Since(recovering))
 }
 
-// peakRSS is the most memory that p has had so far, in bytes (VmHWM, proc(5)).
+// peakRSS returns the highest resident memory of the process so far, in bytes. See VmHWM in proc(5).
 func (p *process) peakRSS(t *testing.T) int {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))

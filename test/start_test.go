@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Every command pays for what the packages allocate before main. The usual cause of a jump is a regular expression
-// with a count, such as {1,255}, because the compiler makes that many copies of the repeated part.
+// Memory that packages allocate before main slows the start of every command. If this test fails, the usual cause is a
+// regular expression with a count, such as {1,255}, because regexp compiles that many copies of the repeated part.
 func TestPackagesAllocateLittleBeforeMain(t *testing.T) {
 	t.Parallel()
 	const (

@@ -18,15 +18,17 @@ var probeVersions = flag.String("probe-versions", "", "restart brokers of these 
 
 const (
 	probeTopic = "orders"
-	// A restarted broker has missed backlogKilobytes. At slowReplication, it needs longer than probePatience to catch up.
+	// backlogKilobytes is how much data a broker misses while it restarts. At the rate slowReplication, catching up takes
+	// longer than probePatience.
 	backlogKilobytes = 1000
 	// The replication throttles are in bytes per second.
 	slowReplication = 1 << 10
 	fastReplication = 1 << 30
 )
 
-// TestKafkaStartupProbe restarts brokers at the pace that the probe of docs/startup-probe.md sets, while a producer
-// writes with acks=all. It takes minutes, so it has no cases unless make test-probe names the versions.
+// TestKafkaStartupProbe restarts brokers while a producer writes with acks=all. Like Kubernetes, it waits for the probe
+// from docs/startup-probe.md after each restart. The test takes minutes, so it does nothing unless make test-probe passes
+// the Kafka versions.
 func TestKafkaStartupProbe(t *testing.T) {
 	for version := range strings.FieldsFuncSeq(*probeVersions, func(r rune) bool { return r == ',' }) {
 		t.Run(version, func(t *testing.T) {
@@ -41,7 +43,7 @@ func TestKafkaStartupProbe(t *testing.T) {
 				},
 			})
 			o := newOperator(t, cluster)
-			o.placeTopic(probeTopic, []int32{2, 3, 1}, minimum, "2")
+			o.placeTopic(probeTopic, []int32{2, 3, 1}, minISRConfig, "2")
 			o.await(func() bool { return o.tryCommit("first") == nil })
 			service := serve(t, cluster.Bootstrap())
 			service.ready(t)
@@ -53,8 +55,8 @@ func TestKafkaStartupProbe(t *testing.T) {
 	}
 }
 
-// restartBehind restarts a broker that then lags until the test lifts the throttle. As in a Pod, the probe starts
-// together with the broker. The function returns once the broker responds.
+// restartBehind restarts a broker, and throttles replication so that the broker lags until the test raises the rate. As
+// in a Pod, the probe starts together with the broker. The function returns once the broker responds.
 func restartBehind(t *testing.T, w *workload, broker *kafkatest.Broker, probe startupProbe) *probeRun {
 	t.Helper()
 	w.o.throttle(slowReplication)
@@ -87,8 +89,9 @@ func rollWithProbe(t *testing.T, o operator, service *process) {
 	w.verify(t)
 }
 
-// killWithProbe kills a leader and starts it again at once. The probe has no initial delay here, because a session
-// timeout can be longer than any delay.
+// killWithProbe kills a partition leader and restarts it at once. The probe must not pass before Kafka has noticed the
+// crash. The test removes the probe's initial delay, because a cluster's session timeout can be longer than any such
+// delay.
 func killWithProbe(t *testing.T, o operator, service *process) {
 	w := newWorkload(o, probeTopic)
 	w.write(probeTopic, 1)
@@ -115,7 +118,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	run.requireWaitsFor(responses, saysSilent, 1)
 	require.NoError(t, inSync(survivor.Addr(), 3), "Kafka must still list the killed broker as in sync")
 
-	// The script's last line could hide a result that came too early, so look at Kafka as soon as the result is there.
+	// The script ends by waiting for the broker's port, which could hide that coordsvc reported a healthy cluster too
+	// early. So check the leader as soon as coordsvc reports that, and not only when the probe passes.
 	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probePatience, 10*time.Millisecond, "%s", responses)
 	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
 	run.requirePasses()
@@ -131,7 +135,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	w.verify(t)
 }
 
-// rollWithPortCheck is the control for rollWithProbe: with only the last line of the script, the same steps do damage.
+// rollWithPortCheck is the control experiment for rollWithProbe. It keeps only the script's last line, which waits for
+// the broker's port, and checks that a rolling restart then makes writes fail.
 func rollWithPortCheck(t *testing.T, o operator) {
 	w := newWorkload(o, probeTopic)
 	broker := o.cluster.Broker(3)

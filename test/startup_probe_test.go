@@ -56,7 +56,7 @@ func openPort(t *testing.T, addr string) string {
 }
 
 // The broker's port is open all the time, so only coordsvc can make the probe wait.
-func TestStartupProbeWaitsForTheCluster(t *testing.T) {
+func TestStartupProbeWaitsUntilTheClusterIsHealthy(t *testing.T) {
 	t.Parallel()
 	cluster := startStaging(t)
 	service := serve(t, cluster.Addrs())
@@ -78,9 +78,9 @@ func TestStartupProbeWaitsForTheCluster(t *testing.T) {
 	require.Positive(t, responses.count(saysHealthy))
 }
 
-// If a crashed broker returns during a call, coordsvc can combine that broker's response with Metadata from before
-// Kafka noticed the crash. The next call then finds the lagging replicas.
-func TestStartupProbeDistrustsOneHealthyResult(t *testing.T) {
+// A single healthy result can be wrong. If a crashed broker returns during a call, coordsvc can combine that broker's
+// response with Metadata from before Kafka noticed the crash. Only the next call then finds the lagging replicas.
+func TestStartupProbeNeedsConsecutiveHealthyResults(t *testing.T) {
 	t.Parallel()
 	var calls atomic.Int64
 	responses := new(transcript)
@@ -93,7 +93,7 @@ func TestStartupProbeDistrustsOneHealthyResult(t *testing.T) {
 	probe.start(t).requireWaitsFor(responses, saysHealthy, 3)
 }
 
-func TestStartupProbeEndsWithoutCoordsvc(t *testing.T) {
+func TestStartupProbePassesAfterATimeoutIfCoordsvcIsDown(t *testing.T) {
 	t.Parallel()
 	const timer = time.Second
 	for name, coordsvc := range map[string]string{
@@ -112,7 +112,7 @@ func TestStartupProbeEndsWithoutCoordsvc(t *testing.T) {
 	}
 }
 
-func TestStartupProbeWaitsForItsOwnPort(t *testing.T) {
+func TestStartupProbeWaitsUntilTheBrokerPortIsOpen(t *testing.T) {
 	t.Parallel()
 	const timer = 100 * time.Millisecond
 	broker := kafkatest.ReserveAddr(t)
@@ -123,7 +123,7 @@ func TestStartupProbeWaitsForItsOwnPort(t *testing.T) {
 	probe = probe.withoutPauses(t).withTimer(t, timer)
 
 	patient := probe.start(t)
-	patient.requireWaitsFor(&patient.output, refused, 20) // ten times the timer
+	patient.requireWaitsFor(&patient.output, refused, 20) // 20 attempts take ten times as long as the script's timer
 
 	// A broker that loads its logs for longer than timeoutSeconds makes the kubelet kill the script and run it again.
 	probe.timeout = 5 * timer
@@ -134,7 +134,8 @@ func TestStartupProbeWaitsForItsOwnPort(t *testing.T) {
 	require.Zero(t, patient.failures, "the script must wait, and not fail")
 }
 
-// wholeFunction returns the definition of the function that the probe's script calls in its loop.
+// wholeFunction returns the part of the probe's script that defines the shell function "whole", which asks coordsvc
+// whether the cluster is healthy.
 func wholeFunction(t *testing.T, coordsvc string) string {
 	t.Helper()
 	function, _, found := strings.Cut(probeFromPage(t, coordsvc, kafkatest.ReserveAddr(t)).script, "export -f whole")
@@ -150,8 +151,9 @@ func runBash(t *testing.T, script string, env ...string) (string, error) {
 	return string(out), err
 }
 
-// A response can quote names from the request or from Kafka. JSON escapes their quotes, so they can't match.
-func TestStartupProbeIgnoresQuotedText(t *testing.T) {
+// The probe searches the response for "whole":true, and a response can quote names from the request or from Kafka. Such a
+// name must not fool the probe. It can't, because JSON escapes the quotation marks in the name.
+func TestStartupProbeIsNotFooledByTextEchoedInTheResponse(t *testing.T) {
 	t.Parallel()
 	cluster := startStaging(t)
 	require.NoError(t, cluster.Change(brokerOneLags))
@@ -166,8 +168,9 @@ func TestStartupProbeIgnoresQuotedText(t *testing.T) {
 	}
 }
 
-// The probe searches the whole response, so only one JSON key in it may be "whole".
-func TestStartupProbeMatchesOneField(t *testing.T) {
+// The probe searches the entire response for the text "whole":true, so no other field of the response may be named
+// "whole".
+func TestStartupProbePatternMatchesOnlyOneResponseField(t *testing.T) {
 	var matches []protoreflect.FullName
 	var visit func(protoreflect.MessageDescriptor)
 	visit = func(message protoreflect.MessageDescriptor) {
@@ -186,7 +189,7 @@ func TestStartupProbeMatchesOneField(t *testing.T) {
 	require.Equal(t, []protoreflect.FullName{"coordsvc.v1.IsWholeResponse.whole"}, matches)
 }
 
-func TestStartupProbeTrialCommand(t *testing.T) {
+func TestDocumentedCommandForTryingTheStartupProbeWorks(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash", "timeout", "grep")
 	cluster := startStaging(t)

@@ -11,9 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// Brokers stop and crash, and each partition gets the leader that ok-to-stop named. Other tests
-// that need three brokers use the same clusters, because their start takes long.
-func TestKafkaThreeBrokers(t *testing.T) {
+// After a broker stops or crashes, each partition must get the leader that ok-to-stop predicted. Other checks that need
+// three brokers run here as subtests, because such a cluster is slow to start.
+func TestKafkaOkToStopPredictsTheNewLeaders(t *testing.T) {
 	for version, partitions := range map[string]int{"2.4.1": kafkatest.FewPartitions, "4.4.0": 50} {
 		t.Run(version, func(t *testing.T) {
 			kafkatest.RequireReal(t, version)
@@ -33,7 +33,8 @@ func TestKafkaThreeBrokers(t *testing.T) {
 	}
 }
 
-// Until Kafka notices the crash of broker 3, it returns the dead broker.
+// brokerCrashes kills broker 3. Until Kafka notices the crash, it still names that broker as a coordinator, so explain
+// must report UNREACHABLE.
 func brokerCrashes(t *testing.T, cluster *kafkatest.Cluster) {
 	o := newOperator(t, cluster)
 	o.await(o.replicasInSync)
@@ -50,15 +51,15 @@ func brokerCrashes(t *testing.T, cluster *kafkatest.Cluster) {
 	require.Contains(t, text, "broker 3 is already down. Start it, or restart it if it is hung, before you stop any other broker. The running brokers are 1 and 2")
 }
 
-// Broker 3 starts again and does not get what it has missed: it requests more bytes than
-// there are, and the leaders wait for them.
+// brokerIsBehind checks that ok-to-stop reports WAIT while broker 3 is out of sync. To keep that broker behind after its
+// restart, the test sets replica.fetch.min.bytes so high that the leaders delay their fetch responses.
 func brokerIsBehind(t *testing.T, cluster *kafkatest.Cluster) {
 	o := newOperator(t, cluster)
 	o.commitOffset("missed by broker 3")
 	behind := cluster.Broker(3)
 	behind.Set("replica.fetch.min.bytes", "1000000")
 	behind.Set("replica.fetch.wait.max.ms", "30000")
-	behind.Set("replica.lag.time.max.ms", "30000") // Kafka refuses to wait longer than this
+	behind.Set("replica.lag.time.max.ms", "30000") // Kafka requires this to be at least replica.fetch.wait.max.ms
 	require.NoError(t, behind.Restart(t.Context()))
 	report := o.okToStop(2)
 	require.Equal(t, coordsvcv1.OkToStopResponse_WAIT, report.GetVerdict(), report)
@@ -68,9 +69,9 @@ func brokerIsBehind(t *testing.T, cluster *kafkatest.Cluster) {
 	require.Contains(t, text, "replicas on broker 3 are not in sync")
 }
 
-// Two of five brokers stop together, and later two others crash together. The topics have three
-// and two replicas, so some partitions lose all of them.
-func TestKafkaTwoBrokersStopTogether(t *testing.T) {
+// Two of five brokers stop together, and later two others crash together. The internal topics have two or three replicas,
+// so some partitions lose all their replicas.
+func TestKafkaOkToStopPredictsLeadersWhenTwoBrokersStop(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2.4.1", "3.9.2", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
@@ -78,14 +79,15 @@ func TestKafkaTwoBrokersStopTogether(t *testing.T) {
 			kafkatest.RequireReal(t, version)
 			cluster := kafkatest.Start(t, kafkatest.Options{
 				Version: version, Brokers: 5, Controllers: 1, SessionTimeout: 6 * time.Second,
-				Partitions: 20, // as many as there are pairs of a leader and its successor
+				Partitions: 20, // five brokers make 20 pairs of a leader and its successor
 				Properties: map[string]string{"transaction.state.log.replication.factor": "2"},
 			})
 			require.NoError(t, cluster.Warm(t.Context()))
+
 			o := newOperator(t, cluster)
 			first, second := []*kafkatest.Broker{cluster.Broker(2), cluster.Broker(3)}, []*kafkatest.Broker{cluster.Broker(4), cluster.Broker(5)}
 			o.predict(func() { require.NoError(t, concurrently(first, (*kafkatest.Broker).Stop)) }, 2, 3)
-			// Brokers that are back lead nothing for some minutes, so the next ones to go are others.
+			// A restarted broker leads no partitions for some minutes, so the second round has to use two other brokers.
 			require.NoError(t, concurrently(first, func(b *kafkatest.Broker) error { return b.Restart(t.Context()) }))
 			o.predict(func() {
 				require.NoError(t, concurrently(second, func(b *kafkatest.Broker) error { b.Kill(); return nil }))

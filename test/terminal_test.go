@@ -15,8 +15,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// readmeQuestions returns the commands in the table of the README. watch gets an end.
-func readmeQuestions(t *testing.T) string {
+// readmeCommands returns the commands from the README's table as a script. It adds --until-stable to watch, so that the
+// command exits.
+func readmeCommands(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../README.md")
 	require.NoError(t, err)
@@ -28,7 +29,8 @@ func readmeQuestions(t *testing.T) string {
 	return script
 }
 
-// onlyAURLAndAToken runs the commands of the README through a service with TLS, tokens and a policy.
+// onlyAURLAndAToken runs the README's commands like a user who has no Kafka credentials. The commands go through a
+// coordsvc service with TLS, tokens and a policy.
 func onlyAURLAndAToken(t *testing.T, o operator, cluster *kafkatest.Cluster) {
 	o.commitOffset("orders")
 	ca := kafkatest.NewAuthority(t, "platform")
@@ -37,7 +39,7 @@ func onlyAURLAndAToken(t *testing.T, o operator, cluster *kafkatest.Cluster) {
 		"--tls-cert-file", consoletest.File(t, string(own.CertPEM)), "--tls-key-file", consoletest.File(t, string(own.KeyPEM)),
 		"--auth-token-file", consoletest.File(t, "oncall:"+consoletest.OnCall),
 		"--auth-policy-file", consoletest.File(t, `rules: [{callers: ["token:oncall"], prefixes: [orders]}]`))
-	script := "coordsvc is-whole --wait 2m --stable-for 0s\n" + readmeQuestions(t) + "coordsvc keys -o name | coordsvc explain -"
+	script := "coordsvc is-whole --wait 2m --stable-for 0s\n" + readmeCommands(t) + "coordsvc keys -o name | coordsvc explain -"
 	cmd := exec.CommandContext(t.Context(), "bash", "-exo", "pipefail", "-c", script)
 	cmd.Env = []string{"PATH=" + filepath.Dir(program), "COORDSVC_CA_FILE=" + consoletest.File(t, string(ca.PEM)),
 		"COORDSVC_SERVER=https://" + p.addresses["REST"], "COORDSVC_TOKEN=" + consoletest.OnCall}
@@ -46,7 +48,7 @@ func onlyAURLAndAToken(t *testing.T, o operator, cluster *kafkatest.Cluster) {
 	require.Contains(t, string(out), "It is safe to stop broker 2")
 }
 
-func TestTheReadmeWorksWithTheDemo(t *testing.T) {
+func TestReadmeCommandsWorkAgainstTheDemo(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash")
 	demo := command("demo", "--http-address=127.0.0.1:0", "--grpc-address=127.0.0.1:0", "--admin-address=127.0.0.1:0")
@@ -55,13 +57,13 @@ func TestTheReadmeWorksWithTheDemo(t *testing.T) {
 	require.NoError(t, demo.Start())
 	defer func() {
 		require.NoError(t, demo.Process.Kill())
-		_ = demo.Wait() // it returns the signal
+		_ = demo.Wait() // the error only says that the process was killed
 	}()
 	lines := bufio.NewScanner(printed)
 	for !strings.HasPrefix(lines.Text(), "  export ") {
 		require.True(t, lines.Scan(), "the demo prints no export line")
 	}
-	cmd := exec.CommandContext(t.Context(), "bash", "-ex", "-c", lines.Text()+"\n"+readmeQuestions(t))
+	cmd := exec.CommandContext(t.Context(), "bash", "-ex", "-c", lines.Text()+"\n"+readmeCommands(t))
 	cmd.Env = command().Env
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)

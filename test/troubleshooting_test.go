@@ -37,6 +37,7 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 		}
 	}
 	require.NoError(t, yaml.Unmarshal(content, &file))
+
 	var alerts []string
 	for _, group := range file.Groups {
 		for _, rule := range group.Rules {
@@ -51,12 +52,14 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 			}
 		}
 	}
+
 	require.NotEmpty(t, alerts)
 	require.Subset(t, alerts, alertName.FindAllString(string(page), -1))
 }
 
-// TestRepairLinksLandOnConditions checks that a reader who follows a link from a message learns what the repair needs.
-func TestRepairLinksLandOnConditions(t *testing.T) {
+// A reader who follows a link from a message lands in the middle of docs/repairs.md. Each linked section must therefore
+// state its conditions, and link to the section on what to do before any repair.
+func TestLinkedRepairSectionsStateTheirPreconditions(t *testing.T) {
 	source, err := os.ReadFile("../service/internal/partitions/repairs.go")
 	require.NoError(t, err)
 	links := regexp.MustCompile(`repairs \+ "#([a-z-]+)`).FindAllStringSubmatch(string(source), -1)

@@ -16,9 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// TestCostOfAVerdict asks about a cluster with 200,000 partitions, in all of which a replica lags. The
-// brokers run in this process, and coordsvc in its own.
-func TestCostOfAVerdict(t *testing.T) {
+// The test limits the time and memory that OkToStop needs for 200,000 partitions that each have a lagging replica. The
+// simulated brokers run in the test's process, so their memory doesn't count.
+func TestCostOfOkToStopOnALargeCluster(t *testing.T) {
 	onlyIfMeasuring(t)
 	const topics, partitionsEach = 20_000, 10
 	var reads atomic.Int32
@@ -37,7 +37,9 @@ func TestCostOfAVerdict(t *testing.T) {
 	t.Cleanup(cluster.Close)
 
 	for _, calls := range []int{1, 10} {
-		service := serve(t, cluster.Addrs(), "--admin-key-partitions-interval=0s") // that read also requests all topics
+		// Turn off the periodic partition check, because it also requests Metadata for all topics, and the test counts
+		// those requests.
+		service := serve(t, cluster.Addrs(), "--admin-key-partitions-interval=0s")
 		service.ready(t)
 		client := service.client(t)
 		idle, began := service.peakRSS(t), time.Now()
@@ -54,7 +56,7 @@ func TestCostOfAVerdict(t *testing.T) {
 		}
 		require.NoError(t, all.Wait())
 		took, above := time.Since(began), service.peakRSS(t)-idle
-		t.Logf("%d times a verdict on 200,000 partitions: %v, %d MiB above idle", calls, took.Round(time.Millisecond), above>>20)
+		t.Logf("%d OkToStop calls on 200,000 partitions: %v, %d MiB above idle", calls, took.Round(time.Millisecond), above>>20)
 		require.EqualValues(t, 1, reads.Load())
 		require.Less(t, took, 3*time.Second)
 		require.Less(t, above, 100<<20)

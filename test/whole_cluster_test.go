@@ -19,14 +19,16 @@ import (
 )
 
 const (
-	// fetchBytes is the size of a batch and of a replica's fetch. A throttle acts only between fetches.
-	fetchBytes = 32 << 10
-	minimum    = "min.insync.replicas"
+	// fetchBytes limits the size of a producer's batch and of a replica's fetch. It is small because Kafka applies a
+	// replication throttle only between fetches.
+	fetchBytes   = 32 << 10
+	minISRConfig = "min.insync.replicas"
 )
 
-// TestKafkaWholeCluster tests verdicts by their consequences, and then in each state of a user's topic.
-// The release with ZooKeeper has an authorizer, and coordsvc is a super user.
-func TestKafkaWholeCluster(t *testing.T) {
+// The test checks that a rolling restart guarded by ok-to-stop breaks no writes, and that ok-to-stop gives the right
+// verdict for each state of an application's topic. The ZooKeeper cluster has an authorizer, with coordsvc as a super
+// user.
+func TestKafkaOkToStopProtectsApplicationTopics(t *testing.T) {
 	t.Parallel()
 	for version, properties := range map[string]map[string]string{
 		"2.7.2": {"authorizer.class.name": "kafka.security.authorizer.AclAuthorizer", "super.users": "User:ANONYMOUS"},
@@ -38,14 +40,14 @@ func TestKafkaWholeCluster(t *testing.T) {
 			properties["replica.fetch.max.bytes"], properties["replication.quota.window.num"] = strconv.Itoa(fetchBytes), "3"
 			cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: 3, Partitions: 3, Properties: properties})
 			o := newOperator(t, cluster)
-			o.placeTopic("orders", []int32{2, 3, 1}, minimum, "2")
+			o.placeTopic("orders", []int32{2, 3, 1}, minISRConfig, "2")
 			require.Contains(t, o.expect("SAFE", "2").GetMessage(), "doesn't coordinate any groups or transactions")
 			o.await(func() bool { return o.tryCommit("first") == nil })
 			require.Empty(t, o.expect("SAFE", "2").GetNotChecked())
 
-			t.Run("only a URL and a token", func(t *testing.T) { onlyAURLAndAToken(t, newOperator(t, cluster), cluster) })
-			t.Run("the loop of the guide breaks nothing", func(t *testing.T) { loopBreaksNothing(t, newOperator(t, cluster)) })
-			t.Run("each state has its verdict", func(t *testing.T) { eachStateHasItsVerdict(t, newOperator(t, cluster)) })
+			t.Run("the README's commands need only a URL and a token", func(t *testing.T) { onlyAURLAndAToken(t, newOperator(t, cluster), cluster) })
+			t.Run("the documented restart loop breaks no writes", func(t *testing.T) { loopBreaksNothing(t, newOperator(t, cluster)) })
+			t.Run("each topic state gets the right verdict", func(t *testing.T) { eachStateHasItsVerdict(t, newOperator(t, cluster)) })
 			t.Run("the loop breaks writes if it ignores topics", func(t *testing.T) { loopBreaksWrites(t, newOperator(t, cluster)) })
 		})
 	}
@@ -62,17 +64,19 @@ func loopBreaksNothing(t *testing.T, o operator) {
 	w.verify(t)
 }
 
-// The throttle is still that of eachStateHasItsVerdict.
+// loopBreaksWrites checks that the restart loop makes writes fail if ok-to-stop ignores all topics. It relies on the slow
+// replication throttle that eachStateHasItsVerdict has set.
 func loopBreaksWrites(t *testing.T, o operator) {
 	w := newWorkload(o, "orders")
 	code, restarted, output := runLoop(t, w, "--ignore-topic '*'")
 	require.Error(t, w.refused.Err(), "no write got NOT_ENOUGH_REPLICAS\n%s", output)
-	require.Equal(t, []int32{1}, restarted, "the restart of broker 2 reports the damage")
+	require.Equal(t, []int32{1}, restarted, "the loop must end at broker 2, whose shutdown makes writes fail")
 	require.NotZero(t, code, "a failed restart must fail the loop")
 }
 
-// runLoop runs the loop for plain machines as it is printed, while the workload runs. Only the programs that it
-// calls are ours: coordsvc gets more flags, and a restart over ssh leaves each broker a megabyte behind.
+// runLoop runs the systemctl restart loop from docs/rolling-restart.md while the workload is writing. It replaces two
+// programs that the loop calls: coordsvc gets extra flags, and ssh restarts a test broker so that it is a megabyte
+// behind.
 func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int32, output string) {
 	t.Helper()
 	restarts := httptest.NewServer(http.HandlerFunc(func(reply http.ResponseWriter, r *http.Request) {
@@ -86,6 +90,7 @@ func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int
 		}
 	}))
 	defer restarts.Close()
+
 	dir := t.TempDir()
 	for name, line := range map[string]string{
 		"coordsvc": fmt.Sprintf(`exec %s "$@" --stable-for 1s %s`, program, flags),
@@ -96,6 +101,7 @@ func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int
 	recipe := exampleBrokers.ReplaceAllString(blockWith(t, "../docs/rolling-restart.md", "systemctl"), strings.Join(w.o.cluster.Bootstrap(), ","))
 	loop := exec.CommandContext(t.Context(), "sh", "-c", recipe)
 	loop.Dir, loop.Env = dir, slices.Concat(command().Env, []string{"PATH=" + dir + ":" + os.Getenv("PATH")})
+
 	defer w.run()()
 	out, _ := loop.CombinedOutput()
 	t.Logf("%s", out)
@@ -103,7 +109,7 @@ func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int
 	return loop.ProcessState.ExitCode(), restarted, string(out)
 }
 
-// blockWith returns the first shell block of a document that has a text.
+// blockWith returns the document's first sh code block that contains the given text.
 func blockWith(t *testing.T, document, text string) string {
 	t.Helper()
 	content, err := os.ReadFile(document)
@@ -114,22 +120,23 @@ func blockWith(t *testing.T, document, text string) string {
 	return blocks[i][1]
 }
 
-// Each topic has one state, and each question ignores the other topics.
+// eachStateHasItsVerdict puts several topics into different states. It then checks the verdict for each state, by telling
+// ok-to-stop to ignore all other topics.
 func eachStateHasItsVerdict(t *testing.T, o operator) {
-	const kilobytes = 1000 // minutes of catching up
+	const kilobytes = 1000 // at the throttled rate, a replica needs minutes to fetch this much
 	o.throttle(1 << 10)
 	w := newWorkload(o, "orders")
-	o.placeTopic("lenient", []int32{2, 3, 1}, minimum, "1")
-	o.placeTopic("unclean", []int32{2, 1}, minimum, "1", "unclean.leader.election.enable", "true")
+	o.placeTopic("lenient", []int32{2, 3, 1}, minISRConfig, "1")
+	o.placeTopic("unclean", []int32{2, 1}, minISRConfig, "1", "unclean.leader.election.enable", "true")
 	require.NoError(t, o.cluster.Broker(1).Stop())
 	for _, topic := range []string{"orders", "lenient", "unclean"} {
 		w.write(topic, kilobytes)
 	}
 	require.NoError(t, o.cluster.Broker(1).Restart(t.Context()))
 	o.placeTopic("single", []int32{2})
-	o.placeTopic("pair", []int32{1, 2}, minimum, "2")
+	o.placeTopic("pair", []int32{1, 2}, minISRConfig, "2")
 	o.placeTopic("moving", []int32{2})
-	o.placeTopic("growing", []int32{1, 2}, minimum, "1")
+	o.placeTopic("growing", []int32{1, 2}, minISRConfig, "1")
 	w.write("moving", kilobytes)
 	w.write("growing", kilobytes)
 	o.reassign("moving", 3)
@@ -146,7 +153,7 @@ func eachStateHasItsVerdict(t *testing.T, o operator) {
 		waitingHelps        bool
 	}{
 		{"orders", "2", "NOT_SAFE WRITES_FAIL", true},
-		{"orders", "1", "SAFE", false}, // it is the one that lags
+		{"orders", "1", "SAFE", false}, // broker 1 has the lagging replica
 		{"lenient", "2", "WAIT REPLICAS_LAGGING", true},
 		{"single", "2", "NOT_SAFE TOPICS_OFFLINE", false},
 		{"", "2", "SAFE", false},
@@ -166,14 +173,17 @@ func eachStateHasItsVerdict(t *testing.T, o operator) {
 		"the added replica must still lag")
 }
 
-// Kafka caps min.insync.replicas at the number of replicas from 3.7 on.
-func TestKafkaMinimumAboveTheReplicas(t *testing.T) {
+// If min.insync.replicas exceeds the replica count, offset commits fail before Kafka 3.7. Later versions cap the config
+// at the replica count, so commits succeed. The finding of explain must match on both sides of that change.
+func TestKafkaExplainHandlesMinISRAboveTheReplicaCount(t *testing.T) {
 	t.Parallel()
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			kafkatest.RequireReal(t, "3.7.2") // its neighbors are not in KAFKA_VERSIONS, because no other test needs them
-			o := newOperator(t, kafkatest.Start(t, kafkatest.Options{Version: version, Partitions: 1, Properties: map[string]string{minimum: "2"}}))
+			// Require 3.7.2 instead of the versions under test, which aren't in KAFKA_VERSIONS because no other test
+			// needs them.
+			kafkatest.RequireReal(t, "3.7.2")
+			o := newOperator(t, kafkatest.Start(t, kafkatest.Options{Version: version, Partitions: 1, Properties: map[string]string{minISRConfig: "2"}}))
 			code, text := o.run("lookup", "g1")
 			require.Equal(t, 0, code, text)
 			o.awaitFinding("g1", finding)

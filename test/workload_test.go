@@ -20,12 +20,12 @@ type workload struct {
 	o        operator
 	topic    string
 	producer *kgo.Client
-	// refused ends at the first NOT_ENOUGH_REPLICAS.
+	// refused is canceled when a write first gets NOT_ENOUGH_REPLICAS.
 	refused context.Context
 	refuse  context.CancelFunc
 
 	next         atomic.Int64
-	acknowledged sync.Map // by the key of the record
+	acknowledged sync.Map // a set of record keys
 	committed    int64
 }
 
@@ -41,8 +41,8 @@ func newWorkload(o operator, topic string) *workload {
 	return w
 }
 
-// Level and Log implement kgo.Logger. The client retries a refused write, and only its log shows that.
-// loopBreaksWrites fails if the log changes.
+// Level and Log implement kgo.Logger. The client retries a write that gets NOT_ENOUGH_REPLICAS, so the error shows only
+// in its log. If franz-go stops logging the error, loopBreaksWrites fails.
 func (*workload) Level() kgo.LogLevel { return kgo.LogLevelDebug }
 
 func (w *workload) Log(_ kgo.LogLevel, _ string, pairs ...any) {
@@ -53,7 +53,8 @@ func (w *workload) Log(_ kgo.LogLevel, _ string, pairs ...any) {
 	}
 }
 
-// write sends records of a kilobyte. It returns when Kafka has acknowledged all of them, or has refused one.
+// write sends the given number of 1 KiB records. It returns when all of them are done, or when Kafka rejects a write with
+// NOT_ENOUGH_REPLICAS.
 func (w *workload) write(topic string, kilobytes int) {
 	var pending sync.WaitGroup
 	for range kilobytes {
@@ -89,7 +90,8 @@ func (w *workload) run() (stop func()) {
 
 const workloadGroup = "workload"
 
-// commit may fail while the coordinator moves.
+// commit commits the offset, and remembers it if the commit succeeds. It ignores errors, because commits can fail while
+// the coordinator is moving.
 func (w *workload) commit(ctx context.Context, offset int64) {
 	if w.o.commitTo(ctx, w.topic, workloadGroup, offset) == nil {
 		w.committed = offset
@@ -107,7 +109,7 @@ func (o operator) commitTo(ctx context.Context, topic, group string, offset int6
 	return kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
-// verify reads back every acknowledged record, and the last acknowledged offset.
+// verify checks that Kafka still has every record and the last offset commit that it acknowledged.
 func (w *workload) verify(t *testing.T) {
 	t.Helper()
 	missing := map[string]bool{}

@@ -21,15 +21,17 @@ import (
 
 const zooKeeperDown = "ZooKeeper is probably down"
 
-// Kafka keeps writing without ZooKeeper, unless requests for ZooKeeper hold all handlers of a broker. Before 2.8,
-// verdicts share their Metadata, and each lookup for a missing topic waits for ZooKeeper.
-func TestKafkaWithoutZooKeeper(t *testing.T) {
+// Kafka keeps accepting writes while ZooKeeper is down, unless requests that wait for ZooKeeper block all request handler
+// threads of a broker. So coordsvc must block only a few of them. The test also covers a version before 2.8, where
+// concurrent checks share a Metadata request, and where a lookup waits for ZooKeeper if its internal topic is missing.
+func TestKafkaWritesAreNotBlockedByCoordsvcIfZooKeeperIsDown(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2.7.2", "2.8.2"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			kafkatest.RequireReal(t, version)
-			// An expired session would move the leaders, and fail writes without coordsvc.
+			// Use a long session timeout. An expired ZooKeeper session would move the leaders, and writes would fail for
+			// a reason that has nothing to do with coordsvc.
 			cluster := kafkatest.Start(t, kafkatest.Options{
 				Version: version, Brokers: 2, Partitions: 2, SessionTimeout: 10 * time.Minute, Properties: map[string]string{"num.io.threads": "4"},
 			})
@@ -54,7 +56,7 @@ func surviveOutage(t *testing.T, o operator) {
 		require.NoError(t, err)
 		return held
 	}
-	// awaitReads returns when the service has read Metadata for some more intervals.
+	// awaitReads lets several of the service's periodic checks run, by waiting for 16 more Metadata requests.
 	awaitReads := func() {
 		reads := func() int {
 			return proxies[0].Requests(kafkawire.APIKeyMetadata) + proxies[1].Requests(kafkawire.APIKeyMetadata)
@@ -69,7 +71,7 @@ func surviveOutage(t *testing.T, o operator) {
 	service.ready(t)
 	o.await(func() bool { return heldHandlers() > 0 })
 	awaitReads()
-	assert.Equal(t, 1, heldHandlers(), "for an idle service")
+	assert.Equal(t, 1, heldHandlers(), "an idle service must block one handler thread")
 
 	var progress bytes.Buffer
 	loop := command(append([]string{"ok-to-stop", "2", "--strict", "--wait", "10m", "--stable-for", "1s"}, o.on("PLAINTEXT", "--timeout", "2s").flags...)...)
@@ -79,14 +81,14 @@ func surviveOutage(t *testing.T, o operator) {
 	askEverything(t, service)
 	o.await(func() bool { return heldHandlers() > 1 })
 	awaitReads()
-	assert.Equal(t, 2, heldHandlers(), "one more for the loop, and none for the calls")
+	assert.Equal(t, 2, heldHandlers(), "the waiting command must block one more thread, and the REST calls none")
 
 	for _, proxy := range proxies {
 		proxy.Cut()
 	}
 	awaitReads()
 	askEverything(t, service)
-	assert.LessOrEqual(t, heldHandlers(), 3, "one more if the pause after the loss has ended")
+	assert.LessOrEqual(t, heldHandlers(), 3, "the service may block one more thread once its backoff after the lost connections ends")
 
 	require.NoError(t, o.cluster.ResumeZooKeeper())
 	require.NoError(t, loop.Wait(), "%s", &progress)
@@ -96,7 +98,7 @@ func surviveOutage(t *testing.T, o operator) {
 	stopWriting()
 }
 
-// askEverything sends 50 calls of every question.
+// askEverything makes 50 calls to each of the REST paths below while ZooKeeper is down, and checks the responses.
 func askEverything(t *testing.T, service *process) {
 	var calls sync.WaitGroup
 	for path, want := range map[string]string{
@@ -107,7 +109,7 @@ func askEverything(t *testing.T, service *process) {
 		"coordinators/GROUP/billing?explain=true&":  zooKeeperDown,
 		"coordinators/GROUP/billing?":               `"nodeId"`,
 		"coordinators/GROUP/billing?readOnly=true&": `"nodeId"`,
-		"coordinators?keyType=TRANSACTION&keys=a&":  zooKeeperDown, // their topic does not exist
+		"coordinators?keyType=TRANSACTION&keys=a&":  zooKeeperDown, // __transaction_state doesn't exist
 	} {
 		ask := func() {
 			const timeout = 5 * time.Second
@@ -121,8 +123,9 @@ func askEverything(t *testing.T, service *process) {
 			assert.Contains(t, string(body), want, path)
 			assert.NotContains(t, string(body), "longer", path)
 		}
+
 		callers := 2
-		if strings.Contains(path, "TRANSACTION") { // these calls take all of their time
+		if strings.Contains(path, "TRANSACTION") { // these calls last until their timeout, so run more of them at once
 			callers = 25
 		}
 		for range callers {
@@ -136,7 +139,8 @@ func askEverything(t *testing.T, service *process) {
 	calls.Wait()
 }
 
-// keepWriting writes ten records a second with acks=all. The test fails if Kafka does not take one at the first attempt.
+// keepWriting writes ten records per second with acks=all, until stop is called. It never retries, so the test fails if
+// any write fails.
 func keepWriting(t *testing.T, o operator) (stop func()) {
 	producer, err := kgo.NewClient(kgo.SeedBrokers(o.cluster.Bootstrap()...), kgo.DisableIdempotentWrite(), kgo.RecordRetries(0),
 		kgo.RecordDeliveryTimeout(10*time.Second))
@@ -145,6 +149,7 @@ func keepWriting(t *testing.T, o operator) (stop func()) {
 		return producer.ProduceSync(context.Background(), &kgo.Record{Topic: "orders"}).FirstErr()
 	}
 	require.NoError(t, write())
+
 	ctx, cancel := context.WithCancel(t.Context())
 	var writer sync.WaitGroup
 	writer.Go(func() {
@@ -154,6 +159,7 @@ func keepWriting(t *testing.T, o operator) (stop func()) {
 		}
 		t.Logf("%d writes", written)
 	})
+
 	stop = sync.OnceFunc(func() {
 		cancel()
 		writer.Wait()
