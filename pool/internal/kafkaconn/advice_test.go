@@ -16,8 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An operator cannot correct the address of a discovered broker in kafka.brokers.
-func TestAdviceNamesTheSourceOfTheAddress(t *testing.T) {
+// A bootstrap address has to be corrected in kafka.brokers, but a discovered address in the broker's advertised.listeners.
+func TestErrorsNameTheSettingThatTheAddressCameFrom(t *testing.T) {
 	answers := func(h kafkatest.Handler) func(*kafkatest.Stub, *Config) {
 		return func(s *kafkatest.Stub, _ *Config) {
 			s.On(kafkawire.APIKeyAPIVersions, h)
@@ -25,6 +25,7 @@ func TestAdviceNamesTheSourceOfTheAddress(t *testing.T) {
 		}
 	}
 	noSuchHost := func(context.Context, string, string) (net.Conn, error) { return nil, &net.DNSError{IsNotFound: true} }
+
 	for name, fault := range map[string]struct {
 		tls   bool
 		cause func(*kafkatest.Stub, *Config)
@@ -51,8 +52,9 @@ func TestAdviceNamesTheSourceOfTheAddress(t *testing.T) {
 				}
 				stub := kafkatest.NewStub(t, stubConfig)
 				fault.cause(stub, cfg)
+
 				for advertised, source := range map[bool]string{false: "kafka.brokers", true: "advertised.listeners"} {
-					d := NewDialer(cfg, stub.Addr(), &observed{})
+					d := NewDialer(cfg, stub.Addr(), &countingObserver{})
 					d.Advertised = advertised
 					_, err := d.Connect(t.Context())
 					require.ErrorContains(t, err, source)
@@ -63,11 +65,11 @@ func TestAdviceNamesTheSourceOfTheAddress(t *testing.T) {
 	}
 }
 
-// A pause of this process ends a session too, however long it lasts.
-func TestAdviceAfterTheEndOfASession(t *testing.T) {
-	stub := kafkatest.NewStub(t, kafkatest.StubConfig{}) // it responds to SaslHandshake with ILLEGAL_SASL_STATE
+// A SASL session of any length can expire while the coordsvc process is paused, so the error mentions that cause.
+func TestFailedReauthenticationSuggestsAPausedProcess(t *testing.T) {
+	stub := kafkatest.NewStub(t, kafkatest.StubConfig{}) // this stub responds to SaslHandshake with ILLEGAL_SASL_STATE
 	cfg := testConfig()
-	c, err := NewDialer(cfg, stub.Addr(), &observed{}).Connect(t.Context())
+	c, err := NewDialer(cfg, stub.Addr(), &countingObserver{}).Connect(t.Context())
 	require.NoError(t, err)
 	defer c.Close()
 	cfg.SASL = &SASL{Mechanism: MechanismPlain, Username: "ada", Credential: func(context.Context) (string, error) { return "secret", nil }}
@@ -75,8 +77,9 @@ func TestAdviceAfterTheEndOfASession(t *testing.T) {
 	require.ErrorContains(t, c.Authenticate(t.Context()), "check whether the coordsvc process is being paused")
 }
 
-// A broker at a connection limit looks like a listener with another protocol.
-func TestAdviceAtAConnectionLimit(t *testing.T) {
+// A broker that has reached a connection limit looks like a listener with another security protocol. The error must name
+// the limit, and must not tell the user to change the protocol.
+func TestErrorsSuggestAConnectionLimitAndNotAProtocolChange(t *testing.T) {
 	for fault, limit := range map[string]string{"closes": "max.connections.per.ip", "resets": "connection_creation_rate", "waits": "max.connections or"} {
 		for _, protocol := range []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"} {
 			for history, hasWorked := range map[string]bool{"new": false, "known": true} {
@@ -92,7 +95,8 @@ func TestAdviceAtAConnectionLimit(t *testing.T) {
 	}
 }
 
-// connectAtLimit returns the error of a connection to a broker that has reached a limit.
+// connectAtLimit connects to a broker that has reached a connection limit, and returns the error. If hasWorked is true,
+// the Dialer has connected to the broker successfully before.
 func connectAtLimit(t *testing.T, fault, protocol string, hasWorked bool) error {
 	t.Helper()
 	network := kafkatest.NewNetwork()
@@ -108,13 +112,15 @@ func connectAtLimit(t *testing.T, fault, protocol string, hasWorked bool) error 
 		stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"ada": "secret"}})
 		cfg.SASL = &SASL{Mechanism: MechanismPlain, Username: "ada", Credential: func(context.Context) (string, error) { return "secret", nil }}
 	}
+
 	cfg.Dial = network.DialContext
-	d := NewDialer(cfg, stub.Addr(), &observed{})
+	d := NewDialer(cfg, stub.Addr(), &countingObserver{})
 	if hasWorked {
 		c, err := d.Connect(t.Context())
 		require.NoError(t, err)
 		c.Close()
 	}
+
 	cfg.Dial = func(context.Context, string, string) (net.Conn, error) {
 		client, server := net.Pipe()
 		t.Cleanup(func() { server.Close() })
@@ -126,7 +132,8 @@ func connectAtLimit(t *testing.T, fault, protocol string, hasWorked bool) error 
 	return err
 }
 
-// A limitedConn fails each read with err. If err is nil, it stays silent.
+// A limitedConn simulates a connection to a broker at its connection limit. Each Read fails with err, or blocks if err is
+// nil.
 type limitedConn struct {
 	net.Conn
 

@@ -11,14 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestFrameReaderDoesNotTrustTheSize(t *testing.T) {
-	f := frameReader{src: bytes.NewReader([]byte{1, 0, 0, 0, 'a', 'b'})} // promises 16 MiB
+func TestFrameReaderDoesNotAllocateTheAnnouncedSizeUpFront(t *testing.T) {
+	f := frameReader{src: bytes.NewReader([]byte{1, 0, 0, 0, 'a', 'b'})} // the size prefix announces 16 MiB
 	_, err := f.next(maxFrame)
 	require.ErrorIs(t, err, io.EOF)
 	require.LessOrEqual(t, len(f.buf), firstBuffer)
 }
 
-func TestOtherServersHaveCauseAndAdvice(t *testing.T) {
+func TestNonKafkaResponseGivesAnErrorWithCauseAndAdvice(t *testing.T) {
 	for greeting, want := range map[string][2]string{
 		"HTTP/1.1 400\r\n": {`this is an HTTP server and not a Kafka broker (it answers with "HTTP/1.1 400")`, "check the port in kafka.brokers"},
 		"J\x00\x00\x00\x0a8.0": {fmt.Sprintf("this is not a Kafka broker (it announces a response of 1241513984 bytes; the maximum is %d)", maxFrameUnproven),
@@ -31,7 +31,7 @@ func TestOtherServersHaveCauseAndAdvice(t *testing.T) {
 	}
 }
 
-func TestFrameReaderGrowsAndMoves(t *testing.T) {
+func TestFrameReaderReadsFramesOfAnySizeFromPartialReads(t *testing.T) {
 	var stream []byte
 	var want [][]byte
 	for i, size := range []int{4, 4092, 4093, 100, 70_000, 4, 300_000, 12, 12} {
@@ -41,7 +41,7 @@ func TestFrameReaderGrowsAndMoves(t *testing.T) {
 		want = append(want, frame)
 	}
 	for _, piece := range []int{1, 3, 1000, 1 << 20} {
-		f := frameReader{src: &pieces{bytes.NewReader(stream), piece}}
+		f := frameReader{src: &chunkedReader{bytes.NewReader(stream), piece}}
 		for _, frame := range want {
 			got, err := f.next(maxFrame)
 			require.NoError(t, err)
@@ -54,20 +54,21 @@ func TestFrameReaderGrowsAndMoves(t *testing.T) {
 	}
 }
 
-// pieces reads at most n bytes at a time.
-type pieces struct {
+// A chunkedReader returns at most n bytes from each Read.
+type chunkedReader struct {
 	io.Reader
 	n int
 }
 
-func (p *pieces) Read(b []byte) (int, error) { return p.Reader.Read(b[:min(len(b), p.n)]) }
+func (p *chunkedReader) Read(b []byte) (int, error) { return p.Reader.Read(b[:min(len(b), p.n)]) }
 
 func FuzzFrameReader(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 4, 1, 2, 3, 4}, 1)
 	f.Add([]byte("HTTP/1.1 200 OK\r\n\r\n"), 3)
 	f.Add([]byte{0x15, 3, 3, 0, 2, 2, 40}, 7)
+
 	f.Fuzz(func(t *testing.T, stream []byte, piece int) {
-		r := frameReader{src: &pieces{bytes.NewReader(stream), max(1, piece)}}
+		r := frameReader{src: &chunkedReader{bytes.NewReader(stream), max(1, piece)}}
 		read := 0
 		for {
 			frame, err := r.next(1 << 16)

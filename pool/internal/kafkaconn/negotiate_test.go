@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestSoftwareField(t *testing.T) {
-	accepted := regexp.MustCompile(`^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$`) // KIP-511
+func TestClientSoftwareNameAndVersionAreSanitizedForKafka(t *testing.T) {
+	accepted := regexp.MustCompile(`^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$`) // the pattern that brokers accept (KIP-511)
 	for in, want := range map[string]string{
 		"1.2.3":                                "1.2.3",
 		"v1":                                   "v1",

@@ -7,8 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Advice names the setting or the protocol, whichever the user wrote.
-func TestAdviceAboutTheProtocol(t *testing.T) {
+// Users can choose the security protocol with settings, or with a prefix such as SSL:// in kafka.brokers. An error's
+// advice must refer to the form that the user chose.
+func TestTLSAndSASLAdviceMatchesHowTheProtocolWasConfigured(t *testing.T) {
 	for protocol, want := range map[string]struct{ tls, sasl string }{
 		"":               {"set kafka.tls.enabled", "set kafka.sasl.mechanism"},
 		"PLAINTEXT":      {"write SSL:// instead of PLAINTEXT:// in kafka.brokers", "set kafka.sasl.mechanism and write SASL_PLAINTEXT:// instead of PLAINTEXT:// in kafka.brokers"},
@@ -28,6 +29,7 @@ func TestAdviceAboutTheProtocol(t *testing.T) {
 		}
 		require.Equal(t, want.sasl, cfg.saslAdvice(), protocol)
 	}
+
 	cfg := &Config{TLS: func() *tls.Config { return nil }, SASL: &SASL{}}
 	require.Equal(t, "unset kafka.sasl.mechanism", cfg.saslAdvice())
 }

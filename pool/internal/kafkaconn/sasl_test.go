@@ -7,22 +7,21 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A nonce to which the broker added nothing may come from a recording.
-func TestNonceMustGrow(t *testing.T) {
+// If the broker adds nothing to the client's nonce, its message could be a replay of an earlier login.
+func TestScramServerNonceMustExtendTheClientNonce(t *testing.T) {
 	s := &scramConversation{nonce: "abc"}
 	require.ErrorContains(t, s.checkServerFirst("r=abc,s=QQ==,i=4096"), "does not extend coordsvc's nonce")
 	require.NoError(t, s.checkServerFirst("r=abcd,s=QQ==,i=4096"))
 }
 
-// Keys derived from the password are reused, but not forever.
-func TestScramKeysAreKept(t *testing.T) {
+func TestScramKeysAreReusedUntilANewPasswordOrTooManyLogins(t *testing.T) {
 	var s scramClients
 	s.begin(MechanismScramSHA256, "a", "b")
 	one := s.client
 	s.begin(MechanismScramSHA256, "a", "b")
 	require.Same(t, one, s.client)
 	s.begin(MechanismScramSHA256, "a", "c")
-	require.NotSame(t, one, s.client, "a new password")
+	require.NotSame(t, one, s.client, "a new password needs new keys")
 	two := s.client
 	for range maxConversations {
 		s.begin(MechanismScramSHA256, "a", "c")
@@ -30,7 +29,7 @@ func TestScramKeysAreKept(t *testing.T) {
 	require.NotSame(t, two, s.client)
 }
 
-func TestSecretsInWhatABrokerSays(t *testing.T) {
+func TestBrokerSASLMessagesAreRedactedAndTruncated(t *testing.T) {
 	s := &saslExchange{secret: "hunter2"}
 	require.Equal(t, `: it says "no [secret] here"`, s.quoteMessage("no hunter2 here"))
 	require.Less(t, len(s.quoteMessage(strings.Repeat("x", 1000))), 350)

@@ -16,8 +16,8 @@ func TestPrintableErrorKeepsTheCause(t *testing.T) {
 	require.EqualError(t, asPrintable(errors.New("a\xff\x1bb'\u202e")), `a?\x1bb'\u202e`)
 }
 
-// Metadata may name two thousand brokers.
-func TestCausesHaveABound(t *testing.T) {
+// Metadata may list 2,000 brokers, and an error message must stay short even if all of them fail.
+func TestCausesErrorListsAtMostTenCauses(t *testing.T) {
 	var c Causes
 	for i := range 2000 {
 		c = append(c, fmt.Errorf("broker %d", i))
