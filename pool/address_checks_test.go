@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// named makes the name kafka resolve to addresses. A dial of the name goes to the first one.
-func named(network *kafkatest.Network, lookup func(context.Context) []string) func(*Config) {
+// withResolver makes the pool resolve host names with the function lookup. A dial of "kafka:9092" itself goes to 10.0.0.1.
+func withResolver(network *kafkatest.Network, lookup func(context.Context) []string) func(*Config) {
 	return func(cfg *Config) {
 		cfg.Dial = func(ctx context.Context, n, addr string) (net.Conn, error) {
 			if addr == "kafka:9092" {
@@ -33,26 +33,30 @@ func named(network *kafkatest.Network, lookup func(context.Context) []string) fu
 	}
 }
 
-func hangs(t *testing.T, network *kafkatest.Network, ip string) {
+// startHungBroker starts a broker that accepts connections, but never responds to ApiVersions or Metadata.
+func startHungBroker(t *testing.T, network *kafkatest.Network, ip string) {
 	s := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: ip + ":9092"})
 	s.On(apiVersions, kafkatest.Silent)
 	s.On(metadata, kafkatest.Silent)
 }
 
-// The first DNS server is down, so the name takes 3 seconds to resolve. Each dial resolves it once.
-func TestNameThatIsSlowToResolve(t *testing.T) {
+// The host name takes 3 seconds to resolve, as it does when the first DNS server is down. A dial has 5 seconds, so it must
+// not resolve the name twice.
+func TestPoolConnectsAndReconnectsDespiteSlowDNS(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.1:9092"})
-		c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, named(network, func(ctx context.Context) []string {
+		c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, withResolver(network, func(ctx context.Context) []string {
 			select {
 			case <-time.After(3 * time.Second):
 			case <-ctx.Done():
 			}
 			return []string{"10.0.0.1"}
 		}))
+
 		c.Start()
 		time.Sleep(10 * time.Second)
 		require.Positive(t, stub.Open())
+
 		stub.Down()
 		time.Sleep(20 * time.Second)
 		stub.Up()
@@ -61,30 +65,31 @@ func TestNameThatIsSlowToResolve(t *testing.T) {
 	})
 }
 
-// Two of three addresses of a name hang. The third is a current broker, not one without ApiVersions.
-func TestAddressAfterTwoThatHang(t *testing.T) {
+// The first two IP addresses of a host name don't respond. The pool must not conclude that the broker at the third address
+// is too old to support ApiVersions.
+func TestTwoHungIPAddressesDoNotMakeTheThirdLookLikeOldKafka(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		hangs(t, network, "10.0.0.1")
-		hangs(t, network, "10.0.0.2")
+		startHungBroker(t, network, "10.0.0.1")
+		startHungBroker(t, network, "10.0.0.2")
 		kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.3:9092", Release: "3.9.2"})
 		c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery,
-			named(network, func(context.Context) []string { return []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} }))
+			withResolver(network, func(context.Context) []string { return []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} }))
 		c.Start()
 		time.Sleep(time.Minute)
-		lease, err := c.Acquire(t.Context(), 1) // as for a transactional id
+		lease, err := c.Acquire(t.Context(), 1) // FindCoordinator v1, which a transactional id needs
 		require.NoError(t, err)
 		lease.Release()
 	})
 }
 
-func TestDeadIPv6DoesNotHideIPv4(t *testing.T) {
+func TestDialFallsBackQuicklyFromHungIPv6AddressesToIPv4(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		dead := []string{"2001:db8::1", "2001:db8::2", "2001:db8::3"}
 		for _, ip := range dead {
-			hangs(t, network, "["+ip+"]")
+			startHungBroker(t, network, "["+ip+"]")
 		}
 		kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.1:9092"})
-		c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, named(network, func(context.Context) []string { return append(dead, "10.0.0.1") }))
+		c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, withResolver(network, func(context.Context) []string { return append(dead, "10.0.0.1") }))
 
 		began := time.Now()
 		acquire(t, c).Release()
@@ -93,15 +98,16 @@ func TestDeadIPv6DoesNotHideIPv4(t *testing.T) {
 	})
 }
 
-// DNS servers rotate the addresses of a name. The pool still skips the address that hangs.
-func TestAddressThatHangsWhereDNSTakesTurns(t *testing.T) {
+// The DNS server returns the two IP addresses in a different order each time. The pool must still reach the healthy
+// broker.
+func TestDialSkipsAHungIPAddressWithRoundRobinDNS(t *testing.T) {
 	for first := range int64(2) {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
-			hangs(t, network, "10.0.0.1")
+			startHungBroker(t, network, "10.0.0.1")
 			well := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.2:9092"})
 			var asked atomic.Int64
 			addresses := []string{"10.0.0.1", "10.0.0.2"}
-			c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, named(network, func(context.Context) []string {
+			c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, withResolver(network, func(context.Context) []string {
 				turn := (first + asked.Add(1)) % 2
 				return slices.Concat(addresses[turn:], addresses[:turn])
 			}))
@@ -112,27 +118,30 @@ func TestAddressThatHangsWhereDNSTakesTurns(t *testing.T) {
 	}
 }
 
-// A broker is down and its name has two addresses, as localhost often has. There is one warning.
-func TestDownBrokerOfTwoAddressesIsToldOnce(t *testing.T) {
+// A host name often has two IP addresses, as localhost does. If its broker is down, the pool still logs only one warning.
+func TestDownBrokerWithTwoIPAddressesIsLoggedOnce(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		logger, seen := newLogged()
+		logger, seen := newLogRecorder()
 		c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, func(cfg *Config) { cfg.Logger = logger },
-			named(network, func(context.Context) []string { return []string{"10.0.0.1", "10.0.0.2"} }))
+			withResolver(network, func(context.Context) []string { return []string{"10.0.0.1", "10.0.0.2"} }))
 		c.Start()
 		time.Sleep(10 * time.Minute)
 		require.Len(t, seen.messages, 1)
 	})
 }
 
-// One of the brokers behind an address hangs. The next connection may reach another one.
-func TestAddressOfSeveralBrokersOfWhichOneHangs(t *testing.T) {
+// Several brokers may share an address, as they do behind a load balancer. If one broker hangs, a second connection may
+// reach a healthy broker, so the pool must not wait for the dial timeout.
+func TestSecondConnectionIsTriedSoonIfApiVersionsHangs(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), withoutDiscovery)
 		acquire(t, c).Release()
 		stub.Disconnect()
-		time.Sleep(2 * time.Second) // past which the end of the stream is seen
+		time.Sleep(2 * time.Second) // long enough for the pool to notice that the idle connection is closed
+
 		stub.On(apiVersions, kafkatest.First(1, kafkatest.Silent))
+
 		began := time.Now()
 		acquire(t, c).Release()
 		require.Less(t, time.Since(began), time.Second)

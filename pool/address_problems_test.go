@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func onlyProblem(t *testing.T, c *Cluster, kind AddressProblemKind, nodes ...int32) AddressProblem {
+func requireOnlyProblem(t *testing.T, c *Cluster, kind AddressProblemKind, nodes ...int32) AddressProblem {
 	t.Helper()
 	problems := c.AddressProblems()
 	require.Len(t, problems, 1)
@@ -23,7 +23,7 @@ func onlyProblem(t *testing.T, c *Cluster, kind AddressProblemKind, nodes ...int
 	return problems[0]
 }
 
-// problemAt returns the problem in the error of AcquireFor.
+// problemAt checks that acquiring a connection to the given broker fails, and returns the AddressProblem in the error.
 func problemAt(t *testing.T, c *Cluster, node int32) (p *AddressProblem) {
 	t.Helper()
 	_, err := c.AcquireFor(t.Context(), Want{Node: &node})
@@ -32,7 +32,7 @@ func problemAt(t *testing.T, c *Cluster, node int32) (p *AddressProblem) {
 	return p
 }
 
-func reach(t *testing.T, c *Cluster, node int32) {
+func requireReachable(t *testing.T, c *Cluster, node int32) {
 	t.Helper()
 	lease, err := c.AcquireFor(t.Context(), Want{Node: &node})
 	require.NoError(t, err)
@@ -50,8 +50,9 @@ func advertise(stubs []*kafkatest.Stub, hosts ...string) {
 	}
 }
 
-// telling is for stubs that can tell their id.
-func telling(network *kafkatest.Network) kafkatest.StubConfig {
+// identifiableConfig returns the config of a stub broker that supports DescribeConfigs, through which the pool can ask the
+// broker for its node id.
+func identifiableConfig(network *kafkatest.Network) kafkatest.StubConfig {
 	apis := map[kafkawire.APIKey]kafkawire.VersionRange{}
 	for _, key := range []kafkawire.APIKey{kafkawire.APIKeyAPIVersions, kafkawire.APIKeyMetadata, findCoordinator, kafkawire.APIKeyDescribeConfigs} {
 		apis[key] = kafkawire.Supported(key)
@@ -73,21 +74,24 @@ func twoClusters(t *testing.T, network *kafkatest.Network) []*kafkatest.Stub {
 	return stubs
 }
 
-func TestMixedClusters(t *testing.T) {
-	for name, discover := range map[string]bool{"with discovery": true, "without": false} {
+func TestBootstrapAddressesOfTwoClustersAreReportedAndLoggedOnce(t *testing.T) {
+	for name, discover := range map[string]bool{"with discovery": true, "without discovery": false} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
-				logger, log := newLogged()
+				logger, log := newLogRecorder()
 				c := newCluster(t, network, append(kafkatest.Addrs(twoClusters(t, network)...), "refuses:9092"),
 					func(cfg *Config) { cfg.DiscoverBrokers, cfg.Logger = discover, logger })
+
 				began := time.Now()
 				c.CheckBootstrap(t.Context())
 				require.Zero(t, time.Since(began))
-				p := onlyProblem(t, c, MixedClusters)
+				p := requireOnlyProblem(t, c, MixedClusters)
 				require.Contains(t, p.Message, `("id-east" at east:9092, "id-west" at west:9092)`)
+
 				c.Start()
 				time.Sleep(10 * time.Minute)
-				require.Equal(t, p, onlyProblem(t, c, MixedClusters))
+				require.Equal(t, p, requireOnlyProblem(t, c, MixedClusters))
+
 				warnings := 0
 				for len(log.messages) > 0 {
 					warnings += strings.Count(<-log.messages, "different clusters")
@@ -98,14 +102,14 @@ func TestMixedClusters(t *testing.T) {
 	}
 }
 
-func TestMixedClustersNeedNoCaller(t *testing.T) {
+func TestPoolDetectsMixedClustersByItselfAndUsesOnlyOneCluster(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		c := newCluster(t, network, kafkatest.Addrs(twoClusters(t, network)...))
 		c.Start()
 		time.Sleep(time.Second)
-		require.Contains(t, onlyProblem(t, c, MixedClusters).Message, `results come from "`+c.Status().ID+`"`)
+		require.Contains(t, requireOnlyProblem(t, c, MixedClusters).Message, `results come from "`+c.Status().ID+`"`)
 		for range 10 {
-			addr, err := use(t.Context(), c, "group")
+			addr, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 			require.Equal(t, c.Status().ID+":9092", "id-"+addr)
 		}
@@ -123,20 +127,20 @@ func TestSilentBootstrapAddressDelaysOnlyTheFirstCheck(t *testing.T) {
 		require.LessOrEqual(t, time.Since(began), hedgeAfter+checkTimeout)
 		began = time.Now()
 		c.CheckBootstrap(t.Context())
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 		require.Zero(t, time.Since(began))
 		require.Empty(t, c.AddressProblems())
 
 		stubs[1].Resume()
 		synctest.Wait()
-		onlyProblem(t, c, MixedClusters)
+		requireOnlyProblem(t, c, MixedClusters)
 	})
 }
 
-func TestClusterThatIsCreatedAgainIsNotMixed(t *testing.T) {
+func TestRecreatedClusterIsNotReportedAsMixedClusters(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		stubs := kafkatest.NewStubs(t, 2, telling(network))
+		stubs := kafkatest.NewStubs(t, 2, identifiableConfig(network))
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
 		c.Start()
 		c.CheckBootstrap(t.Context())
@@ -151,84 +155,87 @@ func TestClusterThatIsCreatedAgainIsNotMixed(t *testing.T) {
 	})
 }
 
-func TestSharedAddress(t *testing.T) {
+func TestTwoBrokersThatAdvertiseTheSameAddressAreReported(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		stubs := kafkatest.NewStubs(t, 3, telling(network))
+		stubs := kafkatest.NewStubs(t, 3, identifiableConfig(network))
 		advertise(stubs, "broker-1", "BROKER-1", "broker-3")
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
 		c.Start()
 		for _, node := range []int32{1, 2} {
 			require.Contains(t, problemAt(t, c, node).Message, "brokers 1 and 2 advertise the same address, broker-1:9092")
 		}
-		onlyProblem(t, c, SharedAddress, 1, 2)
-		reach(t, c, 3)
+		requireOnlyProblem(t, c, SharedAddress, 1, 2)
+		requireReachable(t, c, 3)
 		require.Len(t, brokersByNode(c), 3)
 
 		advertise(stubs, "broker-1", "broker-2", "broker-3")
 		time.Sleep(2 * refreshInterval)
 		require.Empty(t, c.AddressProblems())
-		reach(t, c, 1)
-		reach(t, c, 2)
+		requireReachable(t, c, 1)
+		requireReachable(t, c, 2)
 	})
 }
 
-func TestWrongBroker(t *testing.T) {
+func TestAdvertisedAddressThatLeadsToAnotherBrokerIsReported(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		stubs := kafkatest.NewStubs(t, 3, telling(network))
+		stubs := kafkatest.NewStubs(t, 3, identifiableConfig(network))
 		advertise(stubs, "broker-2", "broker-1", "broker-3")
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]), oneConnection)
 		c.Start()
 		time.Sleep(time.Second)
-		_, err := use(t.Context(), c, "group")
+
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 		for _, s := range stubs {
-			require.Zero(t, s.Count(kafkawire.APIKeyDescribeConfigs), "lookups do not ask for ids")
+			require.Zero(t, s.Count(kafkawire.APIKeyDescribeConfigs), "a lookup must not make the pool ask for the node id")
 		}
+
 		require.Equal(t, "broker 1 advertises broker-2:9092, but this address leads to broker 2", problemAt(t, c, 1).Message)
-		require.Contains(t, onlyProblem(t, c, WrongBroker, 1).Advice, "only if other clients reach the wrong broker too")
+		require.Contains(t, requireOnlyProblem(t, c, WrongBroker, 1).Advice, "only if other clients reach the wrong broker too")
 		c.CheckAddresses(t.Context())
 		require.Len(t, c.AddressProblems(), 2)
 		for _, b := range c.Brokers() {
 			require.Equal(t, b.NodeID == 3, b.Reachable)
 		}
-		reach(t, c, 3)
-		require.Equal(t, 1, stubs[2].Count(kafkawire.APIKeyDescribeConfigs), "once per connection")
+
+		requireReachable(t, c, 3)
+		require.Equal(t, 1, stubs[2].Count(kafkawire.APIKeyDescribeConfigs), "the pool asks for the node id once per connection")
 
 		advertise(stubs, "broker-1", "broker-2", "broker-3")
 		time.Sleep(2 * refreshInterval)
 		require.Empty(t, c.AddressProblems())
-		reach(t, c, 1)
+		requireReachable(t, c, 1)
 	})
 }
 
-func TestBrokerThatCannotTellItsID(t *testing.T) {
+func TestBrokerIsStillUsedIfItsNodeIDCannotBeChecked(t *testing.T) {
 	for name, test := range map[string]struct {
 		handler  kafkatest.Handler
 		requests int
 	}{"denied": {denyConfigs, 1}, "closes the connection": {kafkatest.Hangup, 4}} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
-				stub := kafkatest.NewStub(t, telling(network))
+				stub := kafkatest.NewStub(t, identifiableConfig(network))
 				stub.On(kafkawire.APIKeyDescribeConfigs, test.handler)
 				c := newCluster(t, network, kafkatest.Addrs(stub))
-				reach(t, c, 1)
+				requireReachable(t, c, 1)
 				stub.Disconnect()
 				time.Sleep(25 * time.Second)
-				reach(t, c, 1)
+				requireReachable(t, c, 1)
 				require.LessOrEqual(t, stub.Count(kafkawire.APIKeyDescribeConfigs), 2)
 
 				time.Sleep(6 * time.Second)
-				reach(t, c, 1)
+				requireReachable(t, c, 1)
 				require.Equal(t, test.requests, stub.Count(kafkawire.APIKeyDescribeConfigs))
 			})
 		})
 	}
 }
 
-// The test follows the advice.
-func TestAdvertisedUnreachable(t *testing.T) {
+// The error suggests a value for --kafka-address-map. The test applies that value, and checks that it solves the problem.
+func TestUnreachableAdvertisedAddressesGetAnAddressMapThatWorks(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		stubs := kafkatest.NewStubs(t, 2, telling(network))
+		stubs := kafkatest.NewStubs(t, 2, identifiableConfig(network))
 		advertise(stubs, "kafka-1", "kafka-2")
 		addresses := map[string]string{}
 		mapped := func(cfg *Config) { cfg.AddressMap = addresses }
@@ -253,8 +260,8 @@ func TestAdvertisedUnreachable(t *testing.T) {
 			addresses[addr] = target
 		}
 		c := newCluster(t, network, kafkatest.Addrs(stubs...), mapped)
-		reach(t, c, 1)
-		reach(t, c, 2)
+		requireReachable(t, c, 1)
+		requireReachable(t, c, 2)
 		require.Empty(t, c.AddressProblems())
 		require.Contains(t, brokersByNode(c)[1], "kafka-1")
 
@@ -263,19 +270,19 @@ func TestAdvertisedUnreachable(t *testing.T) {
 	})
 }
 
-func TestCrashedBrokerIsNoAddressProblem(t *testing.T) {
+func TestDownBrokerIsAnAddressProblemOnlyIfItStaysInMetadata(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		stubs := kafkatest.NewStubs(t, 2, telling(network))
+		stubs := kafkatest.NewStubs(t, 2, identifiableConfig(network))
 		stubs[1].Down()
 		c := newCluster(t, network, []string{"alias:9092"}, aliasOf(stubs[0]))
 		c.Start()
 		_, err := c.AcquireFor(t.Context(), Want{Node: new(int32(2))})
 		requireKind(t, err, Unreachable, "broker 2 is not reachable", "start Kafka, or set kafka.address-map if its address in advertised.listeners works only for other clients")
-		require.NotContains(t, err.Error(), "kafka.brokers", "the address does not come from that setting")
+		require.NotContains(t, err.Error(), "kafka.brokers", "the address comes from Metadata, not from kafka.brokers")
 		require.Empty(t, c.AddressProblems())
 
-		time.Sleep(listedWhileDown + 2*refreshInterval) // Kafka would have dropped a broker that does not run
-		onlyProblem(t, c, AdvertisedUnreachable, 2)
+		time.Sleep(listedWhileDown + 2*refreshInterval) // by now Kafka would have stopped listing a crashed broker
+		requireOnlyProblem(t, c, AdvertisedUnreachable, 2)
 	})
 }
 
@@ -283,21 +290,21 @@ func aliasOf(s *kafkatest.Stub) func(*Config) {
 	return func(cfg *Config) { cfg.AddressMap = map[string]string{"alias:9092": s.Addr()} }
 }
 
-func TestAddressMapKeepsTheNameForTLS(t *testing.T) {
+func TestTLSVerifiesTheOriginalHostNameOfAMappedAddress(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "root")
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: &tls.Config{Certificates: []tls.Certificate{ca.Issue("broker", "alias").Pair(t)}}})
 	c := newCluster(t, nil, []string{"alias:9092"}, aliasOf(stub), func(cfg *Config) {
 		cfg.TLS = func() *tls.Config { return &tls.Config{RootCAs: ca.Pool()} }
 	})
-	addr, err := use(t.Context(), c, "group")
+	addr, err := acquireAndLookup(t.Context(), c, "group")
 	require.NoError(t, err)
 	require.Equal(t, "alias:9092", addr)
 }
 
-func TestOnlyATimeoutSuggestsAHungBroker(t *testing.T) {
+func TestAddressProblemSuggestsAHungBrokerOnlyAfterATimeout(t *testing.T) {
 	for _, timesOut := range []bool{true, false} {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
-			stubs := kafkatest.NewStubs(t, 3, telling(network))
+			stubs := kafkatest.NewStubs(t, 3, identifiableConfig(network))
 			stubs[2].Down()
 			network.SetSilent(stubs[2].Addr(), timesOut)
 
@@ -305,7 +312,7 @@ func TestOnlyATimeoutSuggestsAHungBroker(t *testing.T) {
 			c.Start()
 			time.Sleep(2 * listedWhileDown)
 
-			problem := onlyProblem(t, c, AdvertisedUnreachable, 3)
+			problem := requireOnlyProblem(t, c, AdvertisedUnreachable, 3)
 			if timesOut {
 				require.Contains(t, problem.Message, "is hung")
 			} else {
@@ -315,7 +322,7 @@ func TestOnlyATimeoutSuggestsAHungBroker(t *testing.T) {
 	}
 }
 
-func TestBootstrapAddressIsCheckedAgain(t *testing.T) {
+func TestBootstrapAddressIsRecheckedPeriodically(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := twoClusters(t, network)
 		stubs[1].On(kafkawire.APIKeyMetadata, kafkatest.Hangup)
@@ -326,11 +333,11 @@ func TestBootstrapAddressIsCheckedAgain(t *testing.T) {
 
 		stubs[1].On(kafkawire.APIKeyMetadata, kafkatest.Default)
 		time.Sleep(30 * time.Second)
-		onlyProblem(t, c, MixedClusters)
+		requireOnlyProblem(t, c, MixedClusters)
 
 		asked := stubs[1].Count(kafkawire.APIKeyMetadata)
 		time.Sleep(5 * time.Minute)
-		require.InDelta(t, 5*time.Minute/visitEvery, stubs[1].Count(kafkawire.APIKeyMetadata)-asked, 4, "one request per visit")
-		onlyProblem(t, c, MixedClusters)
+		require.InDelta(t, 5*time.Minute/visitEvery, stubs[1].Count(kafkawire.APIKeyMetadata)-asked, 4, "each periodic check sends one Metadata request")
+		requireOnlyProblem(t, c, MixedClusters)
 	})
 }

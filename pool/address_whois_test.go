@@ -10,9 +10,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// secretive returns three brokers that hide their settings. code is their response to a probe.
-func secretive(t *testing.T, network *kafkatest.Network, code func(node, coordinator int32) kafkawire.ErrorCode) []*kafkatest.Stub {
-	cfg := telling(network)
+// brokersDenyingConfigs starts three brokers that deny DescribeConfigs, so the pool has to find their node ids in another
+// way, such as with OffsetFetch. The function code chooses the error code of each OffsetFetch response.
+func brokersDenyingConfigs(t *testing.T, network *kafkatest.Network, code func(node, coordinator int32) kafkawire.ErrorCode) []*kafkatest.Stub {
+	cfg := identifiableConfig(network)
 	cfg.APIs[kafkawire.APIKeyOffsetFetch] = kafkawire.Supported(kafkawire.APIKeyOffsetFetch)
 	stubs := kafkatest.NewStubs(t, 3, cfg)
 	for _, s := range stubs {
@@ -27,7 +28,7 @@ func secretive(t *testing.T, network *kafkatest.Network, code func(node, coordin
 	return stubs
 }
 
-func ownKeys(node, coordinator int32) kafkawire.ErrorCode {
+func serveOwnGroups(node, coordinator int32) kafkawire.ErrorCode {
 	if node == coordinator {
 		return kafkawire.ErrNone
 	}
@@ -36,15 +37,15 @@ func ownKeys(node, coordinator int32) kafkawire.ErrorCode {
 
 func denyGroups(_, _ int32) kafkawire.ErrorCode { return kafkawire.ErrGroupAuthorizationFailed }
 
-func total(stubs []*kafkatest.Stub, key kafkawire.APIKey) (n int) {
+func countRequests(stubs []*kafkatest.Stub, key kafkawire.APIKey) (n int) {
 	for _, s := range stubs {
 		n += s.Count(key)
 	}
 	return n
 }
 
-// checkIDs makes the brokers respond as Kafka 4.4 does.
-func checkIDs(stubs []*kafkatest.Stub) {
+// rejectWrongNodeIDs makes each broker reject an ApiVersions request that is meant for another node id, as Kafka 4.4 does.
+func rejectWrongNodeIDs(stubs []*kafkatest.Stub) {
 	for i, s := range stubs {
 		s.On(apiVersions, func(r *kafkatest.Request) {
 			var req kafkawire.APIVersionsRequest
@@ -57,14 +58,14 @@ func checkIDs(stubs []*kafkatest.Stub) {
 	}
 }
 
-func TestWrongBrokerWithoutItsSettings(t *testing.T) {
+func TestWrongBrokerIsDetectedEvenIfDescribeConfigsIsDenied(t *testing.T) {
 	for name, start := range map[string]func(*testing.T, *kafkatest.Network) []*kafkatest.Stub{
-		"by groups": func(t *testing.T, network *kafkatest.Network) []*kafkatest.Stub {
-			return secretive(t, network, ownKeys)
+		"by OffsetFetch": func(t *testing.T, network *kafkatest.Network) []*kafkatest.Stub {
+			return brokersDenyingConfigs(t, network, serveOwnGroups)
 		},
 		"by ApiVersions": func(t *testing.T, network *kafkatest.Network) []*kafkatest.Stub {
-			stubs := secretive(t, network, denyGroups)
-			checkIDs(stubs)
+			stubs := brokersDenyingConfigs(t, network, denyGroups)
+			rejectWrongNodeIDs(stubs)
 			return stubs
 		},
 	} {
@@ -75,21 +76,23 @@ func TestWrongBrokerWithoutItsSettings(t *testing.T) {
 				c := newCluster(t, network, kafkatest.Addrs(stubs[0]), oneConnection)
 				c.Start()
 				time.Sleep(time.Second)
+
 				c.CheckAddresses(t.Context())
 				require.Len(t, c.AddressProblems(), 2)
 				require.Equal(t, "broker 1 advertises broker-2:9092, but this address leads to broker 2", problemAt(t, c, 1).Message)
-				probes := total(stubs, kafkawire.APIKeyOffsetFetch)
-				reach(t, c, 3)
+
+				probes := countRequests(stubs, kafkawire.APIKeyOffsetFetch)
+				requireReachable(t, c, 3)
 				require.True(t, c.Identified(3))
-				require.Equal(t, probes, total(stubs, kafkawire.APIKeyOffsetFetch), "once per connection")
+				require.Equal(t, probes, countRequests(stubs, kafkawire.APIKeyOffsetFetch), "the pool checks the node id once per connection")
 			})
 		})
 	}
 }
 
-func TestKeysRaiseNoFalseAlarm(t *testing.T) {
-	// keeps is a broker that has lost all its partitions to broker 2, and still serves them.
-	keeps := func(node, coordinator int32) kafkawire.ErrorCode { return ownKeys(node+1, coordinator) }
+func TestCoordinatorChangesAreNotMistakenForAWrongBroker(t *testing.T) {
+	// keeps responds like a broker that still serves partitions whose leadership has moved to broker 2.
+	keeps := func(node, coordinator int32) kafkawire.ErrorCode { return serveOwnGroups(node+1, coordinator) }
 	for name, code := range map[string]func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode{
 		"leaders move": func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode {
 			if age < settlePause {
@@ -97,39 +100,40 @@ func TestKeysRaiseNoFalseAlarm(t *testing.T) {
 			}
 			return kafkawire.ErrNotCoordinator
 		},
-		"it loads one partition, and keeps another": func(_ time.Duration, node, coordinator int32) kafkawire.ErrorCode {
+		"the broker is loading one partition, and still serves a moved one": func(_ time.Duration, node, coordinator int32) kafkawire.ErrorCode {
 			if node == coordinator {
 				return kafkawire.ErrCoordinatorLoadInProgress
 			}
 			return keeps(node, coordinator)
 		},
-		"it leads nothing":      func(time.Duration, int32, int32) kafkawire.ErrorCode { return kafkawire.ErrNotCoordinator },
-		"it serves every group": func(time.Duration, int32, int32) kafkawire.ErrorCode { return kafkawire.ErrNone },
+		"it leads nothing":              func(time.Duration, int32, int32) kafkawire.ErrorCode { return kafkawire.ErrNotCoordinator },
+		"the broker serves every group": func(time.Duration, int32, int32) kafkawire.ErrorCode { return kafkawire.ErrNone },
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				began := time.Now()
-				stubs := secretive(t, network, func(node, coordinator int32) kafkawire.ErrorCode { return code(time.Since(began), node, coordinator) })
+				stubs := brokersDenyingConfigs(t, network, func(node, coordinator int32) kafkawire.ErrorCode { return code(time.Since(began), node, coordinator) })
 				c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
-				reach(t, c, 1)
+
+				requireReachable(t, c, 1)
 				require.Empty(t, c.AddressProblems())
 				if name == "it leads nothing" {
-					require.Zero(t, total(stubs, findCoordinator), "a lookup may create the topic")
+					require.Zero(t, countRequests(stubs, findCoordinator), "FindCoordinator could create __consumer_offsets")
 				}
 			})
 		})
 	}
 }
 
-func TestDeniedProbesAreNotRepeated(t *testing.T) {
+func TestDeniedNodeIDCheckIsNotRepeatedOnOtherBrokers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		stubs := secretive(t, network, denyGroups)
+		stubs := brokersDenyingConfigs(t, network, denyGroups)
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
 		for node := range int32(3) {
-			reach(t, c, node+1)
+			requireReachable(t, c, node+1)
 			require.False(t, c.Identified(node+1))
 		}
 		require.True(t, c.IDsDenied())
-		require.Equal(t, 1, total(stubs, kafkawire.APIKeyOffsetFetch))
+		require.Equal(t, 1, countRequests(stubs, kafkawire.APIKeyOffsetFetch))
 	})
 }

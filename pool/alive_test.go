@@ -12,8 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// inspect sends a request that needs a ping.
-func inspect(ctx context.Context, c *Cluster, want Want) error {
+// yieldingLookup looks up a group as a low-priority caller (see [Yielding]). For such callers, the pool first pings the
+// broker to check that the connection is still alive.
+func yieldingLookup(ctx context.Context, c *Cluster, want Want) error {
 	ctx, cancel := context.WithTimeout(Yielding(ctx, nil), 5*time.Second)
 	defer cancel()
 	lease, err := c.AcquireFor(ctx, want)
@@ -25,7 +26,7 @@ func inspect(ctx context.Context, c *Cluster, want Want) error {
 	return err
 }
 
-func TestSlowBrokerKeepsItsConnection(t *testing.T) {
+func TestConnectionIsKeptIfTheBrokerAnswersAPingSlowly(t *testing.T) {
 	for name, slowDown := range map[string]func(*kafkatest.Stub){
 		"slow": func(stub *kafkatest.Stub) {
 			stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) {
@@ -40,13 +41,15 @@ func TestSlowBrokerKeepsItsConnection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
-				defer time.Sleep(time.Minute) // until the handlers have ended
+				defer time.Sleep(time.Minute) // lets the stub's sleeping handlers finish
 				stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 				c := newCluster(t, network, kafkatest.Addrs(stub))
-				require.NoError(t, inspect(t.Context(), c, Want{}))
+				require.NoError(t, yieldingLookup(t.Context(), c, Want{}))
 				before := c.brokers[0].newest.Conn
+
 				slowDown(stub)
-				require.NoError(t, inspect(t.Context(), c, Want{}))
+				require.NoError(t, yieldingLookup(t.Context(), c, Want{}))
+
 				require.Same(t, before, acquire(t, c).conn.Conn)
 				require.Nil(t, c.Brokers()[0].LastError)
 			})
@@ -54,21 +57,21 @@ func TestSlowBrokerKeepsItsConnection(t *testing.T) {
 	}
 }
 
-func TestFrozenBrokerGetsOneMoreDial(t *testing.T) {
+func TestUnansweredPingMarksTheBrokerSuspectAndDialsOnceMore(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
-		require.NoError(t, inspect(t.Context(), c, Want{}))
+		require.NoError(t, yieldingLookup(t.Context(), c, Want{}))
 		stub.Pause()
 		state := make(chan BrokerState, 1)
 		time.AfterFunc(lateAfter+time.Millisecond, func() { state <- c.Brokers()[0].State })
-		requireKind(t, inspect(t.Context(), c, Want{}), Timeout)
+		requireKind(t, yieldingLookup(t.Context(), c, Want{}), Timeout)
 		require.Equal(t, BrokerSuspect, <-state)
 		require.Equal(t, 2, network.Dials(stub.Addr()))
 	})
 }
 
-func TestReplacementMustLeadToTheSameBroker(t *testing.T) {
+func TestReplacementConnectionToAnotherBrokerIsRejected(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		for _, stub := range stubs {
@@ -83,17 +86,19 @@ func TestReplacementMustLeadToTheSameBroker(t *testing.T) {
 				return firewall.Pass(network.DialContext(ctx, kind, addr))
 			}
 		})
+
 		first := Want{Node: new(stubs[0].Broker().NodeID)}
-		require.NoError(t, inspect(t.Context(), c, first))
+		require.NoError(t, yieldingLookup(t.Context(), c, first))
+
 		firewall.Forget()
 		var problem *AddressProblem
-		require.ErrorAs(t, inspect(t.Context(), c, first), &problem)
+		require.ErrorAs(t, yieldingLookup(t.Context(), c, first), &problem)
 		require.Equal(t, WrongBroker, problem.Kind)
 		require.Empty(t, stubs[1].Lookups())
 	})
 }
 
-func TestOverdueRequestOnAForgottenConnection(t *testing.T) {
+func TestRequestLostAtAFirewallPausesZooKeeperRequests(t *testing.T) {
 	var firewall kafkatest.Firewall
 	behindFirewall := func(cfg *Config) {
 		dial := cfg.Dial
@@ -102,14 +107,14 @@ func TestOverdueRequestOnAForgottenConnection(t *testing.T) {
 		}
 	}
 	inOutage(t, func(t *testing.T, o *outage) {
-		require.Error(t, o.settings(t.Context(), 0))
+		require.Error(t, o.describeConfigs(t.Context(), 0))
 		time.Sleep(10 * time.Second)
 		firewall.Forget()
 		time.Sleep(10 * time.Second)
-		require.Error(t, o.settings(t.Context(), 1), "the lost request may still hold a thread")
+		require.Error(t, o.describeConfigs(t.Context(), 1), "the lost request may still be blocking a broker thread")
 		require.EqualValues(t, 1, o.held.Load())
 		o.end.Open()
 		time.Sleep(firstPause)
-		require.NoError(t, o.settings(t.Context(), 1))
+		require.NoError(t, o.describeConfigs(t.Context(), 1))
 	}, behindFirewall)
 }

@@ -13,45 +13,45 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestStartsWithKafkaDown(t *testing.T) {
+func TestPoolStartsWhileKafkaIsDownAndConnectsLater(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.Down()
-		logger, log := newLogged()
+		logger, log := newLogRecorder()
 		c := newCluster(t, network, kafkatest.Addrs(stub), func(cfg *Config) { cfg.Logger = logger })
 		c.Start()
 		c.Start()
 		time.Sleep(time.Minute)
 		require.False(t, c.Ready())
 		require.False(t, c.Brokers()[0].Reachable)
-		require.Greater(t, network.Dials(stub.Addr()), 40, "it keeps trying")
-		require.Less(t, network.Dials(stub.Addr()), 80, "about once a second")
+		require.Greater(t, network.Dials(stub.Addr()), 40, "the pool keeps dialing")
+		require.Less(t, network.Dials(stub.Addr()), 80, "the pool dials about once per second")
 		require.Equal(t, "cannot connect to the broker", <-log.messages)
-		require.Empty(t, log.messages, "what goes on is not logged again and again")
+		require.Empty(t, log.messages, "a continuing failure is logged only once")
 
 		stub.Up()
 		time.Sleep(1300 * time.Millisecond)
 		require.True(t, c.Ready())
 		require.True(t, c.Brokers()[0].Reachable)
 		require.Equal(t, "broker is reachable again", <-log.messages)
-		require.NotNil(t, c.Brokers()[0].LastError, "it stays for who looks")
+		require.NotNil(t, c.Brokers()[0].LastError, "the last error stays visible after the recovery")
 	})
 }
 
-func TestReady(t *testing.T) {
+func TestPoolStaysReadyWhileIdleButNotDuringALongOutage(t *testing.T) {
 	for name, adjust := range map[string]func(*Config){"discovery": func(*Config) {}, "no discovery": withoutDiscovery} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 				c := newCluster(t, network, kafkatest.Addrs(stub), adjust)
-				require.False(t, c.Ready(), "before anything has answered")
+				require.False(t, c.Ready(), "no broker has responded yet")
 				c.Start()
-				for range 600 { // pings keep it so without traffic
+				for range 600 { // without any traffic, pings keep the pool ready
 					synctest.Wait()
 					require.True(t, c.Ready())
 					time.Sleep(time.Second)
 				}
-				require.Equal(t, 1, network.Dials(stub.Addr()), "the connection that is pinged does not idle out")
+				require.Equal(t, 1, network.Dials(stub.Addr()), "pings keep the connection from being closed as idle")
 				interval := pingInterval
 				if name == "discovery" {
 					interval = refreshInterval
@@ -60,7 +60,7 @@ func TestReady(t *testing.T) {
 
 				stub.Down()
 				time.Sleep(9 * time.Second)
-				require.True(t, c.Ready(), "a restart does not matter")
+				require.True(t, c.Ready(), "the pool stays ready during a quick broker restart")
 				time.Sleep(7 * time.Second)
 				require.False(t, c.Ready())
 				stub.Up()
@@ -71,8 +71,8 @@ func TestReady(t *testing.T) {
 	}
 }
 
-// The first lookups find ready connections.
-func TestKeepsOneConnectionWarm(t *testing.T) {
+// The pool connects ahead of time, so that the first lookups don't have to wait for a dial.
+func TestPoolKeepsOneConnectionOpenToEachBroker(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
@@ -92,15 +92,16 @@ func TestKeepsOneConnectionWarm(t *testing.T) {
 		}
 
 		stubs[1].Disconnect()
-		time.Sleep(7 * time.Second) // it is noticed, and made good
+		time.Sleep(7 * time.Second) // long enough for the pool to notice the closed connection and replace it
 		for _, s := range stubs {
 			require.Equal(t, 1, s.Open())
 		}
 	})
 }
 
-// Pings take no connection from callers. If all are in use, the traffic shows that the broker works.
-func TestNoPingWhereAllIsBusy(t *testing.T) {
+// A ping must not take a connection away from callers. If all connections are in use, their traffic shows whether the
+// broker works.
+func TestBrokerIsNotPingedWhileAllItsConnectionsAreInUse(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), withoutDiscovery, oneConnection)
@@ -115,8 +116,7 @@ func TestNoPingWhereAllIsBusy(t *testing.T) {
 	})
 }
 
-// A ping finds a paused broker before callers do.
-func TestPingFindsAPausedBroker(t *testing.T) {
+func TestPingDetectsAnUnresponsiveBrokerBeforeCallersDo(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
@@ -132,8 +132,7 @@ func TestPingFindsAPausedBroker(t *testing.T) {
 	})
 }
 
-// The pool closes unused connections, except one per broker.
-func TestIdleConnectionsAreClosed(t *testing.T) {
+func TestIdleConnectionsAreClosedExceptOnePerBroker(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -152,8 +151,8 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 	})
 }
 
-// A broker without Metadata, for example a proxy, gets ApiVersions as a ping.
-func TestBrokerWithoutMetadata(t *testing.T) {
+// Some proxies don't support the Metadata API.
+func TestBrokerWithoutMetadataIsPingedWithApiVersions(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RemoveAPI(metadata)
@@ -169,8 +168,8 @@ func TestBrokerWithoutMetadata(t *testing.T) {
 	})
 }
 
-// For Kafka 0.8 and 0.9, Metadata for all topics is the cheapest ping.
-func TestOldBrokerIsPinged(t *testing.T) {
+// Kafka 0.8 and 0.9 don't support ApiVersions, so their cheapest ping is a Metadata request for all topics.
+func TestBrokerWithoutApiVersionsIsPingedWithMetadata(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Release: "0.8.2.2"})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -212,7 +211,7 @@ func TestRefusedLoginAtABootstrapAddressIsNotRepeated(t *testing.T) {
 		refusing := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Node: 1})
 		refusing.RequireSASL(new(kafkatest.SASL))
 
-		newCluster(t, network, kafkatest.Addrs(member, refusing), good("PLAIN")).Start()
+		newCluster(t, network, kafkatest.Addrs(member, refusing), validLogin("PLAIN")).Start()
 		time.Sleep(2 * time.Minute)
 
 		require.Equal(t, 1, network.Dials(refusing.Addr()))

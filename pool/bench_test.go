@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// BenchmarkAcquireRelease measures the pool's own cost if a connection is idle.
+// BenchmarkAcquireRelease measures the pool's overhead when an idle connection is available.
 func BenchmarkAcquireRelease(b *testing.B) {
 	stub := kafkatest.NewStub(b, kafkatest.StubConfig{})
 	c := newCluster(b, nil, kafkatest.Addrs(stub))
@@ -23,7 +23,7 @@ func BenchmarkAcquireRelease(b *testing.B) {
 	}
 }
 
-// BenchmarkAcquireReleaseBusy is the same with callers queueing for four connections.
+// BenchmarkAcquireReleaseBusy measures the pool's overhead when many callers compete for four connections.
 func BenchmarkAcquireReleaseBusy(b *testing.B) {
 	stub := kafkatest.NewStub(b, kafkatest.StubConfig{})
 	c := newCluster(b, nil, kafkatest.Addrs(stub))
@@ -41,11 +41,11 @@ func BenchmarkAcquireReleaseBusy(b *testing.B) {
 	})
 }
 
-// BenchmarkExchange is one batch of 50 keys over a loopback socket, the stub's work included.
+// BenchmarkExchange measures one request for 50 keys over a loopback socket, including the stub broker's work.
 func BenchmarkExchange(b *testing.B) {
 	stub := kafkatest.NewStub(b, kafkatest.StubConfig{})
 	lease := acquire(b, newCluster(b, nil, kafkatest.Addrs(stub)))
-	reqs := []kafkawire.Request{&kafkawire.FindCoordinatorRequest{Keys: numbered(50)}}
+	reqs := []kafkawire.Request{&kafkawire.FindCoordinatorRequest{Keys: numberedGroups(50)}}
 	resps := []kafkawire.Response{&kafkawire.FindCoordinatorResponse{}}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -66,8 +66,8 @@ func BenchmarkPeek(b *testing.B) {
 	}
 }
 
-// Acquiring an idle connection allocates only the lease.
-func TestAllocationsOfTheWarmPath(t *testing.T) {
+// The only allocation should be the Lease itself.
+func TestAcquiringAnIdleConnectionAllocatesAtMostOnce(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	c := newCluster(t, nil, kafkatest.Addrs(stub))
 	ctx := t.Context()

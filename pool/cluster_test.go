@@ -22,16 +22,16 @@ func TestConnectionsAreReused(t *testing.T) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
 		for i := range 1000 {
-			_, err := use(t.Context(), c, fmt.Sprint(i))
+			_, err := acquireAndLookup(t.Context(), c, fmt.Sprint(i))
 			require.NoError(t, err)
 		}
-		require.Equal(t, 1, stub.Accepted(), "one after the other they need one connection")
+		require.Equal(t, 1, stub.Accepted(), "sequential lookups need only one connection")
 
 		var callers sync.WaitGroup
 		for caller := range 20 {
 			callers.Go(func() {
 				for i := range 450 {
-					if _, err := use(t.Context(), c, fmt.Sprint(caller, i)); err != nil {
+					if _, err := acquireAndLookup(t.Context(), c, fmt.Sprint(caller, i)); err != nil {
 						t.Error(err)
 						return
 					}
@@ -42,7 +42,7 @@ func TestConnectionsAreReused(t *testing.T) {
 		for c.Stats().Dialing > 0 {
 			time.Sleep(time.Millisecond)
 		}
-		require.LessOrEqual(t, stub.Accepted(), 4, "10,000 uses may cost no more than the pool holds")
+		require.LessOrEqual(t, stub.Accepted(), 4, "10,000 lookups must not open more connections than the limit")
 		require.LessOrEqual(t, stub.MostOpen(), 4)
 		s := c.Stats()
 		require.EqualValues(t, 10_000, s.Acquired)
@@ -51,7 +51,7 @@ func TestConnectionsAreReused(t *testing.T) {
 	})
 }
 
-func TestDeadBrokerCostsFewDials(t *testing.T) {
+func TestThousandCallersCauseOnlyTwoDialsToADeadBroker(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		c := newCluster(t, network, []string{"dead:9092"})
 		var callers sync.WaitGroup
@@ -64,12 +64,12 @@ func TestDeadBrokerCostsFewDials(t *testing.T) {
 		callers.Wait()
 		require.Equal(t, 2, network.Dials("dead:9092"), "one dial and its retry")
 		_, err := c.Acquire(t.Context(), 0)
-		requireKind(t, err, Unreachable, "refused") // at once, from the backoff
+		requireKind(t, err, Unreachable, "refused") // during the backoff, Acquire returns the last error without dialing
 		require.Equal(t, 2, network.Dials("dead:9092"))
 	})
 }
 
-func TestFailedDialsLeaveNothingBehind(t *testing.T) {
+func TestFailedDialsBackOffAndLeakNoConnections(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		c := newCluster(t, network, []string{"dead:9092"})
 		begin := time.Now()
@@ -80,15 +80,15 @@ func TestFailedDialsLeaveNothingBehind(t *testing.T) {
 		}
 		dials := network.Dials("dead:9092")
 		require.Greater(t, dials, 100)
-		require.Less(t, dials, int(time.Since(begin)/time.Second)*13/10, "the backoff ends at a second")
+		require.Less(t, dials, int(time.Since(begin)/time.Second)*13/10, "the backoff grows to one second")
 		require.Empty(t, c.open)
 	})
 }
 
-func TestFallsThroughToTheNextBroker(t *testing.T) {
+func TestAcquireSkipsBootstrapAddressesThatRefuseConnections(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
-		for range 20 { // the order is shuffled
+		for range 20 { // each pool shuffles the bootstrap addresses, so try several
 			c := newCluster(t, network, []string{"dead-1:9092", "dead-2:9092", stub.Addr()})
 			begin := time.Now()
 			lease := acquire(t, c)
@@ -98,7 +98,7 @@ func TestFallsThroughToTheNextBroker(t *testing.T) {
 	})
 }
 
-func TestDoesNotWaitForADialThatHangs(t *testing.T) {
+func TestAcquireTriesTheNextAddressWhileADialHangs(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		network.SetSilent("lost-1:9092", true)
@@ -112,7 +112,7 @@ func TestDoesNotWaitForADialThatHangs(t *testing.T) {
 	})
 }
 
-func TestUnreachableListsWhatWasTried(t *testing.T) {
+func TestUnreachableErrorListsEachAddressAndItsCause(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		web := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "web:80"})
 		web.On(apiVersions, kafkatest.Raw([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")))
@@ -133,8 +133,8 @@ func TestUnreachableListsWhatWasTried(t *testing.T) {
 	})
 }
 
-// The error of the last dial is not the error of a dial in progress.
-func TestOldErrorIsNotThatOfTheDialUnderWay(t *testing.T) {
+// If a caller times out while a dial is in progress, the error must not present an earlier dial's failure as the cause.
+func TestAcquireErrorSeparatesTheCurrentDialFromThePreviousFailure(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(apiVersions, kafkatest.Raw([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")))
@@ -151,7 +151,7 @@ func TestOldErrorIsNotThatOfTheDialUnderWay(t *testing.T) {
 	})
 }
 
-func TestWhatAllFailWithIsTheKind(t *testing.T) {
+func TestAcquireKeepsTheErrorKindIfAllAddressesFailTheSameWay(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		var addrs []string
 		for _, addr := range []string{"web-1:80", "web-2:80"} {
@@ -164,14 +164,14 @@ func TestWhatAllFailWithIsTheKind(t *testing.T) {
 	})
 }
 
-func TestRotation(t *testing.T) {
+func TestLookupsAreSpreadEvenlyOverTheBrokers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
 		c.Start()
 		synctest.Wait()
 		for range 300 {
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 		}
 		for _, s := range stubs {
@@ -181,7 +181,7 @@ func TestRotation(t *testing.T) {
 	})
 }
 
-func TestPrefersTheBrokerWithTheFewestInUse(t *testing.T) {
+func TestAcquirePrefersTheBrokerWithTheFewestConnectionsInUse(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
@@ -198,11 +198,12 @@ func TestPrefersTheBrokerWithTheFewestInUse(t *testing.T) {
 	})
 }
 
-func TestQueueIsFirstComeFirstServed(t *testing.T) {
+func TestWaitingCallersAreServedInOrderOfArrival(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
 		lease := acquire(t, c)
+
 		order := make(chan int, 100)
 		for i := range 100 {
 			go func() {
@@ -217,6 +218,7 @@ func TestQueueIsFirstComeFirstServed(t *testing.T) {
 			synctest.Wait()
 		}
 		require.Equal(t, 100, c.Stats().Waiting)
+
 		lease.Release()
 		for i := range 100 {
 			require.Equal(t, i, <-order)
@@ -225,11 +227,12 @@ func TestQueueIsFirstComeFirstServed(t *testing.T) {
 	})
 }
 
-func TestExhausted(t *testing.T) {
+func TestAcquireReturnsExhaustedIfTheQueueIsFullOrTheWaitTimesOut(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection, func(cfg *Config) { cfg.MaxWaiters = 2 })
 		lease := acquire(t, c)
+
 		begin := time.Now()
 		var waiters sync.WaitGroup
 		for range 2 {
@@ -241,7 +244,8 @@ func TestExhausted(t *testing.T) {
 		synctest.Wait()
 		_, err := c.Acquire(t.Context(), 0)
 		requireKind(t, err, Exhausted, "too many requests are waiting", "2 callers waiting")
-		require.Zero(t, time.Since(begin), "refused at once")
+		require.Zero(t, time.Since(begin), "a caller is rejected at once if the queue is full")
+
 		waiters.Wait()
 		require.Equal(t, 2*time.Second, time.Since(begin))
 		require.EqualValues(t, 3, c.Stats().Exhausted)
@@ -250,7 +254,7 @@ func TestExhausted(t *testing.T) {
 	})
 }
 
-func TestCallerThatLeavesTheQueue(t *testing.T) {
+func TestAcquireStopsWaitingWhenItsContextEnds(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
@@ -278,12 +282,12 @@ func TestCallerThatLeavesTheQueue(t *testing.T) {
 		lease.Release()
 		acquire(t, c).Release()
 		_, err = c.Acquire(ctx, 0)
-		require.ErrorIs(t, err, context.DeadlineExceeded, "a context that has ended gets nothing")
+		require.ErrorIs(t, err, context.DeadlineExceeded, "an expired context gets no connection, even if one is idle")
 	})
 }
 
-// A dial belongs to the pool. If the caller that started it is canceled, others get the connection.
-func TestCallerThatLeavesDoesNotEndTheDial(t *testing.T) {
+// A dial belongs to the pool. If the caller that caused it gives up, the next caller gets the connection.
+func TestDialContinuesAfterItsCallerTimesOut(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
@@ -297,8 +301,8 @@ func TestCallerThatLeavesDoesNotEndTheDial(t *testing.T) {
 	})
 }
 
-// A waiter gets the first free connection, even if the pool has started a dial for it.
-func TestWaiterIsNotBoundToItsDial(t *testing.T) {
+// A waiting caller gets the first connection that becomes free, even if the pool has started a dial for that caller.
+func TestWaitingCallerTakesAReleasedConnectionBeforeItsDialEnds(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -315,7 +319,7 @@ func TestWaiterIsNotBoundToItsDial(t *testing.T) {
 	})
 }
 
-func TestLeastVersion(t *testing.T) {
+func TestAcquirePicksOnlyBrokersWithTheMinimumAPIVersion(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		stubs[1].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 4})
@@ -339,13 +343,13 @@ func TestLeastVersion(t *testing.T) {
 		}
 		require.Len(t, got, 2)
 
-		// One that offered it and is gone may be back in a moment.
+		// The only broker with v6 goes down. It may be back soon, so the error is Unreachable and not Unsupported.
 		stubs[2].Down()
 		time.Sleep(time.Second)
 		_, err := c.Acquire(t.Context(), 6)
 		requireKind(t, err, Unreachable, stubs[2].Addr())
 
-		// It is back, but was downgraded.
+		// The broker comes back with an older Kafka version, so now no broker supports v6.
 		stubs[2].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 3})
 		stubs[2].Up()
 		time.Sleep(5 * time.Second)
@@ -356,8 +360,8 @@ func TestLeastVersion(t *testing.T) {
 	})
 }
 
-// If the pool does not know a broker's versions, it connects to find out.
-func TestLeastVersionOfUnknownBrokers(t *testing.T) {
+// If the pool doesn't know yet which API versions a broker supports, it connects to find out.
+func TestAcquireDialsBrokersUntilOneHasTheMinimumAPIVersion(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		stubs[2].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 6})
@@ -372,8 +376,9 @@ func TestLeastVersionOfUnknownBrokers(t *testing.T) {
 	})
 }
 
-// A waiter that no broker can serve now does not block those behind it.
-func TestWaitersOfDifferentVersions(t *testing.T) {
+// One caller is waiting for the only broker with FindCoordinator v6. A later caller that accepts any version must get the
+// other broker without waiting.
+func TestCallerWaitingForANewerBrokerDoesNotBlockOtherCallers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		stubs[1].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 6})
@@ -395,14 +400,15 @@ func TestWaitersOfDifferentVersions(t *testing.T) {
 	})
 }
 
-// lookupsAt makes some lookups, and returns how many of them reach the stub. Simulated time passes between them. Otherwise
-// they could all fall into the millisecond in which the pool checks a broker's idle connection, and so avoids that broker.
+// lookupsAt makes the given number of lookups, and returns how many of them reach the stub. It sleeps between lookups,
+// because otherwise they could all fall into the one millisecond in which the pool checks the stub's idle connection. They
+// would then all go to other brokers.
 func lookupsAt(t *testing.T, c *Cluster, stub *kafkatest.Stub, lookups int) int {
 	t.Helper()
 	stub.Forget()
 
 	for range lookups {
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -410,8 +416,8 @@ func lookupsAt(t *testing.T, c *Cluster, stub *kafkatest.Stub, lookups int) int 
 	return stub.Count(findCoordinator)
 }
 
-// One of three brokers is paused. Few callers lose time, and none twice.
-func TestPausedBrokerIsAvoided(t *testing.T) {
+// One of three brokers stops responding. At most four lookups may fail or be slow, one for each connection to that broker.
+func TestUnresponsiveBrokerIsAvoidedUntilItRecovers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
@@ -428,7 +434,7 @@ func TestPausedBrokerIsAvoided(t *testing.T) {
 			callers.Go(func() {
 				for range 1000 {
 					begin := time.Now()
-					if _, err := use(t.Context(), c, "group"); err != nil {
+					if _, err := acquireAndLookup(t.Context(), c, "group"); err != nil {
 						failed.Add(1)
 					}
 					if time.Since(begin) > time.Second {
@@ -439,7 +445,7 @@ func TestPausedBrokerIsAvoided(t *testing.T) {
 			})
 		}
 		callers.Wait()
-		require.LessOrEqual(t, failed.Load(), int64(4), "no more than had a connection to it")
+		require.LessOrEqual(t, failed.Load(), int64(4), "at most one lookup fails per connection to the unresponsive broker")
 		require.LessOrEqual(t, slow.Load(), int64(4))
 		for _, b := range c.Brokers() {
 			require.Equal(t, b.NodeID != 1, b.Reachable, "node %d", b.NodeID)
@@ -449,13 +455,12 @@ func TestPausedBrokerIsAvoided(t *testing.T) {
 			stubs[0].On(key, nil)
 		}
 		time.Sleep(15 * time.Second)
-		require.InDelta(t, 10, lookupsAt(t, c, stubs[0], 30), 2, "it serves again")
+		require.InDelta(t, 10, lookupsAt(t, c, stubs[0], 30), 2, "the recovered broker gets a third of the lookups again")
 	})
 }
 
-// If the paused broker is the only one, each caller waits for at most one request timeout. The broker serves again as
-// soon as it continues.
-func TestOnlyBrokerPaused(t *testing.T) {
+// The pool normally avoids a broker after a timeout. If there is no other broker, the next lookup must still go to it.
+func TestBrokerIsUsedRightAfterATimeoutIfThereIsNoOther(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -463,16 +468,16 @@ func TestOnlyBrokerPaused(t *testing.T) {
 		synctest.Wait()
 		stub.On(findCoordinator, kafkatest.First(1, kafkatest.Silent))
 		begin := time.Now()
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		requireKind(t, err, Timeout)
 		require.Equal(t, 10*time.Second, time.Since(begin))
-		_, err = use(t.Context(), c, "group")
+		_, err = acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 	})
 }
 
-// A broker answers pings but fails each lookup, like a proxy without a backend. It gets fewer and fewer lookups.
-func TestBrokerThatFailsEachLookup(t *testing.T) {
+// The broker behaves like a proxy without a backend. The pool sends it fewer and fewer lookups until it recovers.
+func TestBrokerThatAnswersPingsButFailsLookupsIsAvoided(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
@@ -481,7 +486,7 @@ func TestBrokerThatFailsEachLookup(t *testing.T) {
 		stubs[0].On(findCoordinator, kafkatest.Hangup)
 		failed := 0
 		for range 1200 { // two minutes
-			if _, err := use(t.Context(), c, "group"); err != nil {
+			if _, err := acquireAndLookup(t.Context(), c, "group"); err != nil {
 				failed++
 			}
 			time.Sleep(100 * time.Millisecond)
@@ -491,18 +496,19 @@ func TestBrokerThatFailsEachLookup(t *testing.T) {
 
 		stubs[0].On(findCoordinator, nil)
 		time.Sleep(lookupBackoff.max * 6 / 5)
-		require.InDelta(t, 10, lookupsAt(t, c, stubs[0], 20), 2, "half of them")
+		require.InDelta(t, 10, lookupsAt(t, c, stubs[0], 20), 2, "the recovered broker gets half of the lookups again")
 	})
 }
 
-// One lost connection ended four lookups. That counts as one failure, so the pool uses the broker as soon as it can
-// connect.
-func TestLookupsLostTogetherCountOnce(t *testing.T) {
+// A broker restart fails four lookups at once. The pool counts them as one failure, so it uses the broker again as soon as
+// it can reconnect.
+func TestLookupsThatFailTogetherCountAsOneFailure(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
 		c.Start()
 		synctest.Wait()
+
 		stubs[0].On(findCoordinator, kafkatest.Silent)
 		var leases []*Lease
 		for range 8 {
@@ -517,24 +523,26 @@ func TestLookupsLostTogetherCountOnce(t *testing.T) {
 		}
 		synctest.Wait()
 		require.Equal(t, 4, stubs[0].Count(findCoordinator))
+
 		stubs[0].Down()
 		stubs[0].Up()
 		stubs[0].On(findCoordinator, nil)
 		callers.Wait()
+
 		time.Sleep(500 * time.Millisecond)
 		require.InDelta(t, 10, lookupsAt(t, c, stubs[0], 20), 2)
 	})
 }
 
-// franz-go's fake cluster is a second opinion on the protocol: each of its brokers returns coordinators.
-func TestAgainstAFakeCluster(t *testing.T) {
+// franz-go's fake cluster implements the Kafka protocol independently, so it can reveal mistakes that our own stubs share.
+func TestLookupsWorkOnEachBrokerOfTheFranzGoFakeCluster(t *testing.T) {
 	fake := kafkatest.Fake(t, 3)
 	c := newCluster(t, nil, fake.ListenAddrs()[:1])
 	c.Start()
 	for node, addr := range fake.ListenAddrs() {
 		want := int32(node)
 		for i := range 10 {
-			lease, err := c.AcquireFor(t.Context(), Want{Node: &want}) // without, the pool may prefer a faster broker
+			lease, err := c.AcquireFor(t.Context(), Want{Node: &want}) // without Node, the pool may pick a faster broker
 			require.NoError(t, err)
 			require.Equal(t, addr, lease.Addr())
 			row, err := lookup(t.Context(), lease, fmt.Sprint("group-", i))
@@ -545,8 +553,7 @@ func TestAgainstAFakeCluster(t *testing.T) {
 	}
 }
 
-// A caller's short deadline says nothing about the broker.
-func TestShortDeadlineDoesNotBlameTheBroker(t *testing.T) {
+func TestShortContextDeadlineDoesNotMarkTheBrokerUnhealthy(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.After(50*time.Millisecond, kafkatest.Default))
@@ -566,8 +573,9 @@ func TestShortDeadlineDoesNotBlameTheBroker(t *testing.T) {
 	})
 }
 
-// After a lost connection, the pool closes the idle ones to the same broker: one caller fails, not four.
-func TestLostConnectionResetsItsSiblings(t *testing.T) {
+// If one connection to a broker is lost, the others are probably dead too. The pool closes them, so that only one caller
+// fails instead of four.
+func TestLostConnectionClosesIdleConnectionsToTheSameBroker(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -579,22 +587,25 @@ func TestLostConnectionResetsItsSiblings(t *testing.T) {
 			l.Release()
 		}
 		require.Equal(t, 3, c.Stats().Idle)
+
 		stub.Disconnect()
 		stub.AwaitOpen(0)
 		_, err := lookup(t.Context(), leases[3], "group")
 		requireKind(t, err, Unreachable)
-		require.Zero(t, c.Stats().Idle, "the siblings are given up")
+		require.Zero(t, c.Stats().Idle, "the pool closes the other connections to the broker")
+
 		leases[3].Release()
 		for range 10 {
-			_, err = use(t.Context(), c, "group")
+			_, err = acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 		}
 		require.Eventually(t, func() bool { return c.Stats().Retired["reset"] == 3 }, time.Minute, time.Millisecond)
 	})
 }
 
-// If the broker closes one connection, the pool does not keep the others that are in use.
-func TestConnectionInUseIsNotKeptAfterAReset(t *testing.T) {
+// After a broker has closed one connection, the pool distrusts its other connections to that broker, including those in
+// use.
+func TestBorrowedConnectionIsClosedOnReleaseAfterAnotherIsLost(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.First(1, kafkatest.Hangup))
@@ -603,34 +614,35 @@ func TestConnectionInUseIsNotKeptAfterAReset(t *testing.T) {
 		_, err := lookup(t.Context(), first, "group")
 		requireKind(t, err, Unreachable)
 		_, err = lookup(t.Context(), second, "group")
-		require.NoError(t, err, "it goes on for who holds it")
+		require.NoError(t, err, "the second connection keeps working until it is released")
 		second.Release()
 		require.EqualValues(t, 1, c.Stats().Retired["reset"])
 		require.Zero(t, c.Stats().Idle)
 	})
 }
 
-// Brokers close idle connections (connections.max.idle.ms). Callers do not notice.
-func TestIdleCloseIsSilent(t *testing.T) {
+// Brokers close idle connections after connections.max.idle.ms.
+func TestCallersDoNotNoticeWhenTheBrokerClosesIdleConnections(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
 		for range 3 {
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 			stub.Disconnect()
 			stub.AwaitOpen(0)
 			time.Sleep(1100 * time.Millisecond / time.Duration(map[bool]int{true: 10, false: 1}[network == nil]))
 		}
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 		require.EqualValues(t, 3, c.Stats().Retired["stale"])
 		require.Nil(t, c.Brokers()[0].LastError)
 	})
 }
 
-// A late response on an idle connection makes it unusable.
-func TestBytesOnAnIdleConnection(t *testing.T) {
+// The broker sends an extra response while the connection is idle. The next caller must not mistake it for its own
+// response.
+func TestIdleConnectionThatReceivesDataIsReplaced(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		idle, wrote := make(chan struct{}), make(chan struct{})
@@ -643,11 +655,13 @@ func TestBytesOnAnIdleConnection(t *testing.T) {
 			}
 		})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
-		_, err := use(t.Context(), c, "twice")
+
+		_, err := acquireAndLookup(t.Context(), c, "twice")
 		close(idle)
 		require.NoError(t, err)
 		<-wrote
 		time.Sleep(1100 * time.Millisecond / time.Duration(map[bool]int{true: 10, false: 1}[network == nil]))
+
 		lease := acquire(t, c)
 		row, err := lookup(t.Context(), lease, "another")
 		require.NoError(t, err)
@@ -656,7 +670,7 @@ func TestBytesOnAnIdleConnection(t *testing.T) {
 	})
 }
 
-func TestIdleAndLifetimeLimits(t *testing.T) {
+func TestConnectionsCloseAfterMaxIdleTimeAndMaxLifetime(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -675,8 +689,8 @@ func TestIdleAndLifetimeLimits(t *testing.T) {
 	})
 }
 
-// A connection that is always in use closes on release when it is too old.
-func TestLifetimeIsCheckedOnRelease(t *testing.T) {
+// A busy connection may never be idle, so the pool also checks its age when a caller releases it.
+func TestConnectionPastMaxLifetimeIsClosedOnRelease(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -687,12 +701,12 @@ func TestLifetimeIsCheckedOnRelease(t *testing.T) {
 	})
 }
 
-func TestLifetimesAreJittered(t *testing.T) {
+func TestConnectionLifetimesAreJittered(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), func(cfg *Config) {
 			cfg.MaxConnectionsPerBroker = 100
-			cfg.MaxLifetime = time.Second // of which the jitter is a tenth, and not rounded away
+			cfg.MaxLifetime = time.Second // the jitter is up to a tenth of this, and must not be rounded to zero
 		})
 		lives := map[time.Duration]bool{}
 		for range 100 {
@@ -705,7 +719,7 @@ func TestLifetimesAreJittered(t *testing.T) {
 	})
 }
 
-func TestPanicInDialIsAnError(t *testing.T) {
+func TestPanicInDialIsReturnedAsAnError(t *testing.T) {
 	c := newCluster(t, nil, []string{"broker:9092"}, func(cfg *Config) {
 		cfg.Dial = func(context.Context, string, string) (net.Conn, error) { panic("at the disco") }
 	})
@@ -713,7 +727,7 @@ func TestPanicInDialIsAnError(t *testing.T) {
 	requireKind(t, err, Unreachable, "broker:9092", "panic: at the disco")
 }
 
-func TestMisuseOfALeasePanics(t *testing.T) {
+func TestUsingALeaseAfterReleasePanics(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))
@@ -725,7 +739,7 @@ func TestMisuseOfALeasePanics(t *testing.T) {
 	})
 }
 
-func TestCloseFailsThoseWhoWait(t *testing.T) {
+func TestCloseFailsWaitingCallersAndWaitsForBorrowedConnections(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
@@ -743,7 +757,7 @@ func TestCloseFailsThoseWhoWait(t *testing.T) {
 		requireKind(t, err, Closed)
 
 		_, err = lookup(t.Context(), lease, "group")
-		require.NoError(t, err, "who has a connection may end what was begun")
+		require.NoError(t, err, "a caller that holds a connection can finish its work")
 		synctest.Wait()
 		select {
 		case <-closed:
@@ -753,11 +767,11 @@ func TestCloseFailsThoseWhoWait(t *testing.T) {
 		lease.Release()
 		require.NoError(t, <-closed)
 		require.NoError(t, c.Close(t.Context()), "closing twice is fine")
-		c.Start() // too late, and harmless
+		c.Start() // Start after Close must be harmless
 	})
 }
 
-func TestCloseByForce(t *testing.T) {
+func TestCloseAbortsRequestsInFlightWhenItsContextExpires(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.Silent)
@@ -769,6 +783,7 @@ func TestCloseByForce(t *testing.T) {
 			failed <- err
 		}()
 		synctest.Wait()
+
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		begin := time.Now()
@@ -776,21 +791,22 @@ func TestCloseByForce(t *testing.T) {
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.ErrorContains(t, err, "1 connections still open")
 		require.Equal(t, time.Second+closeGrace, time.Since(begin))
+
 		requireKind(t, <-failed, Closed)
 		lease.Release()
 	})
 }
 
-// A context that has ended forces nothing if no caller holds a connection.
-func TestCloseWithoutForce(t *testing.T) {
+// Only the pool's own Metadata request is in flight. Close cancels that request, and has no reason to report an error.
+func TestCloseWithACanceledContextSucceedsIfNoCallerHoldsALease(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
 		c.Start()
 		synctest.Wait()
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
-		stub.On(metadata, kafkatest.Silent) // the pool itself waits for a response
+		stub.On(metadata, kafkatest.Silent) // leaves the pool's background request unanswered
 		time.Sleep(10 * time.Second)
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -799,10 +815,10 @@ func TestCloseWithoutForce(t *testing.T) {
 	})
 }
 
-func TestCloseEndsDials(t *testing.T) {
+func TestCloseCancelsDialsInProgress(t *testing.T) {
 	for name, hang := range map[string]func(*kafkatest.Network, *kafkatest.Stub){
-		"in the dial":    func(n *kafkatest.Network, s *kafkatest.Stub) { n.SetSilent(s.Addr(), true) },
-		"in negotiation": func(_ *kafkatest.Network, s *kafkatest.Stub) { s.On(apiVersions, kafkatest.Silent) },
+		"during the TCP connect": func(n *kafkatest.Network, s *kafkatest.Stub) { n.SetSilent(s.Addr(), true) },
+		"during ApiVersions":     func(_ *kafkatest.Network, s *kafkatest.Stub) { s.On(apiVersions, kafkatest.Silent) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -810,12 +826,14 @@ func TestCloseEndsDials(t *testing.T) {
 				hang(network, stub)
 				c := newCluster(t, network, kafkatest.Addrs(stub))
 				c.Start()
+
 				waiting := make(chan error)
 				go func() {
 					_, err := c.Acquire(t.Context(), 0)
 					waiting <- err
 				}()
 				synctest.Wait()
+
 				begin := time.Now()
 				require.NoError(t, c.Close(t.Context()))
 				require.Zero(t, time.Since(begin))
@@ -826,14 +844,14 @@ func TestCloseEndsDials(t *testing.T) {
 	}
 }
 
-// Everything at the same time, for the race detector: callers that are canceled, brokers that restart, connections that
-// break.
-func TestCountsHoldUnderChaos(t *testing.T) {
+// This stress test is meant for the race detector. Callers time out, a broker restarts and connections break, all at the
+// same time.
+func TestConnectionCountsStayConsistentUnderConcurrentFailures(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		unit := time.Millisecond
 		if network == nil {
-			unit *= 10 // a busy machine may not get through anything within 40 ms
+			unit *= 10 // in real time, a busy machine may not finish any lookup within 40 ms
 		}
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]), func(cfg *Config) {
 			cfg.MaxConnectionsPerBroker = 2
@@ -843,6 +861,7 @@ func TestCountsHoldUnderChaos(t *testing.T) {
 			cfg.MaxWaiters = 20
 		})
 		c.Start()
+
 		for i, s := range stubs {
 			var n atomic.Int64
 			s.On(findCoordinator, func(r *kafkatest.Request) {
@@ -851,12 +870,13 @@ func TestCountsHoldUnderChaos(t *testing.T) {
 					r.Conn.Close()
 				case int64(i + 3):
 					r.Conn.Reset()
-				case int64(i + 6): // silence
+				case int64(i + 6): // send no response
 				default:
 					kafkatest.Default(r)
 				}
 			})
 		}
+
 		ctx, stop := context.WithTimeout(t.Context(), time.Second)
 		defer stop()
 		var callers sync.WaitGroup
@@ -865,17 +885,17 @@ func TestCountsHoldUnderChaos(t *testing.T) {
 			callers.Go(func() {
 				for n := 0; ctx.Err() == nil; n++ {
 					patience, cancel := context.WithTimeout(ctx, time.Duration(1+(i*n)%40)*unit)
-					if _, err := use(patience, c, "group"); err == nil {
+					if _, err := acquireAndLookup(patience, c, "group"); err == nil {
 						good.Add(1)
 					}
 					cancel()
-					time.Sleep(unit / 10) // those who are refused at once would leave the others no processor
+					time.Sleep(unit / 10) // otherwise callers that are rejected at once would use up all the CPU
 				}
 			})
 		}
 		callers.Go(func() {
 			for ctx.Err() == nil {
-				assertSameCounts(t, c)
+				assertCountsMatchPuddle(t, c)
 				time.Sleep(unit / 10)
 			}
 		})
@@ -887,30 +907,31 @@ func TestCountsHoldUnderChaos(t *testing.T) {
 				time.Sleep(30 * time.Millisecond)
 			}
 		})
+
 		callers.Wait()
 		require.Positive(t, good.Load())
 	})
 }
 
-// A broker closes every connection at its first lookup. The pool does not dial it for each lookup.
-func TestBrokerThatServesNoLookup(t *testing.T) {
+// Every dial succeeds, but the broker closes the connection at the first lookup. The pool must not redial for each lookup.
+func TestDialsBackOffIfTheBrokerDisconnectsOnEveryLookup(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, func(r *kafkatest.Request) { r.Conn.Close() })
 		c := newCluster(t, network, kafkatest.Addrs(stub))
 		calls := 0
 		for began := time.Now(); time.Since(began) < 20*time.Second; calls++ {
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.Equal(t, Unreachable, KindOf(err))
 			require.ErrorContains(t, err, "closed the connection")
 			time.Sleep(5 * time.Millisecond)
 		}
 		require.Greater(t, calls, 1_000)
-		require.Less(t, stub.Accepted(), 60, "dials, for %d calls", calls)
+		require.Less(t, stub.Accepted(), 60, "too many dials for %d lookups", calls)
 
 		stub.On(findCoordinator, nil)
 		time.Sleep(2 * time.Second)
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestDefaults(t *testing.T) {
+func TestDefaultConfigHasTheExpectedValues(t *testing.T) {
 	cfg := DefaultConfig()
 	require.True(t, cfg.DiscoverBrokers)
 	require.EqualValues(t, 3, cfg.MaxAPIVersions)
@@ -23,10 +23,10 @@ func TestDefaults(t *testing.T) {
 	require.NotNil(t, cfg.Logger)
 }
 
-func TestValidate(t *testing.T) {
+func TestNewClusterValidatesEachConfigField(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*Config)
-		want   string // in the error; empty: none
+		want   string // a part of the error message, or "" if the config is valid
 	}{
 		"name":              {func(c *Config) { c.Bootstrap = []string{"kafka.example:9092"} }, ""},
 		"ipv6":              {func(c *Config) { c.Bootstrap = []string{"[::1]:9092"} }, ""},
@@ -53,6 +53,7 @@ func TestValidate(t *testing.T) {
 			cfg := DefaultConfig()
 			cfg.Bootstrap = []string{"broker:9092"}
 			test.change(&cfg)
+
 			c, err := NewCluster(cfg)
 			if test.want == "" {
 				require.NoError(t, err)
@@ -64,25 +65,25 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestValidateNamesAllThatIsWrong(t *testing.T) {
+func TestNewClusterReportsAllConfigErrorsAtOnce(t *testing.T) {
 	_, err := NewCluster(Config{Bootstrap: []string{"a", "b"}, MaxWaiters: -1})
 	for _, part := range []string{`"a"`, `"b"`, "max waiters"} {
 		require.ErrorContains(t, err, part)
 	}
 }
 
-func TestBootstrapAddressesThatAreOne(t *testing.T) {
+func TestBootstrapAddressesThatDifferOnlyInCaseAreMerged(t *testing.T) {
 	c, err := NewCluster(Config{Bootstrap: []string{"Kafka:9092", "kafka:9092", "kafka:9093"}})
 	require.NoError(t, err)
 	require.Len(t, c.Brokers(), 2)
 	for _, b := range c.Brokers() {
-		require.Contains(t, []string{"Kafka", "kafka"}, b.Host, "shown as it was written")
+		require.Contains(t, []string{"Kafka", "kafka"}, b.Host, "the host is shown as the user wrote it")
 	}
 	require.NoError(t, c.Close(t.Context()))
 }
 
-// If all instances started with the same broker, they would overload it (optiopay/kafka#35).
-func TestInstancesBeginWithDifferentBrokers(t *testing.T) {
+// If all coordsvc instances connected to the same broker first, they would overload it (see optiopay/kafka#35).
+func TestBootstrapAddressesAreShuffled(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.Bootstrap = []string{"a:1", "b:1", "c:1"}
 	first := make(map[string]int)

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// single makes n requests for one key each, and their responses.
-func single(keys ...string) ([]kafkawire.Request, []kafkawire.Response) {
+// singleKeyRequests returns one FindCoordinator request for each key, and an empty response for each request.
+func singleKeyRequests(keys ...string) ([]kafkawire.Request, []kafkawire.Response) {
 	reqs, resps := make([]kafkawire.Request, len(keys)), make([]kafkawire.Response, len(keys))
 	for i, key := range keys {
 		reqs[i] = &kafkawire.FindCoordinatorRequest{Keys: []string{key}}
@@ -25,7 +25,7 @@ func single(keys ...string) ([]kafkawire.Request, []kafkawire.Response) {
 	return reqs, resps
 }
 
-func numbered(n int) []string {
+func numberedGroups(n int) []string {
 	keys := make([]string, n)
 	for i := range keys {
 		keys[i] = fmt.Sprintf("group-%d", i)
@@ -33,7 +33,7 @@ func numbered(n int) []string {
 	return keys
 }
 
-// keysOf returns the keys in the responses (v4 and later).
+// keysOf returns the first key of each FindCoordinator response. Responses contain keys only from v4 on.
 func keysOf(resps []kafkawire.Response) []string {
 	keys := make([]string, len(resps))
 	for i, r := range resps {
@@ -42,16 +42,16 @@ func keysOf(resps []kafkawire.Response) []string {
 	return keys
 }
 
-// bothNetworks runs a test on real sockets, and in memory with simulated time.
+// bothNetworks runs a test twice: on real sockets, and on an in-memory network with simulated time.
 func bothNetworks(t *testing.T, test func(t *testing.T, network *kafkatest.Network)) {
 	t.Helper()
 	t.Run("socket", func(t *testing.T) { test(t, nil) })
 	t.Run("memory", func(t *testing.T) { simulated(t, test) })
 }
 
-func TestExchangeAnswersInOrder(t *testing.T) {
+func TestExchangeReturnsResponsesInRequestOrder(t *testing.T) {
 	for name, handler := range map[string]kafkatest.Handler{
-		"as they come": kafkatest.Default,
+		"whole frames": kafkatest.Default,
 		"split frames": kafkatest.InPieces(3, kafkatest.Default),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -60,13 +60,14 @@ func TestExchangeAnswersInOrder(t *testing.T) {
 				stub.On(findCoordinator, handler)
 				lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))
 				defer lease.Release()
+
 				for _, n := range []int{0, 1, 2, 31, 32, 33, 100} {
 					for _, window := range []int{-1, 0, 1, 2, 7, 32} {
-						reqs, resps := single(numbered(n)...)
+						reqs, resps := singleKeyRequests(numberedGroups(n)...)
 						done, err := lease.Exchange(t.Context(), reqs, resps, 4, window)
 						require.NoError(t, err)
 						require.Equal(t, n, done)
-						require.Equal(t, numbered(n), keysOf(resps))
+						require.Equal(t, numberedGroups(n), keysOf(resps))
 					}
 				}
 			})
@@ -74,7 +75,7 @@ func TestExchangeAnswersInOrder(t *testing.T) {
 	}
 }
 
-func TestExchangeTwoAnswersInOneSegment(t *testing.T) {
+func TestExchangeReadsSeveralResponsesThatArriveTogether(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, func(r *kafkatest.Request) {
@@ -86,7 +87,7 @@ func TestExchangeTwoAnswersInOneSegment(t *testing.T) {
 		})
 		lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))
 		defer lease.Release()
-		reqs, resps := single("first", "second", "last")
+		reqs, resps := singleKeyRequests("first", "second", "last")
 		done, err := lease.Exchange(t.Context(), reqs, resps, 6, 3)
 		require.NoError(t, err)
 		require.Equal(t, 3, done)
@@ -94,13 +95,13 @@ func TestExchangeTwoAnswersInOneSegment(t *testing.T) {
 	})
 }
 
-func TestExchangeKeepsToTheWindow(t *testing.T) {
+func TestExchangeLimitsRequestsInFlightByCountAndBytes(t *testing.T) {
 	for name, test := range map[string]struct {
 		keyLength, window, outstanding int
 	}{
-		"by count":              {10, 32, 32},
-		"by bytes":              {30_000, 32, 2},
-		"one is always allowed": {32_000, 1, 1},
+		"by count":                      {10, 32, 32},
+		"by bytes":                      {30_000, 32, 2},
+		"one request is always allowed": {32_000, 1, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -108,11 +109,12 @@ func TestExchangeKeepsToTheWindow(t *testing.T) {
 				gate := kafkatest.NewGate()
 				stub.On(findCoordinator, gate.Hold(kafkatest.Default))
 				lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))
-				keys := numbered(100)
+				keys := numberedGroups(100)
 				for i := range keys {
 					keys[i] += strings.Repeat("x", test.keyLength)
 				}
-				reqs, resps := single(keys...)
+				reqs, resps := singleKeyRequests(keys...)
+
 				ended := make(chan error)
 				go func() {
 					_, err := lease.Exchange(t.Context(), reqs, resps, 6, test.window)
@@ -120,6 +122,7 @@ func TestExchangeKeepsToTheWindow(t *testing.T) {
 				}()
 				synctest.Wait()
 				require.Equal(t, test.outstanding, stub.Count(findCoordinator))
+
 				gate.Open()
 				require.NoError(t, <-ended)
 				require.Equal(t, keys, keysOf(resps))
@@ -128,13 +131,13 @@ func TestExchangeKeepsToTheWindow(t *testing.T) {
 	}
 }
 
-// A batch far larger than the buffers of sockets, in both directions.
-func TestExchangeLargeBatches(t *testing.T) {
+// Both the requests and the responses are far larger than a socket's buffers, which must not cause a deadlock.
+func TestExchangeHandlesBatchesLargerThanTheSocketBuffers(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))
 		defer lease.Release()
-		keys := numbered(100)
+		keys := numberedGroups(100)
 		for i := range keys {
 			keys[i] += strings.Repeat("x", 10_000)
 		}
@@ -143,6 +146,7 @@ func TestExchangeLargeBatches(t *testing.T) {
 			reqs[i] = &kafkawire.FindCoordinatorRequest{Keys: keys}
 			resps[i] = &kafkawire.FindCoordinatorResponse{}
 		}
+
 		done, err := lease.Exchange(t.Context(), reqs, resps, 6, 4)
 		require.NoError(t, err)
 		require.Equal(t, 4, done)
@@ -152,8 +156,7 @@ func TestExchangeLargeBatches(t *testing.T) {
 	})
 }
 
-// Decoded strings must stay valid when the buffer is reused.
-func TestAnswersDoNotAliasTheBuffer(t *testing.T) {
+func TestDecodedResponseStaysValidWhenTheReadBufferIsReused(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))
@@ -166,8 +169,9 @@ func TestAnswersDoNotAliasTheBuffer(t *testing.T) {
 	})
 }
 
-// Each of these breaks the connection. The next caller gets another one, and the right response.
-func TestExchangeThatBreaksTheConnection(t *testing.T) {
+// In each case, the exchange fails and leaves the connection unusable. The next caller must get a new connection, and the
+// correct response.
+func TestBadOrMissingResponseMakesThePoolReplaceTheConnection(t *testing.T) {
 	trailing := func(r *kafkatest.Request) {
 		frame, _ := kafkawire.AppendResponse(nil, r.CorrelationID, r.Version, r.DefaultAnswer())
 		frame[3]++
@@ -175,7 +179,7 @@ func TestExchangeThatBreaksTheConnection(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		handler kafkatest.Handler
-		timeout time.Duration // of the caller; 0 is none
+		timeout time.Duration // the caller's timeout, or 0 for none
 		kind    ErrorKind
 		parts   []string
 	}{
@@ -183,17 +187,17 @@ func TestExchangeThatBreaksTheConnection(t *testing.T) {
 			kind: InvalidAnswer, parts: []string{"correlation id"}},
 		"correlation id 0 from a broker with ApiVersions": {handler: func(r *kafkatest.Request) { r.ReplyAs(0, r.Version, r.DefaultAnswer()) },
 			kind: InvalidAnswer, parts: []string{"correlation id 0"}},
-		"trailing byte":      {handler: trailing, kind: InvalidAnswer, parts: []string{"FindCoordinatorResponse"}},
-		"empty body":         {handler: kafkatest.Raw([]byte{0, 0, 0, 4, 0, 0, 0, 9}), kind: InvalidAnswer},
-		"frame over the cap": {handler: kafkatest.Raw([]byte{1, 0, 0, 1}), kind: NotKafka, parts: []string{"16777217", "the maximum is 26"}},
-		"frame too short":    {handler: kafkatest.Raw([]byte{0, 0, 0, 3, 0, 0, 0}), kind: NotKafka},
-		"HTTP":               {handler: kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n")), kind: NotKafka, parts: []string{"502 Bad Gateway"}},
-		"closed":             {handler: kafkatest.Hangup, kind: Unreachable, parts: []string{"closed the connection instead of answering"}},
-		"reset":              {handler: kafkatest.After(time.Millisecond, kafkatest.Reset), kind: Unreachable, parts: []string{"reset"}},
-		"silence":            {handler: kafkatest.Silent, kind: Timeout, parts: []string{"no answer within 10s"}},
-		"silence inside an answer": {handler: kafkatest.Raw([]byte{0, 0, 0, 9, 0}), kind: Timeout,
+		"trailing byte":             {handler: trailing, kind: InvalidAnswer, parts: []string{"FindCoordinatorResponse"}},
+		"empty body":                {handler: kafkatest.Raw([]byte{0, 0, 0, 4, 0, 0, 0, 9}), kind: InvalidAnswer},
+		"frame over the size limit": {handler: kafkatest.Raw([]byte{1, 0, 0, 1}), kind: NotKafka, parts: []string{"16777217", "the maximum is 26"}},
+		"frame too short":           {handler: kafkatest.Raw([]byte{0, 0, 0, 3, 0, 0, 0}), kind: NotKafka},
+		"HTTP":                      {handler: kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n")), kind: NotKafka, parts: []string{"502 Bad Gateway"}},
+		"closed":                    {handler: kafkatest.Hangup, kind: Unreachable, parts: []string{"closed the connection instead of answering"}},
+		"reset":                     {handler: kafkatest.After(time.Millisecond, kafkatest.Reset), kind: Unreachable, parts: []string{"reset"}},
+		"silence":                   {handler: kafkatest.Silent, kind: Timeout, parts: []string{"no answer within 10s"}},
+		"silence in the middle of a response": {handler: kafkatest.Raw([]byte{0, 0, 0, 9, 0}), kind: Timeout,
 			parts: []string{"5 bytes of the response arrived"}},
-		"late answer": {handler: kafkatest.After(11*time.Second, kafkatest.Default), kind: Timeout},
+		"late response": {handler: kafkatest.After(11*time.Second, kafkatest.Default), kind: Timeout},
 		"a byte now and then": {handler: func(r *kafkatest.Request) {
 			for range 100 {
 				r.Conn.Write([]byte{0})
@@ -224,19 +228,20 @@ func TestExchangeThatBreaksTheConnection(t *testing.T) {
 					ctx, cancel = context.WithTimeout(ctx, test.timeout)
 					defer cancel()
 				}
+
 				begin := time.Now()
-				reqs, resps := single("good", "bad", "never answered")
+				reqs, resps := singleKeyRequests("good", "bad", "never answered")
 				done, err := lease.Exchange(ctx, reqs, resps, 6, 3)
 				requireKind(t, err, test.kind, append(test.parts, stub.Addr())...)
 				require.LessOrEqual(t, time.Since(begin), 10*time.Second+100*time.Millisecond)
-				require.Equal(t, 1, done, "the answer before it is good")
+				require.Equal(t, 1, done, "the response before the failure still counts")
 				require.Equal(t, "good", resps[0].(*kafkawire.FindCoordinatorResponse).Coordinators[0].Key)
 				if test.timeout != 0 {
 					require.ErrorIs(t, err, context.DeadlineExceeded)
 				}
 
 				_, again := lease.Exchange(t.Context(), reqs[:1], resps[:1], 6, 1)
-				require.Equal(t, err, again, "a broken connection says why")
+				require.Equal(t, err, again, "a broken connection keeps returning its first error")
 				lease.Release()
 				lease = acquire(t, c)
 				defer lease.Release()
@@ -250,7 +255,7 @@ func TestExchangeThatBreaksTheConnection(t *testing.T) {
 	}
 }
 
-func TestCancelledExchange(t *testing.T) {
+func TestCanceledExchangeClosesTheConnectionButIsNoBrokerError(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.Silent)
@@ -266,7 +271,7 @@ func TestCancelledExchange(t *testing.T) {
 		cancel()
 		err := <-ended
 		require.ErrorIs(t, err, context.Canceled)
-		require.Zero(t, KindOf(err), "a caller that left is no fault of a broker: %v", err)
+		require.Zero(t, KindOf(err), "a cancellation is not a broker error: %v", err)
 		lease.Release()
 		require.EqualValues(t, 1, c.Stats().Retired["broken"])
 		require.Nil(t, c.Brokers()[0].LastError)
@@ -275,15 +280,15 @@ func TestCancelledExchange(t *testing.T) {
 		lease = acquire(t, c)
 		defer lease.Release()
 		_, err = lookup(ctx, lease, "group")
-		require.ErrorIs(t, err, context.Canceled, "nothing is sent for a caller that has left")
+		require.ErrorIs(t, err, context.Canceled, "nothing is sent if the context is already canceled")
 		_, err = lookup(t.Context(), lease, "group")
-		require.NoError(t, err, "and the connection is whole")
+		require.NoError(t, err, "the connection is still usable")
 	})
 }
 
-// If a context ends together with the response, the response is valid. But the connection may get a deadline in the past
-// at any time, so it is closed.
-func TestContextThatEndsWithTheAnswer(t *testing.T) {
+// If a context is canceled just as the response arrives, the cancellation may still set an expired deadline on the
+// connection afterward. That deadline must not fail the next caller's lookup.
+func TestCancelAsTheResponseArrivesDoesNotBreakLaterLookups(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -293,23 +298,23 @@ func TestContextThatEndsWithTheAnswer(t *testing.T) {
 			cancel()
 		})
 		lease := acquire(t, c)
-		lookup(ctx, lease, "group") // either outcome is right
+		lookup(ctx, lease, "group") // this lookup may succeed or fail
 		lease.Release()
 		stub.On(findCoordinator, nil)
 		for range 10 {
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 		}
 	})
 }
 
-func TestRefusalOfTheEncoderLeavesTheConnectionWhole(t *testing.T) {
+func TestEncodingErrorLeavesTheConnectionUsable(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
 		lease := acquire(t, c)
 		keys := []string{"a", "b", strings.Repeat("x", kafkawire.MaxKeyLength+1), "d"}
-		reqs, resps := single(keys...)
+		reqs, resps := singleKeyRequests(keys...)
 		done, err := lease.Exchange(t.Context(), reqs, resps, 6, 4)
 		require.ErrorIs(t, err, kafkawire.ErrKeyTooLong)
 		require.Equal(t, 2, done)
@@ -329,12 +334,12 @@ func TestRefusalOfTheEncoderLeavesTheConnectionWhole(t *testing.T) {
 	})
 }
 
-func TestVersionThatIsNotOfferedIsNotSent(t *testing.T) {
+func TestExchangeSendsNothingIfTheBrokerLacksTheAPIVersion(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
 		lease := acquire(t, c)
-		reqs, resps := single("a")
+		reqs, resps := singleKeyRequests("a")
 		_, err := lease.Exchange(t.Context(), reqs, resps, 4, 1)
 		e := requireKind(t, err, Unsupported, stub.Addr(), "nothing was sent")
 		require.Equal(t, kafkawire.VersionRange{Min: 0, Max: 3}, e.Have)
@@ -344,18 +349,19 @@ func TestVersionThatIsNotOfferedIsNotSent(t *testing.T) {
 	})
 }
 
-// Kafka 0.8.2 builds the response to a failed lookup from the error, and loses the correlation id.
-func TestCorrelationIDZeroOfKafka08(t *testing.T) {
+// Kafka 0.8.2 responds to a failed lookup with correlation id 0. The pool can match such a response to its request only if
+// no other request is in flight.
+func TestCorrelationIDZeroFromOldKafkaIsAcceptedOnlyWithoutPipelining(t *testing.T) {
 	zero := func(r *kafkatest.Request) { r.ReplyAs(0, r.Version, r.DefaultAnswer()) }
 	for name, test := range map[string]struct {
 		requests int
 		window   int
 		fine     bool
 	}{
-		"one request":            {1, 32, true},
-		"one after the other":    {3, 1, true},
-		"of which, of several?":  {2, 2, false},
-		"the last of two is it?": {3, 3, false},
+		"one request":              {1, 32, true},
+		"one after the other":      {3, 1, true},
+		"two requests in flight":   {2, 2, false},
+		"three requests in flight": {3, 3, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -363,7 +369,8 @@ func TestCorrelationIDZeroOfKafka08(t *testing.T) {
 				stub.On(findCoordinator, zero)
 				lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))
 				defer lease.Release()
-				reqs, resps := single(numbered(test.requests)...)
+
+				reqs, resps := singleKeyRequests(numberedGroups(test.requests)...)
 				_, err := lease.Exchange(t.Context(), reqs, resps, 0, test.window)
 				if test.fine {
 					require.NoError(t, err)
@@ -375,48 +382,52 @@ func TestCorrelationIDZeroOfKafka08(t *testing.T) {
 	}
 }
 
-// twice sends the response two times, in one write.
-func twice(r *kafkatest.Request) {
+// respondTwice sends the response twice, in a single write.
+func respondTwice(r *kafkatest.Request) {
 	r.Conn.Cork()
 	kafkatest.Default(r)
 	kafkatest.Default(r)
 	r.Conn.Uncork()
 }
 
-// A broker that sends unexpected bytes before the connection is ready is not dialed for a while.
-func TestUnaskedBytesBeforeTheFirstLookup(t *testing.T) {
+// The broker sends its ApiVersions response twice. The pool must not use the connection, and must not redial for each
+// caller.
+func TestUnexpectedBytesAfterApiVersionsFailTheDialWithBackoff(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
-		stub.On(kafkawire.APIKeyAPIVersions, twice)
+		stub.On(kafkawire.APIKeyAPIVersions, respondTwice)
 		c := newCluster(t, network, kafkatest.Addrs(stub))
+
 		for begin := time.Now(); time.Since(begin) < 10*time.Second; {
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			requireKind(t, err, InvalidAnswer, "unexpected bytes")
 			time.Sleep(10 * time.Millisecond)
 		}
 		require.Less(t, network.Dials(stub.Addr()), 20)
 		require.Empty(t, stub.Lookups())
+
 		stub.On(kafkawire.APIKeyAPIVersions, nil)
 		time.Sleep(2 * time.Second)
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 	})
 }
 
-// The next caller must not read a response that was not asked for.
-func TestUnaskedBytesRetireTheConnection(t *testing.T) {
+// Otherwise the next caller would mistake the extra response for its own.
+func TestUnexpectedBytesAfterAResponseCloseTheConnection(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
-		stub.On(findCoordinator, twice)
+		stub.On(findCoordinator, respondTwice)
 		c := newCluster(t, network, kafkatest.Addrs(stub))
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 		require.EqualValues(t, 1, c.Stats().Retired["broken"])
 	})
 }
 
-// After a panic in a decoder, which a caller may recover from, no response is due forever.
-func TestPanicInADecoder(t *testing.T) {
+// A caller may recover from a panic in a decoder. The pool must then stop counting the request as in flight, or the broker
+// would look unresponsive forever.
+func TestPanicInADecoderDoesNotMarkTheBrokerUnhealthy(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -432,7 +443,7 @@ func TestPanicInADecoder(t *testing.T) {
 		suspect := lease.broker.health.unhealthy(c.clock.now())
 		c.mu.Unlock()
 		require.False(t, suspect)
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 	})
 }
@@ -443,7 +454,7 @@ type badDecoder struct {
 
 func (badDecoder) Decode([]byte, kafkawire.Version) error { panic("no answer is expected here") }
 
-// expiringConn cancels a context just before its n-th deadline is set.
+// An expiringConn cancels a context, by calling its field end, just before the nth call to SetDeadline takes effect.
 type expiringConn struct {
 	net.Conn
 	end     func()
@@ -465,15 +476,16 @@ func (c *expiringConn) SetDeadline(t time.Time) error {
 	return c.Conn.SetDeadline(t)
 }
 
-// If a context ends while an exchange sets a deadline, that deadline must not replace the one that ends the exchange.
-func TestContextThatEndsAmidADeadline(t *testing.T) {
-	for n, name := range []string{"of the write", "of the response"} {
+// Canceling a context aborts an exchange by setting a deadline in the past. If the exchange is setting its own deadline at
+// that moment, it must not undo the cancellation.
+func TestCancelDuringSetDeadlineStillAbortsTheExchange(t *testing.T) {
+	for n, name := range []string{"write deadline", "read deadline"} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 				ctx, cancel := context.WithCancel(t.Context())
 				var nc *expiringConn
-				c := newCluster(t, network, kafkatest.Addrs(stub), wrapping(func(raw net.Conn) net.Conn {
+				c := newCluster(t, network, kafkatest.Addrs(stub), wrapConns(func(raw net.Conn) net.Conn {
 					nc = &expiringConn{Conn: raw, n: n + 1, expired: make(chan struct{})}
 					return nc
 				}))
@@ -481,6 +493,7 @@ func TestContextThatEndsAmidADeadline(t *testing.T) {
 				lease := acquire(t, c)
 				defer lease.Release()
 				nc.end = cancel
+
 				began := time.Now()
 				_, err := lookup(ctx, lease, "group")
 				require.ErrorIs(t, err, context.Canceled)
@@ -490,8 +503,8 @@ func TestContextThatEndsAmidADeadline(t *testing.T) {
 	}
 }
 
-// A write that blocks leaves half of the time for another broker.
-func TestBrokerThatDoesNotRead(t *testing.T) {
+// If a broker stops reading, the write gives up early, so that the caller has time left to try another broker.
+func TestBlockedWriteFailsAfterHalfTheRequestTimeout(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), func(c *Config) { c.RequestTimeout = 3 * time.Second })
@@ -503,6 +516,7 @@ func TestBrokerThatDoesNotRead(t *testing.T) {
 		for i := range keys {
 			keys[i] = strings.Repeat("k", 30_000)
 		}
+
 		began := time.Now()
 		err := lease.Do(t.Context(), &kafkawire.FindCoordinatorRequest{Keys: keys}, &kafkawire.FindCoordinatorResponse{})
 		require.Equal(t, Timeout, KindOf(err))
@@ -512,7 +526,7 @@ func TestBrokerThatDoesNotRead(t *testing.T) {
 	})
 }
 
-func TestExchangeThatFails(t *testing.T) {
+func TestFailedExchangeClosesTheConnectionOnlyIfARequestWasSent(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -524,11 +538,11 @@ func TestExchangeThatFails(t *testing.T) {
 		}
 		require.NoError(t, exchange(t.Context(), 6, "group"))
 		require.Equal(t, Unsupported, KindOf(exchange(t.Context(), 7, "group")))
-		require.Error(t, exchange(t.Context(), 3, "two", "keys"), "which v3 cannot carry")
+		require.Error(t, exchange(t.Context(), 3, "two", "keys"), "FindCoordinator v3 can carry only one key")
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
 		require.ErrorIs(t, exchange(ended, 6, "group"), context.Canceled)
-		require.Equal(t, 1, stub.Accepted(), "nothing was sent: the connection is whole")
+		require.Equal(t, 1, stub.Accepted(), "the failed exchanges sent nothing, so the connection is kept")
 
 		stub.On(findCoordinator, kafkatest.Silent)
 		require.Equal(t, Timeout, KindOf(exchange(t.Context(), 6, "group")))
@@ -536,15 +550,15 @@ func TestExchangeThatFails(t *testing.T) {
 	})
 }
 
-// Programs written for Ask still work: it is Exchange, so it never returns ErrLeft.
-func TestAskIsExchange(t *testing.T) {
+// Programs that use the deprecated Ask must keep working. Ask ignores its second context, so it never returns ErrLeft.
+func TestDeprecatedAskBehavesLikeExchange(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.After(time.Second, kafkatest.Default))
 		lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))
 		leave, cancel := context.WithCancel(t.Context())
 		cancel()
-		reqs, resps := single("a", "b")
+		reqs, resps := singleKeyRequests("a", "b")
 		done, err := lease.Ask(t.Context(), leave, reqs, resps, 6, 2)
 		require.NoError(t, err)
 		require.Equal(t, 2, done)

@@ -13,11 +13,12 @@ import (
 const (
 	// alias is a bootstrap address that no broker advertises. It leads to the first broker.
 	alias = "bootstrap:9092"
-	// noticeWithin is enough simulated time for the pool to compare the lists of all brokers.
+	// noticeWithin is long enough for the pool to get Metadata from every broker, and to notice a change in their lists.
 	noticeWithin = 3*refreshInterval + pingInterval
 )
 
-// behindAlias runs a test on a pool that has found three brokers through the alias, and has not needed it since.
+// behindAlias runs a test on a pool that discovered three brokers ten minutes ago through the bootstrap address in the
+// constant alias. The pool has not needed that address since.
 func behindAlias(t *testing.T, test func(*testing.T, *Cluster, []*kafkatest.Stub)) {
 	t.Helper()
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -41,7 +42,7 @@ func formCluster(stubs ...*kafkatest.Stub) {
 	}
 }
 
-func TestAliasIsNotCutOffAfterAnotherBrokerHasLeft(t *testing.T) {
+func TestBootstrapAliasIsNotReportedAsCutOffWhenAnotherBrokerLeaves(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()
 		formCluster(stubs[:2]...)
@@ -50,11 +51,11 @@ func TestAliasIsNotCutOffAfterAnotherBrokerHasLeft(t *testing.T) {
 
 		time.Sleep(10 * time.Minute)
 		require.Empty(t, c.CutOff())
-		require.Equal(t, 1, stubs[0].Open(), "the connection to the alias expires again")
+		require.Equal(t, 1, stubs[0].Open(), "the extra connection through the alias is closed once it is idle")
 	})
 }
 
-func TestAliasOfACutOffBrokerIsAvoided(t *testing.T) {
+func TestBootstrapAliasIsAvoidedIfItsBrokerIsCutOffFromTheCluster(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		formCluster(stubs[1:]...)
 		time.Sleep(noticeWithin)
@@ -62,7 +63,7 @@ func TestAliasOfACutOffBrokerIsAvoided(t *testing.T) {
 			require.Equal(t, []string{alias}, c.CutOff())
 			lease, err := c.AcquireFor(t.Context(), Want{Avoid: kafkatest.Addrs(stubs[1:]...)})
 			require.NoError(t, err)
-			require.Contains(t, kafkatest.Addrs(stubs[1:]...), lease.Addr(), "even an unwelcome broker is better")
+			require.Contains(t, kafkatest.Addrs(stubs[1:]...), lease.Addr(), "even a broker in Want.Avoid is better than a cut-off broker")
 			lease.Release()
 			time.Sleep(time.Minute)
 		}
@@ -73,7 +74,7 @@ func TestAliasOfACutOffBrokerIsAvoided(t *testing.T) {
 	})
 }
 
-func TestCutOffBrokerDoesNotDiscreditANewOne(t *testing.T) {
+func TestStaleMetadataDoesNotMakeARestartedBrokerLookCutOff(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()
 		formCluster(stubs[:2]...)
@@ -88,7 +89,7 @@ func TestCutOffBrokerDoesNotDiscreditANewOne(t *testing.T) {
 	})
 }
 
-func TestBootstrapAddressOfARetiredBrokerIsNoFault(t *testing.T) {
+func TestDecommissionedBootstrapBrokerIsNotReportedAsLost(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))

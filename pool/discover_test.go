@@ -22,7 +22,7 @@ func brokersByNode(c *Cluster) map[int32]string {
 	return m
 }
 
-func TestDiscovery(t *testing.T) {
+func TestPoolDiscoversAllBrokersFromOneBootstrapAddress(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		withRack := make([]kafkawire.MetadataBroker, 3)
@@ -31,8 +31,10 @@ func TestDiscovery(t *testing.T) {
 			withRack[i].Rack = fmt.Sprintf("rack-%d", i)
 		}
 		stubs[0].SetBrokers(withRack...)
+
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
 		require.Equal(t, map[int32]string{-1: stubs[0].Addr()}, brokersByNode(c))
+
 		c.Start()
 		synctest.Wait()
 		require.Equal(t, map[int32]string{1: stubs[0].Addr(), 2: stubs[1].Addr(), 3: stubs[2].Addr()}, brokersByNode(c),
@@ -47,8 +49,7 @@ func TestDiscovery(t *testing.T) {
 	})
 }
 
-// The pool ignores brokers without a valid address or id.
-func TestNamedWithoutAddress(t *testing.T) {
+func TestDiscoveryIgnoresBrokersWithAnInvalidAddressOrID(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		named := []kafkawire.MetadataBroker{stub.Broker(), {NodeID: 70, Host: "größe.example", Port: 9092}, {NodeID: 71, Host: "fe80::1%eth0", Port: 9092},
@@ -64,12 +65,12 @@ func TestNamedWithoutAddress(t *testing.T) {
 	})
 }
 
-func TestWithoutDiscovery(t *testing.T) {
+func TestPoolWithoutDiscoveryUsesOnlyTheBootstrapAddresses(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[:2]...), withoutDiscovery)
 		c.Start()
-		time.Sleep(2 * c.cfg.MaxIdleTime) // the check of the bootstrap list may open a second connection
+		time.Sleep(2 * c.cfg.MaxIdleTime) // checking the bootstrap addresses may open extra connections, so let them expire
 		require.Len(t, c.Brokers(), 2)
 		require.Zero(t, stubs[2].Accepted())
 		require.Equal(t, 1, stubs[0].Open())
@@ -77,8 +78,7 @@ func TestWithoutDiscovery(t *testing.T) {
 	})
 }
 
-// After the pool has found the brokers behind a load balancer, it does not use the load balancer's address.
-func TestBootstrapAddressThatIsNoBroker(t *testing.T) {
+func TestLoadBalancerAddressIsNotUsedOnceBrokersAreDiscovered(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		front := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "front:9092"})
@@ -87,20 +87,20 @@ func TestBootstrapAddressThatIsNoBroker(t *testing.T) {
 		c.Start()
 		synctest.Wait()
 		for range 30 {
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 		}
 		require.Zero(t, front.Count(findCoordinator))
-		require.Equal(t, 3, c.Known(), "the front is none of those to ask")
+		require.Equal(t, 3, c.Known(), "the load balancer does not count as a broker")
 		time.Sleep(4 * time.Minute)
 		require.Zero(t, front.Open())
 		require.Equal(t, map[int32]string{-1: "front:9092", 1: "broker-1:9092", 2: "broker-2:9092", 3: "broker-3:9092"}, brokersByNode(c))
 	})
 }
 
-// If only the cluster's own network knows the advertised addresses, the pool continues with the bootstrap address.
-func TestDiscoveredAddressesThatCannotBeReached(t *testing.T) {
-	for name, silent := range map[string]bool{"refused": false, "swallowed": true} {
+// The advertised addresses may work only inside the cluster's own network.
+func TestBootstrapAddressIsUsedIfNoAdvertisedAddressIsReachable(t *testing.T) {
+	for name, silent := range map[string]bool{"refused": false, "packets dropped": true} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				front := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "front:9092"})
@@ -111,27 +111,29 @@ func TestDiscoveredAddressesThatCannotBeReached(t *testing.T) {
 				c := newCluster(t, network, kafkatest.Addrs(front))
 				c.Start()
 				synctest.Wait()
+
 				for range 100 {
 					begin := time.Now()
-					addr, err := use(t.Context(), c, "group")
+					addr, err := acquireAndLookup(t.Context(), c, "group")
 					require.NoError(t, err)
 					require.Equal(t, front.Addr(), addr)
 					require.LessOrEqual(t, time.Since(begin), hedgeAfter)
 					time.Sleep(time.Second)
 				}
+
 				require.True(t, c.Ready())
 				require.Less(t, network.Dials("internal-1:9092"), 130)
-				require.Contains(t, brokersByNode(c), int32(-1), "it serves, so it is shown")
+				require.Contains(t, brokersByNode(c), int32(-1), "the bootstrap address is listed, because it serves the lookups")
 				require.Equal(t, 3, c.Known())
 			})
 		})
 	}
 }
 
-// While the pool uses the bootstrap addresses, it connects again to one that failed, even if another one works.
-func TestBootstrapAddressThatComesBack(t *testing.T) {
+// As long as the pool depends on the bootstrap addresses, it redials a failed address even if another address works.
+func TestPoolReconnectsToABootstrapAddressThatComesBack(t *testing.T) {
 	for name, set := range map[string]func(*kafkatest.Stub){
-		"the advertised cannot be reached": func(s *kafkatest.Stub) {
+		"the advertised address is unreachable": func(s *kafkatest.Stub) {
 			s.SetBrokers(kafkawire.MetadataBroker{NodeID: 1, Host: "internal-1", Port: 9092})
 		},
 		"no Metadata": func(s *kafkatest.Stub) { s.RemoveAPI(metadata) },
@@ -144,6 +146,7 @@ func TestBootstrapAddressThatComesBack(t *testing.T) {
 				c := newCluster(t, network, kafkatest.Addrs(stubs...))
 				c.Start()
 				time.Sleep(10 * time.Second)
+
 				for _, s := range stubs {
 					s.Down()
 					time.Sleep(5 * time.Second)
@@ -152,14 +155,15 @@ func TestBootstrapAddressThatComesBack(t *testing.T) {
 					require.Positive(t, stubs[0].Open())
 					require.Positive(t, stubs[1].Open())
 				}
+
 				require.Less(t, network.Dials(stubs[0].Addr())+network.Dials(stubs[1].Addr()), 30)
 			})
 		})
 	}
 }
 
-// The pool stops dialing a broker that leaves the cluster. Otherwise two dials would run after its return.
-func TestDialsEndWhenTheBrokerLeaves(t *testing.T) {
+// If the dial kept running and the broker came back, the pool would have two dials to the same broker.
+func TestDialIsCanceledWhenItsBrokerLeavesTheCluster(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		front := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "front:9092"})
 		front.SetBrokers(front.Broker(), kafkawire.MetadataBroker{NodeID: 2, Host: "internal", Port: 9092})
@@ -175,7 +179,7 @@ func TestDialsEndWhenTheBrokerLeaves(t *testing.T) {
 	})
 }
 
-func TestBrokersComeAndGo(t *testing.T) {
+func TestPoolFollowsBrokersThatJoinAndLeaveTheCluster(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		for _, s := range stubs {
@@ -198,22 +202,21 @@ func TestBrokersComeAndGo(t *testing.T) {
 
 		gone := held[stubs[1].Addr()]
 		_, err := lookup(t.Context(), gone, "group")
-		require.NoError(t, err, "who holds a connection may end what was begun")
+		require.NoError(t, err, "a caller that holds a connection can finish its work")
 		gone.Release()
 		synctest.Wait()
 		require.Zero(t, stubs[1].Open())
-		// The one that was held, and one more where the refresh has made its own to this broker.
+		// The pool has closed every connection to the removed broker: the borrowed one, and any that a Metadata refresh opened.
 		require.EqualValues(t, stubs[1].Accepted(), c.Stats().Retired["removed"])
 		for range 30 {
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 		}
 		require.Equal(t, 1, stubs[1].Count(findCoordinator))
 	})
 }
 
-// A failure refreshes the metadata immediately, not after half a minute.
-func TestTroubleRefreshesTheView(t *testing.T) {
+func TestFailedLookupTriggersAnImmediateMetadataRefresh(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		for _, s := range stubs {
@@ -236,8 +239,8 @@ func TestTroubleRefreshesTheView(t *testing.T) {
 	})
 }
 
-// The pool uses a restarted broker again within seconds, although Metadata did not list it meanwhile.
-func TestBrokerThatLeftIsLookedForOften(t *testing.T) {
+// Metadata doesn't list the broker while it is down, so the pool has to discover it again.
+func TestRestartedBrokerIsRediscoveredWithinSeconds(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -249,7 +252,7 @@ func TestBrokerThatLeftIsLookedForOften(t *testing.T) {
 		stubs[2].Down()
 		time.Sleep(40 * time.Second)
 		require.Equal(t, map[int32]string{-1: "broker-3:9092", 1: "broker-1:9092", 2: "broker-2:9092"}, brokersByNode(c),
-			"a configured address stays in sight")
+			"a bootstrap address stays listed while its broker is down")
 
 		stubs[2].Up()
 		for _, s := range stubs {
@@ -261,11 +264,10 @@ func TestBrokerThatLeftIsLookedForOften(t *testing.T) {
 	})
 }
 
-// A broker is down at the first refresh. The pool uses it within seconds after its return, whether it is a bootstrap
-// address or not.
-func TestBrokerThatIsAwayAtFirstIsLookedForOften(t *testing.T) {
+// The pool must find the broker within seconds, whether or not its address is one of the bootstrap addresses.
+func TestBrokerThatIsDownAtStartupIsDiscoveredSoonAfterItReturns(t *testing.T) {
 	for _, given := range []int{1, 2} {
-		t.Run(fmt.Sprintf("%d addresses given", given), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%d bootstrap addresses", given), func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 				stubs[0].SetBrokers(stubs[0].Broker())
@@ -285,10 +287,10 @@ func TestBrokerThatIsAwayAtFirstIsLookedForOften(t *testing.T) {
 	}
 }
 
-// After an outage, the brokers of a cluster return one by one. The first one lists only itself.
-func TestClusterThatComesBackIsLookedAtOften(t *testing.T) {
+// After an outage, the brokers return one by one, and the first broker lists only itself.
+func TestAllBrokersAreRediscoveredSoonAfterAFullOutage(t *testing.T) {
 	for _, met := range []bool{true, false} {
-		t.Run(fmt.Sprintf("met before %t", met), func(t *testing.T) {
+		t.Run(fmt.Sprintf("connected before the outage: %t", met), func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 				c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -318,8 +320,9 @@ func TestClusterThatComesBackIsLookedAtOften(t *testing.T) {
 	}
 }
 
-// A broker that is cut off from the others returns old coordinators. The Metadata of the others decides.
-func TestBrokerThatIsCutOffIsDropped(t *testing.T) {
+// A broker that is cut off from the cluster still lists itself, but returns stale coordinators. The pool therefore goes by
+// the Metadata of the other brokers.
+func TestBrokerIsDroppedIfTheOtherBrokersNoLongerListIt(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -334,8 +337,9 @@ func TestBrokerThatIsCutOffIsDropped(t *testing.T) {
 	})
 }
 
-// The nearest brokers, for example a rack, are cut off together and return old coordinators.
-func TestNearBrokersThatAreCutOffAreDropped(t *testing.T) {
+// The two brokers with the lowest latency are cut off from the cluster together, as in a rack failure. They would return
+// stale coordinators, so the pool must drop them although they still list each other.
+func TestFastestBrokersAreDroppedIfTheOthersNoLongerListThem(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 5, kafkatest.StubConfig{Network: network})
 		for i, s := range stubs {
@@ -352,8 +356,8 @@ func TestNearBrokersThatAreCutOffAreDropped(t *testing.T) {
 	})
 }
 
-// Each broker omits another one, and all respond. No broker is omitted by two.
-func TestBrokersThatEachLackAnotherAreKept(t *testing.T) {
+// All three brokers respond, and each omits a different broker from its Metadata.
+func TestBrokerIsKeptIfOnlyOneOtherBrokerOmitsIt(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -369,8 +373,8 @@ func TestBrokersThatEachLackAnotherAreKept(t *testing.T) {
 	})
 }
 
-// A broker that has just started lists none. Kafka 0.8.2 does so until it has a topic.
-func TestMetadataWithoutBrokersIsAskedForAgainSoon(t *testing.T) {
+// A broker that has just started returns an empty broker list. Kafka 0.8.2 keeps doing so until the cluster has a topic.
+func TestMetadataWithAnEmptyBrokerListIsRetriedSoon(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		stubs[0].SetBrokers()
@@ -384,8 +388,7 @@ func TestMetadataWithoutBrokersIsAskedForAgainSoon(t *testing.T) {
 	})
 }
 
-// The broker behind another bootstrap address knows the cluster.
-func TestMetadataWithoutBrokersIsAskedOfTheNextAddress(t *testing.T) {
+func TestEmptyBrokerListMakesThePoolAskTheNextBootstrapAddress(t *testing.T) {
 	for range 10 { // the pool begins with a random address
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
 			stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
@@ -398,7 +401,7 @@ func TestMetadataWithoutBrokersIsAskedOfTheNextAddress(t *testing.T) {
 	}
 }
 
-func TestMetadataThatMakesNoSense(t *testing.T) {
+func TestKnownBrokersAreKeptIfMetadataListsNoValidBroker(t *testing.T) {
 	for name, brokers := range map[string][]kafkawire.MetadataBroker{
 		"none":    {},
 		"no host": {{NodeID: 7, Port: 9092}},
@@ -414,13 +417,13 @@ func TestMetadataThatMakesNoSense(t *testing.T) {
 					s.SetBrokers(brokers...)
 				}
 				time.Sleep(2 * time.Minute)
-				require.Len(t, c.Brokers(), 2, "what was known holds")
+				require.Len(t, c.Brokers(), 2, "the pool keeps the brokers that it knew")
 			})
 		})
 	}
 }
 
-func TestMetadataWithEndlessBrokers(t *testing.T) {
+func TestHugeBrokerListIsCappedAndDialedGradually(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		brokers := make([]kafkawire.MetadataBroker, 3*maxBrokers)
@@ -437,9 +440,9 @@ func TestMetadataWithEndlessBrokers(t *testing.T) {
 	})
 }
 
-// Each response lists other addresses that refuse connections. The pool does not dial thousands of them per second, but
-// connects to a real cluster of many brokers soon.
-func TestMetadataDoesNotSetThePace(t *testing.T) {
+// Each Metadata response lists 1,000 new addresses, which all refuse connections. The pool must not dial thousands of them
+// per second, but it must dial fast enough to connect to a large real cluster soon.
+func TestBackgroundDialsAreRateLimitedIfMetadataKeepsChanging(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		round := 0
@@ -460,24 +463,24 @@ func TestMetadataDoesNotSetThePace(t *testing.T) {
 	})
 }
 
-// The cluster moved: no discovered broker responds, and the bootstrap name resolves to new brokers.
-func TestClusterThatMoved(t *testing.T) {
+// All discovered brokers stop responding, and the bootstrap address later leads to a new broker.
+func TestPoolRebootstrapsWhenTheClusterMovesToNewAddresses(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		front := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "front:9092"})
 		old := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		front.SetBrokers(old[0].Broker(), old[1].Broker())
-		logger, log := newLogged()
+		logger, log := newLogRecorder()
 		c := newCluster(t, network, kafkatest.Addrs(front), func(cfg *Config) { cfg.Logger = logger })
 		c.Start()
 		synctest.Wait()
-		require.Len(t, brokersByNode(c), 3) // and the front, whose connection is open yet
+		require.Len(t, brokersByNode(c), 3) // the two brokers and the bootstrap address
 
 		front.Down()
 		for _, s := range old {
 			s.Down()
 		}
 		time.Sleep(10 * time.Second)
-		require.Contains(t, brokersByNode(c), int32(1), "a short loss changes nothing")
+		require.Contains(t, brokersByNode(c), int32(1), "the pool keeps its brokers during a short outage")
 		time.Sleep(10 * time.Second)
 		require.Equal(t, map[int32]string{-1: front.Addr()}, brokersByNode(c))
 
@@ -497,8 +500,8 @@ func TestClusterThatMoved(t *testing.T) {
 	})
 }
 
-// Code 129 (KIP-1102, KIP-1242): the address leads to another cluster.
-func TestRebootstrapRequired(t *testing.T) {
+// A broker returns REBOOTSTRAP_REQUIRED (KIP-1102, KIP-1242) to tell a client that its broker addresses are out of date.
+func TestPoolRebootstrapsOnRebootstrapRequiredError(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		front := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "front:9092"})
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
@@ -511,14 +514,14 @@ func TestRebootstrapRequired(t *testing.T) {
 			r.Reply(&kafkawire.APIVersionsResponse{ErrorCode: kafkawire.ErrRebootstrapRequired})
 		})
 		stubs[0].Disconnect()
-		time.Sleep(8 * time.Second) // the loss is noticed, the next dial is told
+		time.Sleep(8 * time.Second) // long enough for the pool to redial and get the error
 		require.Equal(t, stubs[1].Addr(), brokersByNode(c)[2])
 		require.NotContains(t, brokersByNode(c), int32(1))
 	})
 }
 
-// A proxy for all brokers lists only itself.
-func TestBrokerWithoutMetadataIsStillUsed(t *testing.T) {
+// A proxy may not support Metadata. The pool then can't discover any broker, and keeps using the bootstrap address.
+func TestBrokerWithoutTheMetadataAPIStillServesLookups(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RemoveAPI(metadata)
@@ -526,7 +529,7 @@ func TestBrokerWithoutMetadataIsStillUsed(t *testing.T) {
 		c.Start()
 		for range 30 {
 			time.Sleep(time.Second)
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 		}
 		require.True(t, c.Ready())
@@ -535,9 +538,9 @@ func TestBrokerWithoutMetadataIsStillUsed(t *testing.T) {
 	})
 }
 
-// A broker negotiates and then fails every Metadata request, which costs a connection each time. The pause between
-// refreshes grows.
-func TestFailingMetadataIsNoRedialStorm(t *testing.T) {
+// The broker answers ApiVersions, but closes the connection on every Metadata request. Each refresh then needs a new
+// connection, so the pool must back off between refreshes.
+func TestFailingMetadataRequestsDoNotCauseAReconnectStorm(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -551,8 +554,8 @@ func TestFailingMetadataIsNoRedialStorm(t *testing.T) {
 	})
 }
 
-// Each failed lookup asks for a refresh. If refreshes fail too, their pauses remain.
-func TestFailingLookupsDoNotHurryFailingRefreshes(t *testing.T) {
+// A failed lookup normally triggers a Metadata refresh at once. If the refreshes fail too, their backoff must still apply.
+func TestFailedLookupsDoNotBypassTheMetadataRefreshBackoff(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -563,10 +566,10 @@ func TestFailingLookupsDoNotHurryFailingRefreshes(t *testing.T) {
 		stub.Forget()
 		const lookups = 500
 		for range lookups {
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.Error(t, err)
 			time.Sleep(20 * time.Millisecond)
 		}
-		require.Less(t, stub.Count(metadata), 40, "in ten seconds")
+		require.Less(t, stub.Count(metadata), 40, "too many Metadata requests in ten seconds")
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// healthRig is a health whose clock the test sets.
+// A healthRig holds one broker's health state, together with a current time that the test controls.
 type healthRig struct {
 	health
 	now int64
@@ -26,8 +26,8 @@ func (r *healthRig) lookupFails(closed bool) {
 	r.lookupFailed(r.now-1, closed, r.now)
 }
 
-// TestHealth has the rows of the table in health.go. Times have a random part of up to a fifth.
-func TestHealth(t *testing.T) {
+// The cases follow the table at the top of health.go. The durations have up to 20% of jitter, which the checks allow for.
+func TestEachKindOfFailureAvoidsTheBrokerForTheDocumentedTime(t *testing.T) {
 	failDials := func(kind ErrorKind, open bool, n int) func(*healthRig) {
 		return func(r *healthRig) {
 			for range n {
@@ -42,14 +42,15 @@ func TestHealth(t *testing.T) {
 			}
 		}
 	}
+
 	const forever = time.Hour
 	for _, c := range []struct {
 		name      string
 		happens   func(*healthRig)
 		avoided   time.Duration
 		noDial    time.Duration
-		recovers  func(*healthRig) // what ends it, if not time
-		unhealthy bool             // reported to users, too
+		recovers  func(*healthRig) // the event after which the broker is no longer avoided, if waiting is not enough
+		unhealthy bool             // whether users also see the broker as unhealthy
 	}{
 		{name: "nothing", happens: func(*healthRig) {}},
 		{name: "a failed dial", happens: failDials(Unreachable, false, 1), avoided: forever, noDial: 100 * time.Millisecond,
@@ -58,7 +59,7 @@ func TestHealth(t *testing.T) {
 			recovers: func(r *healthRig) { r.dialSucceeded(false) }, unhealthy: true},
 		{name: "many failed dials", happens: failDials(Unreachable, false, 100), avoided: forever, noDial: time.Second,
 			recovers: func(r *healthRig) { r.accept(); r.dialSucceeded(false) }, unhealthy: true},
-		{name: "a failed dial beside open connections", happens: failDials(Unreachable, true, 1), noDial: 100 * time.Millisecond},
+		{name: "a failed dial while other connections are open", happens: failDials(Unreachable, true, 1), noDial: 100 * time.Millisecond},
 		{name: "failed TLS handshakes", happens: failDials(TLSFailed, true, 9), noDial: 5 * time.Second},
 		{name: "a refused password", happens: failDials(SASLFailed, true, 1), noDial: time.Second},
 		{name: "refused passwords", happens: failDials(SASLFailed, true, 9), noDial: 30 * time.Second},
@@ -69,7 +70,7 @@ func TestHealth(t *testing.T) {
 				r.dialSucceeded(false)
 				r.connectionLost()
 				require.True(t, r.closedWithoutResponse())
-				r.dialSucceeded(false) // changes nothing
+				r.dialSucceeded(false) // a successful dial is not enough for the pool to trust this broker again
 			},
 			avoided: forever, recovers: func(r *healthRig) { r.accept() }, unhealthy: true},
 		{name: "a request without a response", happens: func(r *healthRig) { r.requestFailed(r.now) }, avoided: forever,
@@ -84,7 +85,7 @@ func TestHealth(t *testing.T) {
 		}},
 		{name: "a failed lookup", happens: failLookups(true, 1)},
 		{name: "two failed lookups", happens: func(r *healthRig) { r.resolved(r.now); failLookups(true, 2)(r) }, avoided: time.Second, unhealthy: true},
-		{name: "two lookups that end in silence", happens: failLookups(false, 2), avoided: time.Second, unhealthy: true},
+		{name: "two lookups that time out", happens: failLookups(false, 2), avoided: time.Second, unhealthy: true},
 		{name: "many failed lookups", happens: func(r *healthRig) { r.resolved(r.now); failLookups(true, 99)(r) }, avoided: 30 * time.Second, unhealthy: true},
 		{name: "closed connections of a broker that never returned a coordinator", happens: failLookups(true, 2),
 			avoided: time.Second, noDial: 100 * time.Millisecond, unhealthy: true},
@@ -118,6 +119,7 @@ func TestHealth(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r := newHealthRig()
 			c.happens(r)
+
 			lasts := func(name string, holds func(now int64) bool, d time.Duration) {
 				t.Helper()
 				require.Equal(t, d > 0, holds(r.now), name)
@@ -126,18 +128,19 @@ func TestHealth(t *testing.T) {
 					require.False(t, holds(r.now+int64(d)*121/100), "%s: lasts longer than %s", name, d)
 				}
 			}
+
 			lasts("avoided", r.avoid, c.avoided)
 			lasts("no dial", func(now int64) bool { return !r.mayDial(now) }, c.noDial)
 			require.Equal(t, c.unhealthy, r.unhealthy(r.now))
 			if c.recovers != nil {
 				c.recovers(r)
-				require.False(t, r.avoid(r.now), "it has recovered")
+				require.False(t, r.avoid(r.now), "a broker that has recovered is no longer avoided")
 			}
 		})
 	}
 }
 
-func TestShortRequestTimeoutsAreLateEarlier(t *testing.T) {
+func TestResponseCountsAsLateAfterHalfOfAShortRequestTimeout(t *testing.T) {
 	h := newHealth(&activity{}, 300*time.Millisecond)
 	require.Equal(t, 150*time.Millisecond, h.lateAfter)
 }

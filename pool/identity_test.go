@@ -13,11 +13,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// An address can move to a broker of another cluster, which would answer all lookups.
-func TestBrokerOfAnotherCluster(t *testing.T) {
+// An address can be reassigned to a broker of another cluster. That broker would answer lookups with the wrong
+// coordinators.
+func TestBrokerWithAnotherClusterIDGetsNoLookups(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
-		logger, log := newLogged()
+		logger, log := newLogRecorder()
 		c := newCluster(t, network, kafkatest.Addrs(stubs...), func(cfg *Config) { cfg.Logger = logger })
 		c.Start()
 		synctest.Wait()
@@ -25,21 +26,24 @@ func TestBrokerOfAnotherCluster(t *testing.T) {
 		for len(log.messages) > 0 {
 			<-log.messages
 		}
+
 		stranger.Down()
 		time.Sleep(20 * time.Second)
 		stranger.SetClusterID("another")
 		stranger.SetBrokers(stranger.Broker())
 		stranger.Up()
 		stranger.Forget()
-		_, _ = use(t.Context(), c, "group") // may find its connection closed
+
+		_, _ = acquireAndLookup(t.Context(), c, "group") // this first lookup may fail on a closed connection
 		for range 300 {
 			time.Sleep(time.Second)
-			addr, err := use(t.Context(), c, "group")
+			addr, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 			require.NotEqual(t, stranger.Addr(), addr)
 		}
+
 		require.Zero(t, stranger.Count(findCoordinator))
-		require.Len(t, log.messages, 2, "that it cannot be connected to, and that the reason is another now")
+		require.Len(t, log.messages, 2, "one message when the broker goes down, and one when the cause changes")
 		require.Len(t, c.Brokers(), 3)
 		for _, b := range c.Brokers() {
 			require.Equal(t, b.NodeID != 3, b.Reachable)
@@ -48,7 +52,7 @@ func TestBrokerOfAnotherCluster(t *testing.T) {
 			}
 		}
 
-		// All are made anew, as in a test environment: that is found out by itself.
+		// The whole cluster is recreated with a new id, as happens in test environments. The pool switches to it by itself.
 		for _, s := range stubs {
 			s.Down()
 			s.SetClusterID("anew")
@@ -57,14 +61,15 @@ func TestBrokerOfAnotherCluster(t *testing.T) {
 		}
 		time.Sleep(30 * time.Second)
 		for range 6 {
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 		}
 	})
 }
 
-// A broker that is cut off from the others lists only itself. The pool asks the others, too.
-func TestBrokerThatNamesOnlyItself(t *testing.T) {
+// A broker that is cut off from the cluster may list only itself. The pool must check with other brokers before it drops
+// any.
+func TestOneBrokerListingOnlyItselfDoesNotShrinkTheBrokerList(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		for _, s := range stubs {
@@ -73,13 +78,14 @@ func TestBrokerThatNamesOnlyItself(t *testing.T) {
 		c := newCluster(t, network, kafkatest.Addrs(stubs...), oneConnection)
 		c.Start()
 		time.Sleep(time.Second)
+
 		stubs[1].SetBrokers(stubs[1].Broker())
 		until := time.Now().Add(5 * time.Minute)
 		var callers sync.WaitGroup
-		for range 6 { // they leave the refresh no choice of brokers
+		for range 6 { // the callers keep all connections busy, so a refresh can't choose which broker to ask
 			callers.Go(func() {
 				for time.Now().Before(until) {
-					_, err := use(t.Context(), c, "group")
+					_, err := acquireAndLookup(t.Context(), c, "group")
 					assert.NoError(t, err)
 					assert.Len(t, brokersByNode(c), 3)
 				}
@@ -89,8 +95,8 @@ func TestBrokerThatNamesOnlyItself(t *testing.T) {
 	})
 }
 
-// An address moves to another cluster while connections to the old one are open. The next connection shows it.
-func TestAddressThatMovesUnderLoad(t *testing.T) {
+// An address starts leading to another cluster while callers are busy. The pool must notice this when it reconnects.
+func TestAddressThatMovesToAnotherClusterUnderLoadIsNotUsed(t *testing.T) {
 	t.Parallel()
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
@@ -100,6 +106,7 @@ func TestAddressThatMovesUnderLoad(t *testing.T) {
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
 		c.Start()
 		time.Sleep(time.Second)
+
 		var moved atomic.Bool
 		until := time.Now().Add(30 * time.Second)
 		var callers sync.WaitGroup
@@ -107,15 +114,16 @@ func TestAddressThatMovesUnderLoad(t *testing.T) {
 			callers.Go(func() {
 				for time.Now().Before(until) {
 					already := moved.Load()
-					addr, err := use(t.Context(), c, "group")
+					addr, err := acquireAndLookup(t.Context(), c, "group")
 					if err != nil {
 						time.Sleep(time.Millisecond)
 						continue
 					}
-					assert.False(t, already && addr == stubs[2].Addr(), "an answer of another cluster")
+					assert.False(t, already && addr == stubs[2].Addr(), "a lookup was answered by the other cluster")
 				}
 			})
 		}
+
 		time.Sleep(time.Second)
 		stubs[2].SetClusterID("another")
 		stubs[2].Disconnect()
@@ -125,7 +133,7 @@ func TestAddressThatMovesUnderLoad(t *testing.T) {
 	})
 }
 
-func TestAddressGetsItsNewNodeIDWithoutDiscovery(t *testing.T) {
+func TestNodeIDOfAnAddressIsUpdatedEvenWithoutDiscovery(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...), withoutDiscovery)
@@ -149,8 +157,9 @@ func TestAddressGetsItsNewNodeIDWithoutDiscovery(t *testing.T) {
 	})
 }
 
-// Without Metadata, the pool never learns a cluster id, so it must not wait for one after an outage.
-func TestPoolWithoutMetadataNeverSwitches(t *testing.T) {
+// If the broker doesn't support Metadata, the pool never learns a cluster id, so it must not wait for an id after an
+// outage.
+func TestPoolWithoutMetadataRecoversFromAnOutageWithoutAClusterID(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RemoveAPI(metadata)

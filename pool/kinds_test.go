@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestEveryAPIHasAKind(t *testing.T) {
+func TestRequestKindsTableCoversEverySupportedAPI(t *testing.T) {
 	for api := range kafkawire.APIKey(maxCountedKey) {
 		spoken := kafkawire.Supported(api)
 		isLogin := api == kafkawire.APIKeySaslHandshake || api == kafkawire.APIKeySaslAuthenticate
@@ -22,8 +22,8 @@ func TestEveryAPIHasAKind(t *testing.T) {
 	}
 }
 
-// Operators rely on this table to know what coordsvc costs their brokers.
-func TestManualListsEveryRequest(t *testing.T) {
+// Operators rely on the table of requests in docs/operations.md to know what load coordsvc puts on their brokers.
+func TestOperationsManualListsEveryKafkaAPIThatThePoolSends(t *testing.T) {
 	manual, err := os.ReadFile("../docs/operations.md")
 	require.NoError(t, err)
 	for _, kind := range requestKinds {

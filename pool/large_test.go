@@ -13,12 +13,12 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// announce begins a response of so many bytes.
-func announce(size uint32) kafkatest.Handler {
+// announceSize returns a handler that sends only the size prefix of a response, and no body.
+func announceSize(size uint32) kafkatest.Handler {
 	return kafkatest.Raw(binary.BigEndian.AppendUint32(nil, size))
 }
 
-func TestDefaultLimitFitsHalfAMillionGroups(t *testing.T) {
+func TestDefaultMaxListBytesFitsHalfAMillionGroups(t *testing.T) {
 	const groups, sample = 500_000, 1000
 	list := &kafkawire.ListGroupsResponse{}
 	for i := range sample {
@@ -29,7 +29,7 @@ func TestDefaultLimitFitsHalfAMillionGroups(t *testing.T) {
 	require.Less(t, len(frame)*(groups/sample), DefaultConfig().MaxListBytes)
 }
 
-func TestLargeLists(t *testing.T) {
+func TestListResponsesAreAcceptedUpToMaxListBytes(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	list := &kafkawire.ListGroupsResponse{Groups: make([]kafkawire.ListedGroup, 600)} // 17 MiB
 	for i := range list.Groups {
@@ -39,11 +39,13 @@ func TestLargeLists(t *testing.T) {
 		stub.SetAPI(key, kafkawire.Supported(key))
 	}
 	stub.On(kafkawire.APIKeyListGroups, func(r *kafkatest.Request) { r.Reply(list) })
-	stub.On(kafkawire.APIKeyListTransactions, announce(64<<20+1))
+	stub.On(kafkawire.APIKeyListTransactions, announceSize(64<<20+1))
 	c := newCluster(t, nil, kafkatest.Addrs(stub))
+
 	var got kafkawire.ListGroupsResponse
 	require.NoError(t, acquire(t, c).Do(t.Context(), new(kafkawire.ListGroupsRequest), &got))
 	require.Len(t, got.Groups, 600)
+
 	for range 3 {
 		lease := acquire(t, c)
 		err := lease.Do(t.Context(), new(kafkawire.ListTransactionsRequest), new(kafkawire.ListTransactionsResponse))
@@ -51,16 +53,17 @@ func TestLargeLists(t *testing.T) {
 		require.ErrorIs(t, err, ErrListTooLarge)
 		requireKind(t, err, InvalidAnswer, "it has 67108865 bytes, and the limit is 67108864; raise kafka.max-list-bytes")
 	}
+
 	require.Nil(t, c.Brokers()[0].LastError)
 	require.False(t, c.brokers[0].health.avoid(c.clock.now()))
 }
 
-func allTopics(t *testing.T, lease *Lease) error {
+func fetchAllTopics(t *testing.T, lease *Lease) error {
 	defer lease.Release()
 	return lease.Do(t.Context(), &kafkawire.MetadataRequest{AllTopics: true}, new(kafkawire.MetadataResponse))
 }
 
-func expectingSlow(t *testing.T, c *Cluster) *Lease {
+func acquireExpectingSlow(t *testing.T, c *Cluster) *Lease {
 	lease := acquire(t, c)
 	lease.ExpectSlow()
 	return lease
@@ -75,30 +78,30 @@ func TestExpectSlowAllowsLargeResponsesUntilRelease(t *testing.T) {
 		}
 		stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) { r.Reply(large) })
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
-		require.NoError(t, allTopics(t, expectingSlow(t, c)))
-		require.ErrorContains(t, allTopics(t, acquire(t, c)), "announces a frame")
+		require.NoError(t, fetchAllTopics(t, acquireExpectingSlow(t, c)))
+		require.ErrorContains(t, fetchAllTopics(t, acquire(t, c)), "announces a frame")
 		require.Equal(t, 1, stub.Accepted(), "both leases had the same connection")
 
-		stub.On(kafkawire.APIKeyMetadata, announce(32<<20+1))
-		require.ErrorContains(t, allTopics(t, expectingSlow(t, c)), "the maximum is 33554432")
+		stub.On(kafkawire.APIKeyMetadata, announceSize(32<<20+1))
+		require.ErrorContains(t, fetchAllTopics(t, acquireExpectingSlow(t, c)), "the maximum is 33554432")
 	})
 }
 
-func TestExpectSlowKeepsASilentBrokerHealthy(t *testing.T) {
+func TestTimeoutAfterExpectSlowDoesNotMarkTheBrokerSuspect(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
-		slow, usual, other := expectingSlow(t, c), acquire(t, c), acquire(t, c)
-		require.NoError(t, allTopics(t, other))
+		slow, usual, other := acquireExpectingSlow(t, c), acquire(t, c), acquire(t, c)
+		require.NoError(t, fetchAllTopics(t, other))
 		stub.On(kafkawire.APIKeyMetadata, kafkatest.Silent)
 		time.AfterFunc(5*time.Second, func() {
 			if state := c.Brokers()[0].State; state != BrokerUp {
 				t.Errorf("the state is %d while the response is late", state)
 			}
 		})
-		requireKind(t, allTopics(t, slow), Timeout)
+		requireKind(t, fetchAllTopics(t, slow), Timeout)
 		require.Equal(t, BrokerUp, c.Brokers()[0].State)
-		requireKind(t, allTopics(t, usual), Timeout)
+		requireKind(t, fetchAllTopics(t, usual), Timeout)
 		require.Equal(t, BrokerSuspect, c.Brokers()[0].State)
 	})
 }

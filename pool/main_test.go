@@ -19,12 +19,12 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // with a heap this small, the default spends a third of the time on collections
+	debug.SetGCPercent(400) // the heap is so small that the default would spend a third of the time on garbage collection
 	goleak.VerifyTestMain(m)
 }
 
-// newCluster returns a cluster with the defaults and these addresses, and closes it at the end of the test. Without a
-// network it uses real sockets.
+// newCluster returns a Cluster with the default config and the given bootstrap addresses, and closes it at the end of the
+// test. If network is nil, the Cluster uses real sockets.
 func newCluster(t testing.TB, network *kafkatest.Network, bootstrap []string, adjust ...func(*Config)) *Cluster {
 	t.Helper()
 	cfg := DefaultConfig()
@@ -41,13 +41,13 @@ func newCluster(t testing.TB, network *kafkatest.Network, bootstrap []string, ad
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		require.NoError(t, c.Close(ctx))
-		assertCounts(t, c)
+		assertNothingLeftOpen(t, c)
 	})
 	return c
 }
 
-// wrapping replaces each dialed connection.
-func wrapping(replace func(net.Conn) net.Conn) func(*Config) {
+// wrapConns makes the pool pass each new connection through the function replace, and use the result instead.
+func wrapConns(replace func(net.Conn) net.Conn) func(*Config) {
 	return func(cfg *Config) {
 		dial := cfg.Dial
 		cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -60,8 +60,8 @@ func wrapping(replace func(net.Conn) net.Conn) func(*Config) {
 	}
 }
 
-// assertCounts checks that nothing is left in use after Close.
-func assertCounts(t testing.TB, c *Cluster) {
+// assertNothingLeftOpen checks that a closed Cluster has no connections and no dials in progress.
+func assertNothingLeftOpen(t testing.TB, c *Cluster) {
 	t.Helper()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -74,8 +74,9 @@ func assertCounts(t testing.TB, c *Cluster) {
 	require.Empty(t, c.open, "open connections")
 }
 
-// assertSameCounts checks that our counts are those of puddle.
-func assertSameCounts(t testing.TB, c *Cluster) {
+// assertCountsMatchPuddle checks that the Cluster's connection counts agree with those of puddle, the library that holds
+// each broker's connections.
+func assertCountsMatchPuddle(t testing.TB, c *Cluster) {
 	t.Helper()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,13 +97,13 @@ func withoutDiscovery(cfg *Config) { cfg.DiscoverBrokers = false }
 
 func oneConnection(cfg *Config) { cfg.MaxConnectionsPerBroker = 1 }
 
-// simulated runs a test in a bubble with an in-memory network.
+// simulated runs a test with simulated time (see [synctest]) and an in-memory network.
 func simulated(t *testing.T, test func(t *testing.T, network *kafkatest.Network)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) { test(t, kafkatest.NewNetwork()) })
 }
 
-// acquire takes a lease, and releases it at the end of the test if the test has not.
+// acquire borrows a connection to any broker. The lease is released at the end of the test, unless the test does so first.
 func acquire(t testing.TB, c *Cluster) *Lease {
 	t.Helper()
 	lease, err := c.Acquire(t.Context(), 0)
@@ -115,7 +116,7 @@ func acquire(t testing.TB, c *Cluster) *Lease {
 	return lease
 }
 
-// lookup exchanges one FindCoordinator request for a group.
+// lookup sends one FindCoordinator request for a consumer group, and returns the coordinator from the response.
 func lookup(ctx context.Context, lease *Lease, key string) (kafkawire.Coordinator, error) {
 	req := &kafkawire.FindCoordinatorRequest{Keys: []string{key}}
 	var resp kafkawire.FindCoordinatorResponse
@@ -126,8 +127,8 @@ func lookup(ctx context.Context, lease *Lease, key string) (kafkawire.Coordinato
 	return resp.Coordinators[0], nil
 }
 
-// use acquires a connection, looks up one key and releases it.
-func use(ctx context.Context, c *Cluster, key string) (addr string, err error) {
+// acquireAndLookup borrows a connection, looks up one group on it, and releases it. It returns the broker's address.
+func acquireAndLookup(ctx context.Context, c *Cluster, key string) (addr string, err error) {
 	lease, err := c.Acquire(ctx, 0)
 	if err != nil {
 		return "", err
@@ -137,7 +138,7 @@ func use(ctx context.Context, c *Cluster, key string) (addr string, err error) {
 	return lease.Addr(), err
 }
 
-// requireKind checks the kind of an error, and that its text contains all parts.
+// requireKind checks that err is an [Error] of the given kind, and that its message contains each string in parts.
 func requireKind(t testing.TB, err error, kind ErrorKind, parts ...string) *Error {
 	t.Helper()
 	var e *Error
@@ -149,22 +150,22 @@ func requireKind(t testing.TB, err error, kind ErrorKind, parts ...string) *Erro
 	return e
 }
 
-// logged collects the messages of a logger.
-type logged struct {
+// A logRecorder is a slog.Handler that collects the messages of level Info and above.
+type logRecorder struct {
 	slog.Handler
 	messages chan string
 }
 
-func newLogged() (*slog.Logger, *logged) {
-	l := &logged{Handler: slog.DiscardHandler, messages: make(chan string, 1000)}
+func newLogRecorder() (*slog.Logger, *logRecorder) {
+	l := &logRecorder{Handler: slog.DiscardHandler, messages: make(chan string, 1000)}
 	return slog.New(l), l
 }
 
-func (l *logged) Enabled(context.Context, slog.Level) bool { return true }
+func (l *logRecorder) Enabled(context.Context, slog.Level) bool { return true }
 
-func (l *logged) WithAttrs([]slog.Attr) slog.Handler { return l }
+func (l *logRecorder) WithAttrs([]slog.Attr) slog.Handler { return l }
 
-func (l *logged) Handle(_ context.Context, r slog.Record) error {
+func (l *logRecorder) Handle(_ context.Context, r slog.Record) error {
 	if r.Level < slog.LevelInfo {
 		return nil
 	}

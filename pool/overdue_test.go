@@ -15,13 +15,14 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An outage has three brokers with ZooKeeper. Their requests for configs, log directories and transactions wait until it ends.
+// An outage is a pool with three brokers whose ZooKeeper is down. The brokers don't respond to DescribeConfigs,
+// DescribeLogDirs or ListTransactions until the test calls end.Open.
 type outage struct {
 	*Cluster
 
 	stubs []*kafkatest.Stub
 	end   *kafkatest.Gate
-	held  atomic.Int32 // requests so far
+	held  atomic.Int32 // how many of these requests the brokers have received
 }
 
 func inOutage(t *testing.T, test func(*testing.T, *outage), adjust ...func(*Config)) {
@@ -50,7 +51,7 @@ func (o *outage) hold(stub *kafkatest.Stub, resp kafkawire.Response) {
 	})
 }
 
-// send gives one broker two seconds for a request.
+// send sends a request to one broker as a low-priority caller, with a timeout of two seconds.
 func (o *outage) send(ctx context.Context, broker int, req kafkawire.Request, resp kafkawire.Response) error {
 	ctx, cancel := context.WithTimeout(Yielding(ctx, nil), 2*time.Second)
 	defer cancel()
@@ -62,7 +63,7 @@ func (o *outage) send(ctx context.Context, broker int, req kafkawire.Request, re
 	return lease.Do(ctx, req, resp)
 }
 
-func (o *outage) settings(ctx context.Context, broker int) error {
+func (o *outage) describeConfigs(ctx context.Context, broker int) error {
 	req := &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{{Type: kafkawire.ConfigResourceTopic, Name: "orders"}}}
 	return o.send(ctx, broker, req, new(kafkawire.DescribeConfigsResponse))
 }
@@ -71,8 +72,8 @@ func (o *outage) logDirs(ctx context.Context, broker int) error {
 	return o.send(ctx, broker, new(kafkawire.DescribeLogDirsRequest), new(kafkawire.DescribeLogDirsResponse))
 }
 
-// cut closes all connections, and waits until the pool has new ones.
-func (o *outage) cut() {
+// dropConnections makes the brokers close all connections, and waits until the pool has reconnected.
+func (o *outage) dropConnections() {
 	for _, stub := range o.stubs {
 		stub.Disconnect()
 	}
@@ -87,28 +88,28 @@ func requireOverdue(t *testing.T, err error, text string) *OverdueError {
 	return overdue
 }
 
-func TestOneRequestWaitsForZooKeeper(t *testing.T) {
+func TestOnlyOneRequestIsLeftBlockedWhileZooKeeperIsDown(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		var callers sync.WaitGroup
 		for n := range 9 {
-			callers.Go(func() { assert.ErrorContains(t, o.settings(t.Context(), n%3), "ZooKeeper is probably down") })
+			callers.Go(func() { assert.ErrorContains(t, o.describeConfigs(t.Context(), n%3), "ZooKeeper is probably down") })
 		}
 		callers.Wait()
 		time.Sleep(2 * time.Hour) // longer than any connection lives
 		began := time.Now()
-		require.True(t, requireOverdue(t, o.settings(t.Context(), 1), "ZooKeeper is probably down").ZooKeeper)
+		require.True(t, requireOverdue(t, o.describeConfigs(t.Context(), 1), "ZooKeeper is probably down").ZooKeeper)
 		require.Less(t, time.Since(began), slowAfter)
 		require.EqualValues(t, 1, o.held.Load())
 		require.True(t, o.WaitsForZooKeeper())
 
 		o.end.Open()
 		synctest.Wait()
-		require.NoError(t, o.settings(OneHandler(t.Context()), 1))
+		require.NoError(t, o.describeConfigs(OneHandler(t.Context()), 1))
 		require.False(t, o.WaitsForZooKeeper())
 	})
 }
 
-func TestEveryOtherAPIHasALaneAtEachBroker(t *testing.T) {
+func TestUnansweredDescribeLogDirsBlocksRepeatsOnlyAtTheSameBroker(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		requireKind(t, o.logDirs(t.Context(), 0), Timeout)
 		require.False(t, requireOverdue(t, o.logDirs(t.Context(), 0), "an earlier request (DescribeLogDirs)").ZooKeeper)
@@ -122,8 +123,9 @@ func TestEveryOtherAPIHasALaneAtEachBroker(t *testing.T) {
 	})
 }
 
-// A lost response looks like a blocked thread, so the pool keeps waiting, and the error says how to end the wait.
-func TestErrorSaysWhatEndsTheWaitForALostResponse(t *testing.T) {
+// The pool can't tell a lost response from a blocked broker thread, so it keeps holding back further requests. The error
+// must tell the user how to get out of that state.
+func TestHeldBackRequestErrorSaysHowToRecoverFromALostResponse(t *testing.T) {
 	const (
 		heldBack  = "coordsvc is holding the request back, because the broker has not responded to an earlier request (ListTransactions)"
 		zooKeeper = "ZooKeeper is probably down: a broker has not responded to a request that needs it"
@@ -142,24 +144,24 @@ func TestErrorSaysWhatEndsTheWaitForALostResponse(t *testing.T) {
 					return o.send(t.Context(), 0, new(kafkawire.ListTransactionsRequest), new(kafkawire.ListTransactionsResponse))
 				}
 				requireKind(t, list(), Timeout)
-				requireKind(t, o.settings(t.Context(), 1), Timeout)
+				requireKind(t, o.describeConfigs(t.Context(), 1), Timeout)
 				time.Sleep(2 * time.Hour) // longer than any connection lives
 				require.EqualError(t, requireOverdue(t, list(), heldBack), c.forList)
-				require.EqualError(t, requireOverdue(t, o.settings(t.Context(), 1), zooKeeper), c.forZooKeeper)
+				require.EqualError(t, requireOverdue(t, o.describeConfigs(t.Context(), 1), zooKeeper), c.forZooKeeper)
 				require.EqualValues(t, 2, o.held.Load())
 
-				o.cut()
+				o.dropConnections()
 				require.NotContains(t, requireOverdue(t, list(), "its connection was lost").Error(), "response was lost")
 			}, func(cfg *Config) { cfg.OneHandler = c.isCommand })
 		})
 	}
 }
 
-func TestOverdueRequestLeavesItsPlaceToLookups(t *testing.T) {
+func TestLookupsCanTakeTheConnectionOfABlockedRequest(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		recalled := make(chan error, 2)
-		for broker := range 2 { // the first one has the turn, and the second one waits for it
-			go func() { recalled <- o.settings(t.Context(), broker) }()
+		for broker := range 2 { // the first request is sent, and the second is queued behind it
+			go func() { recalled <- o.describeConfigs(t.Context(), broker) }()
 			o.stubs[0].Await(kafkawire.APIKeyDescribeConfigs, 1)
 			synctest.Wait()
 		}
@@ -169,130 +171,131 @@ func TestOverdueRequestLeavesItsPlaceToLookups(t *testing.T) {
 			lease.Release()
 			requireKind(t, <-recalled, Exhausted)
 		}
-		requireOverdue(t, o.settings(t.Context(), 2), "ZooKeeper is probably down")
+		requireOverdue(t, o.describeConfigs(t.Context(), 2), "ZooKeeper is probably down")
 		require.EqualValues(t, 1, o.held.Load())
 
 		o.end.Open()
 		synctest.Wait()
-		require.NoError(t, o.settings(t.Context(), 2), "the recall must not lose the request")
+		require.NoError(t, o.describeConfigs(t.Context(), 2), "taking over the connection must not count as losing the request")
 	}, oneConnection)
 }
 
-func TestLostRequestsAreRepeatedLessAndLess(t *testing.T) {
+func TestLostZooKeeperRequestsAreRetriedWithGrowingBackoff(t *testing.T) {
 	t.Parallel()
 	inOutage(t, func(t *testing.T, o *outage) {
 		for range 24 * 60 / 10 { // a day in which brokers close the connections every ten minutes
-			requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")
+			requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
 			time.Sleep(10 * time.Minute)
-			o.cut()
-			requireOverdue(t, o.settings(t.Context(), 1), "ZooKeeper is probably down")
+			o.dropConnections()
+			requireOverdue(t, o.describeConfigs(t.Context(), 1), "ZooKeeper is probably down")
 		}
 		require.EqualValues(t, 7, o.held.Load())
 	}, withoutDiscovery, func(cfg *Config) { cfg.Bootstrap = cfg.Bootstrap[:2] })
 }
 
-func TestBackgroundWaitsForACallerAfterALoss(t *testing.T) {
+func TestBackgroundZooKeeperRequestsResumeOnlyAfterACallerSucceeds(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		background := OneHandler(t.Context())
-		requireOverdue(t, o.settings(background, 0), "ZooKeeper is probably down")
-		o.cut()
-		requireOverdue(t, o.settings(t.Context(), 1), "coordsvc tries again after 2000-01-01 00:00:33 UTC")
+		requireOverdue(t, o.describeConfigs(background, 0), "ZooKeeper is probably down")
+		o.dropConnections()
+		requireOverdue(t, o.describeConfigs(t.Context(), 1), "coordsvc tries again after 2000-01-01 00:00:33 UTC")
 		o.end.Open()
 		time.Sleep(firstPause)
-		require.True(t, requireOverdue(t, o.settings(background, 1), "its connection was lost").Final)
+		require.True(t, requireOverdue(t, o.describeConfigs(background, 1), "its connection was lost").Final)
 		require.EqualValues(t, 1, o.held.Load())
 
-		require.NoError(t, o.settings(t.Context(), 1))
-		require.NoError(t, o.settings(background, 1))
+		require.NoError(t, o.describeConfigs(t.Context(), 1))
+		require.NoError(t, o.describeConfigs(background, 1))
 	})
 }
 
-// A broker can refuse a topic without asking ZooKeeper, so such a response must not end the pause after a lost request.
-func TestOnlyConfigsProveThatZooKeeperWorks(t *testing.T) {
+// After a request to ZooKeeper is lost, the pool holds back background requests until ZooKeeper is known to work. A broker
+// can reject a topic without asking ZooKeeper, so a rejection proves nothing.
+func TestOnlyAResponseWithTopicConfigsProvesThatZooKeeperIsUp(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,
 		"a refused topic": {{Name: "orders", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inOutage(t, func(t *testing.T, o *outage) {
-				requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")
-				o.cut()
+				requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
+				o.dropConnections()
 				o.end.Open()
 				time.Sleep(firstPause)
 
 				o.hold(o.stubs[1], &kafkawire.DescribeConfigsResponse{Resources: resources})
-				require.NoError(t, o.settings(t.Context(), 1))
+				require.NoError(t, o.describeConfigs(t.Context(), 1))
 				require.True(t, o.WaitsForZooKeeper())
-				requireOverdue(t, o.settings(OneHandler(t.Context()), 2), "its connection was lost")
+				requireOverdue(t, o.describeConfigs(OneHandler(t.Context()), 2), "its connection was lost")
 
-				require.NoError(t, o.settings(t.Context(), 2))
+				require.NoError(t, o.describeConfigs(t.Context(), 2))
 				require.False(t, o.WaitsForZooKeeper(), "broker 3 has returned configs")
 			})
 		})
 	}
 }
 
-func TestCommandNeverRepeatsALostRequest(t *testing.T) {
+func TestCLICommandNeverRetriesALostZooKeeperRequest(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
-		requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")
-		o.cut()
+		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
+		o.dropConnections()
 		time.Sleep(time.Hour)
-		require.True(t, requireOverdue(t, o.settings(t.Context(), 1), "its connection was lost").Final)
+		require.True(t, requireOverdue(t, o.describeConfigs(t.Context(), 1), "its connection was lost").Final)
 		require.EqualValues(t, 1, o.held.Load())
 	}, func(cfg *Config) { cfg.OneHandler = true })
 }
 
-func TestRestartOfABrokerCausesNoPause(t *testing.T) {
+func TestZooKeeperRequestsContinueAfterABrokerRestart(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		o.end.Open()
 		o.stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Hangup)
-		requireKind(t, o.settings(t.Context(), 0), Unreachable)
-		require.False(t, requireOverdue(t, o.settings(OneHandler(t.Context()), 1), "a connection was lost").Final)
-		require.NoError(t, o.settings(t.Context(), 1))
+		requireKind(t, o.describeConfigs(t.Context(), 0), Unreachable)
+		require.False(t, requireOverdue(t, o.describeConfigs(OneHandler(t.Context()), 1), "a connection was lost").Final)
+		require.NoError(t, o.describeConfigs(t.Context(), 1))
 
 		time.Sleep(pingInterval)
-		requireKind(t, o.settings(t.Context(), 0), Unreachable)
+		requireKind(t, o.describeConfigs(t.Context(), 0), Unreachable)
 		time.Sleep(firstPause + time.Second)
-		require.NoError(t, o.settings(OneHandler(t.Context()), 1), "one reset must not end the work in the background")
+		require.NoError(t, o.describeConfigs(OneHandler(t.Context()), 1), "one closed connection must not stop background requests for good")
 	})
 }
 
-// Callers that wait for the turn hold connections.
-func TestNobodyWaitsLongForZooKeeper(t *testing.T) {
+// A caller holds a connection while it waits behind another request, so the wait must be short.
+func TestCallerQueuedBehindABlockedZooKeeperRequestFailsQuickly(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		first := make(chan error)
-		go func() { first <- o.settings(t.Context(), 0) }()
+		go func() { first <- o.describeConfigs(t.Context(), 0) }()
 		o.stubs[0].Await(kafkawire.APIKeyDescribeConfigs, 1)
 		began := time.Now()
-		requireOverdue(t, o.settings(t.Context(), 1), "ZooKeeper is probably down")
+		requireOverdue(t, o.describeConfigs(t.Context(), 1), "ZooKeeper is probably down")
 		require.LessOrEqual(t, time.Since(began), overdueAfter)
 		o.end.Open()
 		require.NoError(t, <-first)
-		require.NoError(t, o.settings(t.Context(), 1))
+		require.NoError(t, o.describeConfigs(t.Context(), 1))
 	})
 }
 
-func TestFrozenBrokerDoesNotKeepTheLane(t *testing.T) {
+func TestFrozenBrokerDoesNotBlockZooKeeperRequestsToOtherBrokers(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		o.end.Open()
 		o.stubs[0].Pause()
-		require.NotContains(t, o.settings(t.Context(), 0).Error(), "ZooKeeper")
-		require.NoError(t, o.settings(t.Context(), 1))
+		require.NotContains(t, o.describeConfigs(t.Context(), 0).Error(), "ZooKeeper")
+		require.NoError(t, o.describeConfigs(t.Context(), 1))
 	})
 }
 
-func TestBrokerThatLeavesFreesTheLane(t *testing.T) {
+func TestZooKeeperRequestsResumeWhenTheBlockedBrokerLeaves(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		o.stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Silent)
-		requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")
+		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
 		o.stubs[0].Pause()
 		o.end.Open()
 		time.Sleep(pingInterval + time.Second)
-		requireOverdue(t, o.settings(t.Context(), 1), o.stubs[0].Addr()+" does not respond at all")
+		requireOverdue(t, o.describeConfigs(t.Context(), 1), o.stubs[0].Addr()+" does not respond at all")
 		for _, stub := range o.stubs[1:] {
 			stub.SetBrokers(o.stubs[1].Broker(), o.stubs[2].Broker())
 		}
 		time.Sleep(time.Minute)
-		require.NoError(t, o.settings(OneHandler(t.Context()), 1))
+		require.NoError(t, o.describeConfigs(OneHandler(t.Context()), 1))
 	})
 }

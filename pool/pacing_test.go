@@ -15,13 +15,13 @@ import (
 )
 
 func dialsTake(delay time.Duration) func(*Config) {
-	return wrapping(func(conn net.Conn) net.Conn {
+	return wrapConns(func(conn net.Conn) net.Conn {
 		time.Sleep(delay)
 		return conn
 	})
 }
 
-func TestExtraConnectionsArePaced(t *testing.T) {
+func TestExtraDialsOfLowPriorityCallersAreRateLimited(t *testing.T) {
 	const brokers = 100
 
 	for name, tc := range map[string]struct {
@@ -29,9 +29,9 @@ func TestExtraConnectionsArePaced(t *testing.T) {
 		dial   time.Duration
 		atOnce int
 	}{
-		"a verdict":                {true, 200 * time.Millisecond, maxBackgroundDials},
-		"a verdict on a slow link": {true, 400 * time.Millisecond, brokers},
-		"other callers":            {false, 200 * time.Millisecond, brokers},
+		"low-priority callers":                {true, 200 * time.Millisecond, maxBackgroundDials},
+		"low-priority callers on a slow link": {true, 400 * time.Millisecond, brokers},
+		"other callers":                       {false, 200 * time.Millisecond, brokers},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -60,7 +60,8 @@ func TestExtraConnectionsArePaced(t *testing.T) {
 	}
 }
 
-// holdOneEach starts to acquire a connection to each broker, and keeps it until the end of the test.
+// holdOneEach acquires one connection to each broker in the background, and holds them until the end of the test. The
+// returned WaitGroup is done once all of them have been acquired.
 func holdOneEach(ctx context.Context, t *testing.T, c *Cluster, stubs []*kafkatest.Stub) *sync.WaitGroup {
 	all := new(sync.WaitGroup)
 	for _, stub := range stubs {

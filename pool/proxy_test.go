@@ -13,7 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// serveSOCKS5 plays a proxy with a password (RFC 1928, RFC 1929) for one connection to a host name.
+// serveSOCKS5 acts as a SOCKS5 proxy for one client (RFC 1928). It requires a password (RFC 1929), and expects the target
+// to be a host name.
 func serveSOCKS5(client net.Conn, network *kafkatest.Network) {
 	defer client.Close()
 	read := func(n byte) []byte {
@@ -21,6 +22,7 @@ func serveSOCKS5(client net.Conn, network *kafkatest.Network) {
 		io.ReadFull(client, b)
 		return b
 	}
+
 	read(read(2)[1])
 	client.Write([]byte{5, 2})
 	if string(read(read(2)[1])) != "ada" || string(read(read(1)[0])) != "s3cret" {
@@ -28,6 +30,7 @@ func serveSOCKS5(client net.Conn, network *kafkatest.Network) {
 		return
 	}
 	client.Write([]byte{1, 0})
+
 	host := string(read(read(5)[4]))
 	broker, err := network.DialContext(context.Background(), "tcp", joinAddr(host, int32(binary.BigEndian.Uint16(read(2)))))
 	if err != nil {
@@ -35,12 +38,13 @@ func serveSOCKS5(client net.Conn, network *kafkatest.Network) {
 		return
 	}
 	defer broker.Close()
+
 	client.Write([]byte{5, 0, 0, 1, 0, 0, 0, 0, 0, 0})
 	go io.Copy(client, broker)
 	io.Copy(broker, client)
 }
 
-func TestProxy(t *testing.T) {
+func TestSOCKS5ProxyWorksAndItsErrorsHideTheCredentials(t *testing.T) {
 	for name, test := range map[string]struct{ proxy, broker, says string }{
 		"works":          {"ada:s3cret@proxy:1080", "broker-1:9092", ""},
 		"wrong password": {"ada:s3cret2@proxy:1080", "broker-1:9092", "the proxy proxy:1080 refuses the login"},
@@ -61,7 +65,8 @@ func TestProxy(t *testing.T) {
 						return ours, nil
 					}
 				})
-				addr, err := use(t.Context(), c, "group")
+
+				addr, err := acquireAndLookup(t.Context(), c, "group")
 				if test.says == "" {
 					require.NoError(t, err)
 					require.Equal(t, test.broker, addr)

@@ -12,8 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A broker with ZooKeeper reads no request while it throttles. That must not look like an outage of ZooKeeper.
-func TestThrottledRequestIsNotOverdue(t *testing.T) {
+// While a broker throttles a client, it reads no requests from the connection. The delay must be reported as a quota
+// error, even if the request is one that needs ZooKeeper.
+func TestThrottledRequestIsNotMistakenForAZooKeeperOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const throttle = 5 * time.Second
 		network := kafkatest.NewNetwork()

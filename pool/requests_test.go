@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestEveryVersionSpokenHasACount(t *testing.T) {
+func TestRequestCountsCoverEverySupportedAPIVersion(t *testing.T) {
 	var n requestCounts
 	rows := 0
 	for key := range kafkawire.APIKey(1000) {

@@ -22,7 +22,7 @@ func resolvingWith(lookup dns.LookupFunc) func(*Config) {
 	}
 }
 
-func TestSlowNameDoesNotHoldUpAnotherBootstrapAddress(t *testing.T) {
+func TestSlowDNSLookupDoesNotDelayOtherBootstrapAddresses(t *testing.T) {
 	for range 10 { // the order of the addresses is random
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
 			kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.1:9092"})
@@ -35,7 +35,7 @@ func TestSlowNameDoesNotHoldUpAnotherBootstrapAddress(t *testing.T) {
 	}
 }
 
-func TestOnlyTheTimeAfterResolvingCountsAgainstABroker(t *testing.T) {
+func TestTimeSpentOnDNSDoesNotCountAsBrokerSilence(t *testing.T) {
 	for name, test := range map[string]struct {
 		lookup     dns.LookupFunc
 		silence    time.Duration
@@ -50,7 +50,7 @@ func TestOnlyTheTimeAfterResolvingCountsAgainstABroker(t *testing.T) {
 			network.SetSilent("10.0.0.1:9092", true)
 			c := newCluster(t, network, []string{"kafka:9092"}, resolvingWith(test.lookup))
 
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			requireKind(t, err, Unreachable, test.says)
 
 			contact := c.Contact(-1) // a bootstrap address has no node id
@@ -62,7 +62,7 @@ func TestOnlyTheTimeAfterResolvingCountsAgainstABroker(t *testing.T) {
 	}
 }
 
-func TestNameOfTheProxy(t *testing.T) {
+func TestProxyHostNameMayResolveSlowlyAndDNSErrorsAreExplained(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		kafkatest.NewStubs(t, 1, kafkatest.StubConfig{Network: network})
 		try := func(lookup dns.LookupFunc) error {
@@ -75,7 +75,7 @@ func TestNameOfTheProxy(t *testing.T) {
 				}
 			})
 
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			return err
 		}
 
@@ -85,7 +85,7 @@ func TestNameOfTheProxy(t *testing.T) {
 	})
 }
 
-func TestLoginWaitsForDNS(t *testing.T) {
+func TestSlowDNSDuringALoginDoesNotCountTowardTheDialTimeout(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"token": "alice"}})

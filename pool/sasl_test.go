@@ -37,7 +37,8 @@ func authenticatesBy(mechanism, user, secret string) func(*Config) {
 	}
 }
 
-func good(mechanism string) func(*Config) {
+// validLogin makes connections authenticate with credentials that [testUsers] accepts.
+func validLogin(mechanism string) func(*Config) {
 	switch mechanism {
 	case MechanismOAuthBearer:
 		return authenticatesBy(mechanism, "", testToken)
@@ -62,7 +63,7 @@ func good(mechanism string) func(*Config) {
 	return authenticatesBy(mechanism, testUser, testPassword)
 }
 
-func TestMechanisms(t *testing.T) {
+func TestEverySASLMechanismWorksOnOldAndNewKafkaVersions(t *testing.T) {
 	for _, mechanism := range Mechanisms() {
 		for _, release := range []string{"4.4.0", "2.8.2", "2.3.1", "1.1.1", "0.10.2.2"} {
 			t.Run(mechanism+" "+release, func(t *testing.T) {
@@ -70,13 +71,15 @@ func TestMechanisms(t *testing.T) {
 					stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Release: release})
 					sasl := &kafkatest.SASL{Users: testUsers(), Bare: release == "0.10.2.2"}
 					stub.RequireSASL(sasl)
-					c := newCluster(t, network, kafkatest.Addrs(stub), good(mechanism))
+					c := newCluster(t, network, kafkatest.Addrs(stub), validLogin(mechanism))
 					c.Start()
+
 					for range 3 {
-						_, err := use(t.Context(), c, "group")
+						_, err := acquireAndLookup(t.Context(), c, "group")
 						require.NoError(t, err)
 					}
 					synctest.Wait()
+
 					require.Empty(t, sasl.Violations())
 					require.Equal(t, mechanism, c.Brokers()[0].Mechanism)
 					require.Nil(t, c.Brokers()[0].RenewIn)
@@ -86,8 +89,7 @@ func TestMechanisms(t *testing.T) {
 	}
 }
 
-// Errors name what the broker rejected, and never contain the secret.
-func TestRefusals(t *testing.T) {
+func TestSASLErrorsExplainTheFailureWithoutRevealingTheSecret(t *testing.T) {
 	for name, test := range map[string]struct {
 		sasl   *kafkatest.SASL
 		client func(*Config)
@@ -99,37 +101,37 @@ func TestRefusals(t *testing.T) {
 		"wrong token":           {client: authenticatesBy("OAUTHBEARER", "", "s3cret-wrong"), says: []string{"rejected the token", "invalid_token"}},
 		"wrong password, before 1.0": {sasl: &kafkatest.SASL{Bare: true}, client: authenticatesBy("PLAIN", testUser, "s3cret-wrong"),
 			says: []string{"closed the connection", "rejects credentials (PLAIN)"}},
-		"mechanism not offered": {sasl: &kafkatest.SASL{Mechanisms: []string{"GSSAPI", "PLAIN"}}, client: good("SCRAM-SHA-256"),
+		"mechanism not offered": {sasl: &kafkatest.SASL{Mechanisms: []string{"GSSAPI", "PLAIN"}}, client: validLogin("SCRAM-SHA-256"),
 			says: []string{"does not offer the mechanism SCRAM-SHA-256; set kafka.sasl.mechanism to one that it offers: GSSAPI, PLAIN"}},
-		"nothing to prove it with": {client: func(cfg *Config) {
+		"the credential can't be read": {client: func(cfg *Config) {
 			cfg.SASL = &SASL{Mechanism: "PLAIN", Username: "a", Credential: func(context.Context) (string, error) { return "", errors.New("the file is gone") }}
 		}, says: []string{"no credential to authenticate with: the file is gone"}},
-		"empty": {client: authenticatesBy("PLAIN", testUser, ""), says: []string{"it is empty"}},
+		"empty password": {client: authenticatesBy("PLAIN", testUser, ""), says: []string{"it is empty"}},
 		"no signature": {client: func(cfg *Config) {
 			cfg.SASL = &SASL{Mechanism: MechanismAWSMSKIAM, Sign: func(context.Context, string) (string, error) { return "", errors.New("found no keys; set some") }}
 		}, says: []string{": found no keys; set some"}},
 		"wrong signature": {client: func(cfg *Config) {
 			cfg.SASL = &SASL{Mechanism: MechanismAWSMSKIAM, Sign: func(context.Context, string) (string, error) { return "{}s3cret", nil }}
 		}, says: []string{"rejected the credentials (AWS_MSK_IAM)", "Access denied", "kafka-cluster:Connect"}},
-		"few iterations": {sasl: &kafkatest.SASL{Iterations: 4095}, client: good("SCRAM-SHA-256"),
+		"too few iterations": {sasl: &kafkatest.SASL{Iterations: 4095}, client: validLogin("SCRAM-SHA-256"),
 			says: []string{`asks for "4095" iterations; coordsvc accepts 4096 to 1000000`}},
-		"many iterations": {sasl: &kafkatest.SASL{Alter: first("i=4096", "i=1000001")}, client: good("SCRAM-SHA-256"),
+		"too many iterations": {sasl: &kafkatest.SASL{Alter: replaceInFirstMessage("i=4096", "i=1000001")}, client: validLogin("SCRAM-SHA-256"),
 			says: []string{`asks for "1000001" iterations`}},
-		"no iterations": {sasl: &kafkatest.SASL{Alter: first("i=4096", "i=x")}, client: good("SCRAM-SHA-512"), says: []string{`asks for "x" iterations`}},
-		"a nonce that is not ours": {sasl: &kafkatest.SASL{Alter: first("r=", "r=x")}, client: good("SCRAM-SHA-256"),
+		"iteration count is not a number": {sasl: &kafkatest.SASL{Alter: replaceInFirstMessage("i=4096", "i=x")}, client: validLogin("SCRAM-SHA-512"), says: []string{`asks for "x" iterations`}},
+		"a nonce that is not ours": {sasl: &kafkatest.SASL{Alter: replaceInFirstMessage("r=", "r=x")}, client: validLogin("SCRAM-SHA-256"),
 			says: []string{"nonce does not extend coordsvc's nonce"}},
 		"a broker that does not know the password": {sasl: &kafkatest.SASL{Alter: func(round int, answer string) string {
 			if round == 2 {
 				return "v=" + strings.Repeat("A", 43) + "="
 			}
 			return answer
-		}}, client: good("SCRAM-SHA-256"), says: []string{"server validation failed"}},
-		"no proof at all": {sasl: &kafkatest.SASL{Alter: func(round int, answer string) string {
+		}}, client: validLogin("SCRAM-SHA-256"), says: []string{"server validation failed"}},
+		"the broker sends no SCRAM signature": {sasl: &kafkatest.SASL{Alter: func(round int, answer string) string {
 			if round == 2 {
 				return ""
 			}
 			return answer
-		}}, client: good("SCRAM-SHA-256"), says: []string{"the broker's SCRAM message is invalid"}},
+		}}, client: validLogin("SCRAM-SHA-256"), says: []string{"the broker's SCRAM message is invalid"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -142,8 +144,10 @@ func TestRefusals(t *testing.T) {
 				stub.RequireSASL(sasl)
 				var log bytes.Buffer
 				c := newCluster(t, network, kafkatest.Addrs(stub), test.client, logsTo(&log))
+
 				_, err := c.Acquire(t.Context(), 0)
 				requireKind(t, err, SASLFailed, append(test.says, stub.Addr())...)
+
 				require.NoError(t, c.Close(t.Context()))
 				require.NotContains(t, log.String()+err.Error(), "s3cret")
 				require.Contains(t, log.String(), "cannot connect to the broker")
@@ -152,8 +156,9 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// first replaces a part of the broker's first message.
-func first(from, to string) func(int, string) string {
+// replaceInFirstMessage returns a function for kafkatest.SASL.Alter that replaces a substring in the broker's first SASL
+// message.
+func replaceInFirstMessage(from, to string) func(int, string) string {
 	return func(round int, answer string) string {
 		if round == 1 {
 			return strings.Replace(answer, from, to, 1)
@@ -168,8 +173,9 @@ func logsTo(b *bytes.Buffer) func(*Config) {
 	}
 }
 
-// Errors quote a server that is not Kafka. It received the password, so it may repeat it.
-func TestSecretsInWhatIsNoKafka(t *testing.T) {
+// An error quotes the response of a server that is not Kafka. If that server has received the password, the response may
+// contain it.
+func TestPasswordEchoedByANonKafkaServerIsRedacted(t *testing.T) {
 	page := kafkatest.Raw([]byte("HTTP/1.1 400 " + strings.Repeat("x", 60) + testPassword + "\r\n\r\n"))
 	for _, api := range []kafkawire.APIKey{kafkawire.APIKeySaslAuthenticate, kafkawire.APIKeyFindCoordinator} {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -179,26 +185,26 @@ func TestSecretsInWhatIsNoKafka(t *testing.T) {
 			})
 			stub.On(kafkawire.APIKeySaslAuthenticate, func(r *kafkatest.Request) { r.Reply(&kafkawire.SaslAuthenticateResponse{}) })
 			stub.On(api, page)
-			_, err := use(t.Context(), newCluster(t, network, kafkatest.Addrs(stub), good(MechanismPlain)), "group")
+			_, err := acquireAndLookup(t.Context(), newCluster(t, network, kafkatest.Addrs(stub), validLogin(MechanismPlain)), "group")
 			requireKind(t, err, NotKafka, "HTTP/1.1 400 xxx", "[secr")
 			require.NotContains(t, err.Error(), testPassword[:4])
 		})
 	}
 }
 
-// Kafka closes a connection that sends a request before it authenticates.
-func TestListenerThatWantsSASL(t *testing.T) {
+// A SASL listener gives no reason: it just closes a connection that sends a request without authenticating.
+func TestErrorSuggestsSASLIfTheListenerRequiresIt(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RequireSASL(&kafkatest.SASL{})
-		_, err := use(t.Context(), newCluster(t, network, kafkatest.Addrs(stub)), "group")
+		_, err := acquireAndLookup(t.Context(), newCluster(t, network, kafkatest.Addrs(stub)), "group")
 		requireKind(t, err, Unreachable, "the listener probably requires SASL", "set kafka.sasl.mechanism")
 	})
 }
 
-// A broker responds only to ApiVersions. The instance is not ready: during an update, a new one with a wrong password must
-// not replace those that work.
-func TestNotReadyWhereNotLetIn(t *testing.T) {
+// A broker answers ApiVersions before authentication, but that must not make the pool ready. Otherwise a rolling update
+// could replace working coordsvc instances with instances that have a wrong password.
+func TestPoolIsNotReadyIfItCannotAuthenticate(t *testing.T) {
 	for name, cfg := range map[string]func(*Config){
 		"wrong password": authenticatesBy("SCRAM-SHA-256", testUser, "wrong"),
 		"no SASL":        func(*Config) {},
@@ -208,61 +214,64 @@ func TestNotReadyWhereNotLetIn(t *testing.T) {
 				simulated(t, func(t *testing.T, network *kafkatest.Network) {
 					stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 					stub.RequireSASL(&kafkatest.SASL{Users: testUsers()})
-					logger, log := newLogged()
+					logger, log := newLogRecorder()
 					c := newCluster(t, network, kafkatest.Addrs(stub), cfg, adjust, func(cfg *Config) { cfg.Logger = logger })
 					c.Start()
+
 					for range 1200 {
 						time.Sleep(100 * time.Millisecond)
 						require.False(t, c.Ready())
 						require.False(t, c.Brokers()[0].Reachable)
 						require.NotNil(t, c.Brokers()[0].LastError)
 					}
-					require.NotZero(t, stub.Count(apiVersions), "it has answered")
-					require.Len(t, log.messages, 1, "the operator is told, once")
+
+					require.NotZero(t, stub.Count(apiVersions), "the broker has answered ApiVersions")
+					require.Len(t, log.messages, 1, "the failure is logged exactly once")
 				})
 			})
 		}
 	}
 }
 
-func TestCloseInPlaceOfARefusal(t *testing.T) {
+func TestDisconnectDuringSASLSuggestsWrongCredentials(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(kafkawire.APIKeySaslHandshake, func(r *kafkatest.Request) {
 			r.Reply(&kafkawire.SaslHandshakeResponse{Mechanisms: []string{"PLAIN"}})
 		})
 		stub.On(kafkawire.APIKeySaslAuthenticate, kafkatest.Hangup)
-		_, err := newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN")).Acquire(t.Context(), 0)
+		_, err := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), 0)
 		requireKind(t, err, Unreachable, "the broker closed the connection", "credentials are probably wrong", "kafka.sasl.*")
 	})
 }
 
-// A listener without SASL, and a broker without the API.
-func TestListenersWithoutSASL(t *testing.T) {
+// First the listener doesn't use SASL, and then the broker doesn't support the SaslHandshake API at all.
+func TestErrorSaysSoIfTheBrokerDoesNotSupportSASL(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
-		_, err := newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN")).Acquire(t.Context(), 0)
+		_, err := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), 0)
 		requireKind(t, err, SASLFailed, "does not use SASL", "unset kafka.sasl.mechanism")
 		stub.RemoveAPI(kafkawire.APIKeySaslHandshake)
-		_, err = newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN")).Acquire(t.Context(), 0)
+		_, err = newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), 0)
 		requireKind(t, err, SASLFailed, "doesn't support SaslHandshake", "doesn't support SaslHandshake")
 	})
 }
 
-// If ApiVersions fails on a listener with SASL, the pool sends nothing else.
-func TestNoMetadataBeforeAuthentication(t *testing.T) {
+// If ApiVersions fails, the pool normally sends Metadata to check for an old Kafka version. It must not do so with SASL.
+func TestMetadataIsNotSentBeforeAuthentication(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(apiVersions, kafkatest.Hangup)
-		_, err := newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN")).Acquire(t.Context(), 0)
+		_, err := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), 0)
 		requireKind(t, err, Unreachable)
 		require.Equal(t, 2, stub.Accepted())
 		require.Zero(t, stub.Count(metadata))
 	})
 }
 
-// Wrong passwords lock accounts. The pool tries rarely, and callers get the last error immediately.
-func TestRefusedCredentialsAreNotTriedInALoop(t *testing.T) {
+// Repeated logins with a wrong password can lock the account. The pool therefore retries rarely, and in between it returns
+// the last error to callers immediately.
+func TestRejectedCredentialsAreRetriedWithBackoff(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		sasl := &kafkatest.SASL{Users: testUsers()}
@@ -277,6 +286,7 @@ func TestRefusedCredentialsAreNotTriedInALoop(t *testing.T) {
 				return testPassword, nil
 			}}
 		})
+
 		c.Start()
 		end := time.Now().Add(10 * time.Minute)
 		for time.Now().Before(end) {
@@ -286,18 +296,19 @@ func TestRefusedCredentialsAreNotTriedInALoop(t *testing.T) {
 			require.LessOrEqual(t, time.Since(begin), time.Second)
 			time.Sleep(100 * time.Millisecond)
 		}
-		require.LessOrEqual(t, len(sasl.Began()), 30, "one in 24 to 36 seconds in the end")
+		require.LessOrEqual(t, len(sasl.Began()), 30, "the backoff grows to one login every 24 to 36 seconds")
 		require.GreaterOrEqual(t, len(sasl.Began()), 15)
-		wrong.Store(false) // the file was corrected
+
+		wrong.Store(false) // the operator corrects the password file
 		time.Sleep(40 * time.Second)
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 	})
 }
 
-// A broker is slow to reject a password, or in every step. It gets the password once at a time, because it may lock accounts.
-func TestSlowRefusalIsOneLoginAtATime(t *testing.T) {
-	for name, greets := range map[string]kafkatest.Handler{"slow login": nil, "slow": kafkatest.After(time.Second, kafkatest.Default)} {
+// The pool must not start a second login while a slow one is in progress, because repeated failures can lock the account.
+func TestLoginsDoNotOverlapIfTheBrokerIsSlowToRejectThem(t *testing.T) {
+	for name, greets := range map[string]kafkatest.Handler{"slow login": nil, "slow login and ApiVersions": kafkatest.After(time.Second, kafkatest.Default)} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
@@ -305,11 +316,13 @@ func TestSlowRefusalIsOneLoginAtATime(t *testing.T) {
 				sasl := &kafkatest.SASL{Users: testUsers(), Alter: func(_ int, answer string) string { time.Sleep(time.Second); return answer }}
 				stub.RequireSASL(sasl)
 				c := newCluster(t, network, kafkatest.Addrs(stub), authenticatesBy("SCRAM-SHA-256", testUser, "wrong"))
+
 				c.Start()
 				for range 60 {
 					go func() { _, _ = c.Acquire(t.Context(), 0) }()
 					time.Sleep(time.Second)
 				}
+
 				began := sasl.Began()
 				require.GreaterOrEqual(t, len(began), 3)
 				for i := range began[1:] {
@@ -320,14 +333,14 @@ func TestSlowRefusalIsOneLoginAtATime(t *testing.T) {
 	}
 }
 
-// A name has two addresses, and the first hangs in the authentication.
-func TestAddressThatHangsInTheAuthentication(t *testing.T) {
+// The host name has two IP addresses, and the broker at the first address never finishes the SASL authentication.
+func TestNextIPAddressIsTriedIfAuthenticationHangs(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		hangs := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.1:9092"})
 		hangs.RequireSASL(&kafkatest.SASL{Users: testUsers(), Takes: time.Hour})
 		well := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.2:9092"})
 		well.RequireSASL(&kafkatest.SASL{Users: testUsers()})
-		c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, good("PLAIN"), func(cfg *Config) {
+		c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, validLogin("PLAIN"), func(cfg *Config) {
 			cfg.Dial = func(ctx context.Context, n, addr string) (net.Conn, error) {
 				if addr == "kafka:9092" {
 					addr = hangs.Addr()

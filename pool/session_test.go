@@ -14,23 +14,24 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// 50 callers for five seconds. Sessions last one second, and each step of an authentication takes 300 ms. No session ends
-// during a lookup, and no caller hangs.
-func TestSessionsAreRenewedUnderLoad(t *testing.T) {
+// Callers make lookups for five seconds, while sessions last only one or two seconds and each authentication step takes
+// 300 ms. No session may expire during a lookup, and no caller may hang.
+func TestSASLSessionsAreRenewedUnderLoad(t *testing.T) {
 	for mechanism, callers := range map[string]int{"PLAIN": 50, "OAUTHBEARER": 50, "SCRAM-SHA-256": 4} {
 		t.Run(mechanism, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 				session := time.Second
 				if mechanism == "SCRAM-SHA-256" {
-					session = 2 * time.Second // two steps and the handshake fit
+					session = 2 * time.Second // leaves time for the handshake and SCRAM's two steps
 				}
 				sasl := &kafkatest.SASL{Users: testUsers(), Session: session, Takes: 300 * time.Millisecond}
 				stub.RequireSASL(sasl)
 				stub.On(findCoordinator, kafkatest.After(2*time.Millisecond, kafkatest.Default))
-				c := newCluster(t, network, kafkatest.Addrs(stub), good(mechanism))
+				c := newCluster(t, network, kafkatest.Addrs(stub), validLogin(mechanism))
 				c.Start()
 				synctest.Wait()
+
 				end := time.Now().Add(5 * time.Second)
 				var asked atomic.Int64
 				var all sync.WaitGroup
@@ -54,12 +55,13 @@ func TestSessionsAreRenewedUnderLoad(t *testing.T) {
 					})
 				}
 				all.Wait()
+
 				require.Empty(t, sasl.Violations())
 				require.Less(t, time.Since(end), 2*time.Second)
 				require.Greater(t, asked.Load(), int64(1000))
 				require.LessOrEqual(t, stub.Accepted(), 4)
 				s := c.Stats()
-				require.GreaterOrEqual(t, s.Renewals, int64(3), "three sessions and more")
+				require.GreaterOrEqual(t, s.Renewals, int64(3), "the test spans at least three renewals")
 				require.Zero(t, s.FailedRenewals)
 				in := c.Brokers()[0].RenewIn
 				require.NotNil(t, in)
@@ -69,13 +71,12 @@ func TestSessionsAreRenewedUnderLoad(t *testing.T) {
 	}
 }
 
-// Without callers, the pool still renews the idle connection in time.
-func TestIdleSessionsAreRenewed(t *testing.T) {
+func TestSASLSessionOfAnIdleConnectionIsRenewedBeforeItExpires(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		sasl := &kafkatest.SASL{Users: testUsers(), Session: 3 * time.Second}
 		stub.RequireSASL(sasl)
-		c := newCluster(t, network, kafkatest.Addrs(stub), good("SCRAM-SHA-512"))
+		c := newCluster(t, network, kafkatest.Addrs(stub), validLogin("SCRAM-SHA-512"))
 		c.Start()
 		time.Sleep(time.Minute)
 		require.Empty(t, sasl.Violations())
@@ -83,21 +84,21 @@ func TestIdleSessionsAreRenewed(t *testing.T) {
 		require.InDelta(t, 22, c.Stats().Renewals, 3)
 		began := sasl.Began()
 		for i := range began[1:] {
-			require.InDelta(t, 2.7, began[i+1].Sub(began[i]).Seconds(), 0.2, "85 to 95 % of the session")
+			require.InDelta(t, 2.7, began[i+1].Sub(began[i]).Seconds(), 0.2, "a session is renewed after 85 to 95 % of its lifetime")
 		}
 	})
 }
 
-// Without Start there is no background, so the next caller finds the old session.
-func TestSessionThatEndedWhileIdle(t *testing.T) {
+// The test doesn't call Start, so nothing renews sessions in the background, and Acquire has to deal with them.
+func TestAcquireRenewsAnExpiringSessionAndReplacesAnExpiredOne(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		sasl := &kafkatest.SASL{Users: testUsers(), Session: 10 * time.Second}
 		stub.RequireSASL(sasl)
-		c := newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN"))
+		c := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN"))
 		for _, pause := range []time.Duration{0, 9600 * time.Millisecond, 11 * time.Second} {
 			time.Sleep(pause)
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 		}
 		require.Empty(t, sasl.Violations())
@@ -107,30 +108,30 @@ func TestSessionThatEndedWhileIdle(t *testing.T) {
 	})
 }
 
-// A broker may send no lifetime later, or an impossible one.
-func TestOddLifetimes(t *testing.T) {
+// The broker reports a session lifetime, in milliseconds, that is tiny, negative or huge.
+func TestExtremeSessionLifetimesDoNotCauseConstantLogins(t *testing.T) {
 	for says, most := range map[int64]int{1: 14, 300: 14, -1: 1, -1 << 63: 1, 1<<63 - 1: 1} {
 		t.Run(fmt.Sprint(says), func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 				sasl := &kafkatest.SASL{Users: testUsers(), Says: says}
 				stub.RequireSASL(sasl)
-				c := newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN"), oneConnection)
+				c := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN"), oneConnection)
 				c.Start()
 				for range 6000 {
-					_, err := use(t.Context(), c, "group")
+					_, err := acquireAndLookup(t.Context(), c, "group")
 					require.NoError(t, err)
 					time.Sleep(10 * time.Millisecond)
 				}
-				require.LessOrEqual(t, len(sasl.Began()), most, "in a minute")
+				require.LessOrEqual(t, len(sasl.Began()), most, "too many logins in one minute")
 			})
 		})
 	}
 }
 
-// First the password changes, then the user. The pool replaces the connection, and callers notice nothing while a new one
-// can be made.
-func TestRenewalThatIsRefused(t *testing.T) {
+// The token changes to that of another user, so the broker rejects the re-authentication. Callers notice nothing, because
+// the pool opens a new connection. They get an error only once the broker rejects new logins too.
+func TestConnectionIsReplacedIfReauthenticationIsRejected(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		sasl := &kafkatest.SASL{Users: map[string]string{"token-of-alice": "alice", "token-of-bob": "bob"}, Session: 10 * time.Second}
@@ -143,9 +144,9 @@ func TestRenewalThatIsRefused(t *testing.T) {
 		c.Start()
 		for second := range 60 {
 			if second == 5 {
-				token.Store("token-of-bob") // "Cannot change principals"
+				token.Store("token-of-bob") // Kafka rejects this with "Cannot change principals"
 			}
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
 			time.Sleep(time.Second)
 		}
@@ -154,12 +155,12 @@ func TestRenewalThatIsRefused(t *testing.T) {
 
 		sasl.Change(func(s *kafkatest.SASL) { s.Users = nil })
 		time.Sleep(11 * time.Second)
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		requireKind(t, err, SASLFailed, "rejected the token")
 	})
 }
 
-// A token that expires soon makes a short session. Then the file has a new token.
+// A token that is about to expire gets only a short session. The renewal must use the new token that has replaced it.
 func TestTokenIsReadAtEachAuthentication(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
@@ -175,7 +176,7 @@ func TestTokenIsReadAtEachAuthentication(t *testing.T) {
 		time.Sleep(time.Second)
 		sasl.Change(func(s *kafkatest.SASL) { s.Session = time.Hour })
 		time.Sleep(30 * time.Minute)
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 		require.Len(t, sasl.Began(), 2)
 		require.Empty(t, token)
@@ -183,29 +184,28 @@ func TestTokenIsReadAtEachAuthentication(t *testing.T) {
 	})
 }
 
-// Close may come in the middle of a re-authentication.
-func TestCloseDuringARenewal(t *testing.T) {
+func TestCloseSucceedsDuringAReauthentication(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		sasl := &kafkatest.SASL{Users: testUsers(), Session: 10 * time.Second}
 		stub.RequireSASL(sasl)
-		c := newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN"))
-		_, err := use(t.Context(), c, "group")
+		c := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN"))
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		require.NoError(t, err)
 		sasl.Change(func(s *kafkatest.SASL) { s.Takes = time.Hour })
 		time.Sleep(9900 * time.Millisecond)
 		go func() { _, _ = c.Acquire(t.Context(), 0) }()
-		time.Sleep(10 * time.Millisecond) // the look at an idle connection takes one
+		time.Sleep(10 * time.Millisecond) // the pool first spends a millisecond checking the idle connection
 		require.Len(t, sasl.Began(), 2)
 		require.NoError(t, c.Close(t.Context()))
 	})
 }
 
-func TestRetiredNearTheEndOfASession(t *testing.T) {
+func TestConnectionWithAnExpiringSessionCanBeRetiredAndReplaced(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RequireSASL(&kafkatest.SASL{Users: testUsers(), Session: time.Minute})
-		c := newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN"))
+		c := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN"))
 		lease := acquire(t, c)
 		require.False(t, lease.SessionWaning())
 		time.Sleep(49 * time.Second)

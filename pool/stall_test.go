@@ -10,13 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestStallNeedsTwoSilentConnections(t *testing.T) {
+func TestBrokerCountsAsStalledAfterTwoUnansweredConnections(t *testing.T) {
 	silent := &Error{Kind: Timeout, Err: os.ErrDeadlineExceeded}
 	dialTimeout := &Error{Kind: Unreachable, Err: os.ErrDeadlineExceeded}
 	refused := &Error{Kind: Unreachable, Err: syscall.ECONNREFUSED}
 
 	for name, c := range map[string]struct {
-		connections []error // one per second; nil if the broker answers
+		connections []error // the result of one connection per second; nil means that the broker responds
 		want        time.Duration
 	}{
 		"one is silent":                       {[]error{silent}, 0},

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// The time of a change does not depend on who asks for the state, and when.
-func TestStateSince(t *testing.T) {
+// StateSince must be the time when the broker's state changed, even if nobody asks for the state until an hour later.
+func TestStateSinceIsTheTimeOfTheLastStateChange(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -35,13 +35,13 @@ func TestStateSince(t *testing.T) {
 	})
 }
 
-// Programs compare statuses to find changes.
+// Programs compare BrokerStatus values with == to detect changes. This test stops compiling if a new field prevents that.
 func TestBrokerStatusIsComparable(t *testing.T) {
 	status := BrokerStatus{NodeID: 1}
 	require.True(t, status == BrokerStatus{NodeID: 1})
 }
 
-func TestDeparted(t *testing.T) {
+func TestDepartedListsBrokersThatMetadataNoLongerLists(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
@@ -50,7 +50,7 @@ func TestDeparted(t *testing.T) {
 		stubs[1].Down()
 		crashed := time.Now()
 		time.Sleep(time.Minute)
-		require.Empty(t, c.Departed(), "the cluster still lists it")
+		require.Empty(t, c.Departed(), "Metadata still lists the broker")
 
 		stubs[0].SetBrokers(stubs[0].Broker())
 		time.Sleep(time.Minute)

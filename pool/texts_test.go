@@ -12,17 +12,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// requireFit checks that a text about a broker is short, valid UTF-8 and safe to print. Each of ten thousand keys may
-// carry it.
-func requireFit(t *testing.T, text string) {
+// requireShortAndPrintable checks that an error message is short, valid UTF-8 and safe to print. The length matters
+// because a bulk lookup may repeat the message for each of 10,000 keys.
+func requireShortAndPrintable(t *testing.T, text string) {
 	t.Helper()
 	require.Less(t, len(text), 3000)
 	require.True(t, utf8.ValidString(text), "%.200q", text)
 	require.Equal(t, -1, strings.IndexFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }), "%.200q", text)
 }
 
-// The libraries for SCRAM and TLS repeat bytes of the peer.
-func TestWhatLibrariesRepeatIsMadeFit(t *testing.T) {
+// The SCRAM and TLS libraries copy bytes from the server into their errors, however long or unprintable they are.
+func TestServerTextInSCRAMAndTLSErrorsIsTruncatedAndEscaped(t *testing.T) {
 	odd := strings.Repeat("\xff\x1b[2J\r\n", 50_000)
 	for name, answer := range map[string]string{"an error": "e=" + odd, "no message": odd} {
 		t.Run("SCRAM, "+name, func(t *testing.T) {
@@ -34,14 +34,15 @@ func TestWhatLibrariesRepeatIsMadeFit(t *testing.T) {
 					}
 					return said
 				}})
-				c := newCluster(t, network, kafkatest.Addrs(stub), good("SCRAM-SHA-256"))
+				c := newCluster(t, network, kafkatest.Addrs(stub), validLogin("SCRAM-SHA-256"))
 				_, err := c.Acquire(t.Context(), 0)
 				requireKind(t, err, SASLFailed, "the broker's SCRAM message is invalid")
-				requireFit(t, err.Error())
-				requireFit(t, c.Brokers()[0].LastError.Message)
+				requireShortAndPrintable(t, err.Error())
+				requireShortAndPrintable(t, c.Brokers()[0].LastError.Message)
 			})
 		})
 	}
+
 	authority := kafkatest.NewAuthority(t, "ca")
 	long := strings.Repeat("n", 20_000)
 	for name, cert := range map[string]kafkatest.Certificate{
@@ -53,9 +54,10 @@ func TestWhatLibrariesRepeatIsMadeFit(t *testing.T) {
 			c := newCluster(t, nil, kafkatest.Addrs(stub), func(cfg *Config) {
 				cfg.TLS = func() *tls.Config { return &tls.Config{RootCAs: authority.Pool()} }
 			})
+
 			_, err := c.Acquire(t.Context(), 0)
 			requireKind(t, err, TLSFailed, "certificate")
-			requireFit(t, err.Error())
+			requireShortAndPrintable(t, err.Error())
 		})
 	}
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// Each message names the party that must change something.
-func TestTLSErrorsNameTheParty(t *testing.T) {
+func TestTLSErrorsSayWhetherToFixTheBrokerOrCoordsvc(t *testing.T) {
 	past := time.Now().Add(-time.Minute)
 	root, expired, clients := kafkatest.NewAuthority(t, "root"), kafkatest.NewAuthorityUntil(t, past, "kafka ca v0"), kafkatest.NewAuthority(t, "clients")
 	issuing := clients.Subordinate("issuing")
 	good := root.Issue("broker", "127.0.0.1").Pair(t)
 	whole := issuing.Issue("coordsvc").Pair(t)
 	alone := whole
-	alone.Certificate = whole.Certificate[:1] // without the CA certificate between
+	alone.Certificate = whole.Certificate[:1] // drops the intermediate CA certificate
+
 	server := func(certificate tls.Certificate) *tls.Config {
 		return &tls.Config{Certificates: []tls.Certificate{certificate}}
 	}
@@ -30,6 +30,7 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 		return &tls.Config{RootCAs: ca.Pool(), Certificates: mine}
 	}
 	subordinate := root.Subordinate("between")
+
 	for name, test := range map[string]struct {
 		broker, client *tls.Config
 		says           []string
@@ -37,7 +38,7 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 	}{
 		"expired CA": {server(expired.Issue("broker", "127.0.0.1").Pair(t)), trusting(expired),
 			[]string{`the CA certificate "CN=kafka ca v0"`, "expired on", "kafka.tls.ca-file"}, "the broker's certificate has expired"},
-		"expired CA between": {server(root.SubordinateUntil(past, "issuing").Issue("broker", "127.0.0.1").Pair(t)), trusting(root),
+		"expired intermediate CA": {server(root.SubordinateUntil(past, "issuing").Issue("broker", "127.0.0.1").Pair(t)), trusting(root),
 			[]string{`the CA certificate "CN=issuing"`, "expired on", "the broker's keystore"}, "the broker's certificate has expired"},
 		"expired certificate": {server(root.IssueUntil(past, "broker", "127.0.0.1").Pair(t)), trusting(root),
 			[]string{"the broker's certificate expired on", "renew it on the broker"}, "ca-file"},
@@ -45,7 +46,7 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 			[]string{`self-signed certificate that is not trusted here ("CN=root")`, "confirms this certificate, add it to kafka.tls.ca-file"}, ""},
 		"another name": {server(root.Issue("broker", "elsewhere").Pair(t)), trusting(root),
 			[]string{"check that the address in kafka.brokers leads to your broker; if it does", "kafka.tls.server-name"}, ""},
-		"CA certificate between is missing": {server(func() tls.Certificate {
+		"intermediate CA certificate is missing": {server(func() tls.Certificate {
 			c := subordinate.Issue("broker", "127.0.0.1").Pair(t)
 			c.Certificate = c.Certificate[:1]
 			return c
@@ -58,9 +59,9 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 			[]string{"no cipher in common", "ssl.cipher.suites"}, "certificate"},
 		"old TLS": {&tls.Config{Certificates: []tls.Certificate{good}, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, trusting(root),
 			[]string{"supports only TLS versions older than 1.2", "ssl.enabled.protocols"}, ""},
-		"only TLS 1.3 here": {&tls.Config{Certificates: []tls.Certificate{good}, MaxVersion: tls.VersionTLS12}, &tls.Config{RootCAs: root.Pool(), MinVersion: tls.VersionTLS13},
+		"coordsvc allows only TLS 1.3": {&tls.Config{Certificates: []tls.Certificate{good}, MaxVersion: tls.VersionTLS12}, &tls.Config{RootCAs: root.Pool(), MinVersion: tls.VersionTLS13},
 			[]string{"does not support TLS 1.3", "kafka.tls.version", "allow TLSv1.3"}, "older"},
-		"only TLS 1.2 here": {&tls.Config{Certificates: []tls.Certificate{good}, MinVersion: tls.VersionTLS13}, &tls.Config{RootCAs: root.Pool(), MaxVersion: tls.VersionTLS12},
+		"coordsvc allows only TLS 1.2": {&tls.Config{Certificates: []tls.Certificate{good}, MinVersion: tls.VersionTLS13}, &tls.Config{RootCAs: root.Pool(), MaxVersion: tls.VersionTLS12},
 			[]string{"does not support TLS 1.2", "kafka.tls.version", "allow TLSv1.2"}, "older"},
 		"no client certificate, TLS 1.2": {demanding(tls.VersionTLS12), trusting(root), []string{"the broker requires a client certificate; set kafka.tls.cert-file"}, ""},
 		"no client certificate, TLS 1.3": {demanding(tls.VersionTLS13), trusting(root), []string{"the broker requires a client certificate; set kafka.tls.cert-file"}, ""},
@@ -73,14 +74,15 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: test.broker})
-			_, err := newCluster(t, nil, kafkatest.Addrs(stub), secured(test.client)).Acquire(t.Context(), 0)
+			_, err := newCluster(t, nil, kafkatest.Addrs(stub), withTLS(test.client)).Acquire(t.Context(), 0)
 			requireKind(t, err, TLSFailed, test.says...)
 			if test.never != "" {
 				require.NotContains(t, err.Error(), test.never)
 			}
 		})
 	}
+
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: demanding(tls.VersionTLS13)})
-	_, err := use(t.Context(), newCluster(t, nil, kafkatest.Addrs(stub), secured(trusting(root, whole))), "group")
+	_, err := acquireAndLookup(t.Context(), newCluster(t, nil, kafkatest.Addrs(stub), withTLS(trusting(root, whole))), "group")
 	require.NoError(t, err, "the whole chain is accepted")
 }

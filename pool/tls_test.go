@@ -11,33 +11,33 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func secured(cfg *tls.Config) func(*Config) {
+func withTLS(cfg *tls.Config) func(*Config) {
 	return func(c *Config) { c.TLS = func() *tls.Config { return cfg } }
 }
 
-func TestTLS(t *testing.T) {
+func TestTLSConnectionIsReusedUntilTheBrokerClosesIt(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		authority := kafkatest.NewAuthority(t, "ca")
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, TLS: authority.Server(t, "broker-0", "127.0.0.1")})
 		sasl := &kafkatest.SASL{Users: testUsers()}
 		stub.RequireSASL(sasl)
-		c := newCluster(t, network, kafkatest.Addrs(stub), good("SCRAM-SHA-512"), secured(&tls.Config{RootCAs: authority.Pool()}))
+		c := newCluster(t, network, kafkatest.Addrs(stub), validLogin("SCRAM-SHA-512"), withTLS(&tls.Config{RootCAs: authority.Pool()}))
 		for range 5 {
-			_, err := use(t.Context(), c, "group")
+			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
-			time.Sleep(20 * time.Millisecond) // so that the connection is looked at: tickets must not make it stale
+			time.Sleep(20 * time.Millisecond) // the pool now checks the idle connection, and must ignore TLS session tickets
 		}
 		require.Equal(t, 1, stub.Accepted())
 		stub.Disconnect()
 		stub.AwaitOpen(0)
 		time.Sleep(1100 * time.Millisecond / time.Duration(map[bool]int{true: 10, false: 1}[network == nil]))
-		_, err := use(t.Context(), c, "group")
-		require.NoError(t, err, "an idle close is noticed under TLS too")
+		_, err := acquireAndLookup(t.Context(), c, "group")
+		require.NoError(t, err, "the pool notices that the broker has closed an idle TLS connection")
 		require.EqualValues(t, 1, c.Stats().Retired["stale"])
 	})
 }
 
-func TestTLSRefusals(t *testing.T) {
+func TestFailedTLSHandshakesReportTheirCause(t *testing.T) {
 	authority := kafkatest.NewAuthority(t, "ca")
 	good := authority.Issue("broker", "127.0.0.1")
 	trusting := &tls.Config{RootCAs: authority.Pool()}
@@ -45,6 +45,7 @@ func TestTLSRefusals(t *testing.T) {
 		return &tls.Config{Certificates: []tls.Certificate{cert.Pair(t)}, ClientCAs: authority.Pool(), ClientAuth: tls.RequireAndVerifyClientCert}
 	}
 	stranger := kafkatest.NewAuthority(t, "stranger").Issue("coordsvc").Pair(t)
+
 	for name, test := range map[string]struct {
 		stub   *tls.Config
 		client *tls.Config
@@ -69,24 +70,25 @@ func TestTLSRefusals(t *testing.T) {
 			c := newCluster(t, nil, kafkatest.Addrs(stub), func(cfg *Config) {
 				cfg.TLS = func() *tls.Config { return test.client }
 			})
+
 			_, err := c.Acquire(t.Context(), 0)
 			requireKind(t, err, test.kind, test.says...)
 		})
 	}
 }
 
-// A plaintext broker reads the handshake as a frame of 369,295,616 bytes, and closes the connection.
-func TestTLSToPlaintext(t *testing.T) {
+// A plaintext listener reads the start of the TLS handshake as a request size of 369,295,616 bytes, and closes the
+// connection.
+func TestTLSErrorSaysThatTheServerDoesNotSpeakTLS(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	_, err := newCluster(t, nil, kafkatest.Addrs(stub), secured(&tls.Config{})).Acquire(t.Context(), 0)
+	_, err := newCluster(t, nil, kafkatest.Addrs(stub), withTLS(&tls.Config{})).Acquire(t.Context(), 0)
 	requireKind(t, err, TLSFailed, "a plaintext listener", "kafka.brokers has the port of a TLS listener")
 	stub.OnConnect(func(c *kafkatest.Conn) { c.Write([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")) })
-	_, err = newCluster(t, nil, kafkatest.Addrs(stub), secured(&tls.Config{})).Acquire(t.Context(), 0)
+	_, err = newCluster(t, nil, kafkatest.Addrs(stub), withTLS(&tls.Config{})).Acquire(t.Context(), 0)
 	requireKind(t, err, TLSFailed, "does not speak TLS", "; check the host and the port in kafka.brokers")
 }
 
-// Silence in the handshake costs one dial timeout.
-func TestTLSSilence(t *testing.T) {
+func TestUnansweredTLSHandshakeFailsAtTheDialTimeout(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		listener, err := network.Listen("tcp", "mute:9092")
 		require.NoError(t, err)
@@ -98,7 +100,7 @@ func TestTLSSilence(t *testing.T) {
 				}
 			}
 		}()
-		c := newCluster(t, network, []string{"mute:9092"}, secured(&tls.Config{}), func(cfg *Config) { cfg.AcquireTimeout = time.Minute })
+		c := newCluster(t, network, []string{"mute:9092"}, withTLS(&tls.Config{}), func(cfg *Config) { cfg.AcquireTimeout = time.Minute })
 		begin := time.Now()
 		_, err = c.Acquire(t.Context(), 0)
 		requireKind(t, err, Timeout, "does not respond to the TLS handshake within 5s", "a plaintext listener")
@@ -106,8 +108,8 @@ func TestTLSSilence(t *testing.T) {
 	})
 }
 
-// The pool calls TLS for each new connection.
-func TestTLSIsAskedForEachConnection(t *testing.T) {
+// The pool calls Config.TLS for each new connection, so a new certificate takes effect without a restart.
+func TestTLSConfigIsReloadedForEachNewConnection(t *testing.T) {
 	t.Parallel()
 	authority := kafkatest.NewAuthority(t, "ca")
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: &tls.Config{
@@ -120,12 +122,12 @@ func TestTLSIsAskedForEachConnection(t *testing.T) {
 	requireKind(t, err, TLSFailed)
 	current.Store(&tls.Config{RootCAs: authority.Pool(), Certificates: []tls.Certificate{authority.Issue("coordsvc").Pair(t)}})
 	require.Eventually(t, func() bool {
-		_, err := use(t.Context(), c, "group")
+		_, err := acquireAndLookup(t.Context(), c, "group")
 		return err == nil
 	}, 5*time.Second, 20*time.Millisecond)
 }
 
-func TestOneLostHandshakeIsRetried(t *testing.T) {
+func TestInterruptedTLSHandshakeIsRetriedOnce(t *testing.T) {
 	for name, tc := range map[string]struct {
 		certifiedFor string
 		lost         int
@@ -145,8 +147,8 @@ func TestOneLostHandshakeIsRetried(t *testing.T) {
 				}
 			})
 
-			c := newCluster(t, network, kafkatest.Addrs(stub), secured(&tls.Config{RootCAs: authority.Pool()}))
-			_, err := use(t.Context(), c, "group")
+			c := newCluster(t, network, kafkatest.Addrs(stub), withTLS(&tls.Config{RootCAs: authority.Pool()}))
+			_, err := acquireAndLookup(t.Context(), c, "group")
 
 			require.Equal(t, tc.kind, KindOf(err), "%s: %v", name, err)
 			require.Equal(t, tc.dials, network.Dials(stub.Addr()), name)

@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// startWithPassword starts a pool with the names a and b, and returns once their first connections have idled out.
+// startWithPassword starts a pool that has the bootstrap names a and b, and logs in with SASL/PLAIN. It returns once the
+// pool has closed its first connections to these names as idle.
 func (m *movingNames) startWithPassword(t *testing.T, password func() (string, error)) *kafkatest.SASL {
 	t.Helper()
 
@@ -35,7 +36,7 @@ func (m *movingNames) startWithPassword(t *testing.T, password func() (string, e
 	return sasl
 }
 
-func TestVisitsRepeatNoRefusedLogin(t *testing.T) {
+func TestBootstrapChecksBackOffAfterARejectedLogin(t *testing.T) {
 	for _, until := range []string{"a new password", "another address accepts it", "two hours"} {
 		t.Run(until, func(t *testing.T) {
 			withMovingNames(t, func(t *testing.T, m *movingNames) {
@@ -48,7 +49,7 @@ func TestVisitsRepeatNoRefusedLogin(t *testing.T) {
 				for end := time.Now().Add(oneRound); m.down() == nil && time.Now().Before(end); {
 					time.Sleep(time.Second)
 				}
-				require.Equal(t, 1, m.dialsTo("a", "b"), "a refusal ends the round")
+				require.Equal(t, 1, m.dialsTo("a", "b"), "after a rejected login, the pool skips the other address in this round")
 
 				for _, step := range []struct {
 					wait  time.Duration
@@ -63,7 +64,7 @@ func TestVisitsRepeatNoRefusedLogin(t *testing.T) {
 				case "a new password":
 					password.Store(new("another"))
 				case "another address accepts it":
-					m.point("a", dropsAddr) // so that only visits can show their recovery
+					m.point("a", dropsAddr) // a and b go down, so only a periodic check (a visit) can find that they are back
 					m.point("b", dropsAddr)
 					m.east.Disconnect()
 					time.Sleep(5 * time.Second)
@@ -85,7 +86,7 @@ func TestVisitsRepeatNoRefusedLogin(t *testing.T) {
 	}
 }
 
-func TestVisitsResumeSoonAfterEachPasswordRotation(t *testing.T) {
+func TestBootstrapChecksResumeSoonAfterEachPasswordRotation(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		var password atomic.Pointer[string]
 		password.Store(new(testPassword))
@@ -103,7 +104,7 @@ func TestVisitsResumeSoonAfterEachPasswordRotation(t *testing.T) {
 	})
 }
 
-func TestRefusedDialsDuringAPauseDoNotLengthenIt(t *testing.T) {
+func TestRejectedLoginsDuringABackoffDoNotEscalateIt(t *testing.T) {
 	l := logins{haveWorked: true}
 	for second := range 30 {
 		l.beginPause(int64(second+1) * int64(time.Second))
@@ -112,11 +113,11 @@ func TestRefusedDialsDuringAPauseDoNotLengthenIt(t *testing.T) {
 	require.EqualValues(t, 30*time.Second+2*time.Minute, l.refusedUntil)
 }
 
-func TestVisitsWithKerberosPauseLongOnlyIfTheKDCRefuses(t *testing.T) {
+func TestBootstrapChecksBackOffLongerIfTheKDCRejectsTheLogin(t *testing.T) {
 	for name, c := range map[string]struct {
 		token string
 		err   error
-		dials int // in half an hour
+		dials int // the expected number of dials in half an hour
 	}{
 		"the KDC refuses":    {err: errors.New("the client's credentials have been revoked"), dials: 1},
 		"the broker refuses": {token: "unknown", dials: 2},
@@ -151,7 +152,7 @@ func TestVisitsWithKerberosPauseLongOnlyIfTheKDCRefuses(t *testing.T) {
 	}
 }
 
-func TestLoginWithoutAFileDescriptorIsNoRefusal(t *testing.T) {
+func TestRunningOutOfFileDescriptorsIsNotTakenForARejectedLogin(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		var isShort atomic.Bool
 		m.startWithPassword(t, func() (string, error) {
@@ -171,7 +172,7 @@ func TestLoginWithoutAFileDescriptorIsNoRefusal(t *testing.T) {
 	})
 }
 
-func TestVisitsWhenALoginIsClosed(t *testing.T) {
+func TestBootstrapChecksBackOffIfTheBrokerDisconnectsDuringLogin(t *testing.T) {
 	for name, bare := range map[string]bool{"with SaslAuthenticate": false, "before Kafka 1.0": true} {
 		t.Run(name, func(t *testing.T) {
 			withMovingNames(t, func(t *testing.T, m *movingNames) {
@@ -196,7 +197,7 @@ func TestVisitsWhenALoginIsClosed(t *testing.T) {
 	}
 }
 
-func TestVisitsStopAskingAnIssuerThatRefuses(t *testing.T) {
+func TestBootstrapChecksBackOffIfTheTokenIssuerRejectsTheClient(t *testing.T) {
 	refusal := errors.New("invalid_client")
 
 	for _, failure := range []error{refusal, &LoginOutageError{Service: "the token endpoint", Err: errors.New("503")}} {

@@ -23,11 +23,13 @@ const (
 	refusesAddr = "refuses:9092"
 	dropsAddr   = "drops:9092"
 
-	// oneRound is enough time for one round of visits, whatever its jitter.
+	// oneRound is long enough for one round of the pool's periodic checks of its bootstrap addresses ("visits"), including
+	// the jitter.
 	oneRound = 25 * time.Second
 )
 
-// A movingNames has two clusters, and bootstrap names that a test can point to either. Open connections survive a move.
+// A movingNames is a test setup with two Kafka clusters, east and west, and with bootstrap host names that a test can
+// point at either cluster, like DNS records. Changing a name doesn't affect open connections.
 type movingNames struct {
 	*Cluster
 
@@ -51,7 +53,7 @@ func withMovingNames(t *testing.T, test func(*testing.T, *movingNames)) {
 	})
 }
 
-// point sends the new connections of a name to the targets in turn.
+// point makes new connections to a host name go to the given targets, in round-robin order.
 func (m *movingNames) point(name string, targets ...string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -60,7 +62,7 @@ func (m *movingNames) point(name string, targets ...string) {
 	m.dials[name+":9092"] = 0
 }
 
-// dialsTo returns the dials to the names since they were last pointed somewhere.
+// dialsTo returns how often the pool has dialed the given host names since the last call to point for each name.
 func (m *movingNames) dialsTo(names ...string) (dials int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -86,7 +88,8 @@ func (m *movingNames) resolve(addr string) string {
 	return targets[turn%len(targets)]
 }
 
-// startPool starts a pool with all names as its bootstrap addresses, and returns before the first visit.
+// startPool starts a pool whose bootstrap addresses are all the names that were passed to point. It returns before the
+// pool's first periodic check of these addresses.
 func (m *movingNames) startPool(t *testing.T, adjust ...func(*Config)) {
 	t.Helper()
 
@@ -106,7 +109,7 @@ func (m *movingNames) startPool(t *testing.T, adjust ...func(*Config)) {
 	time.Sleep(10 * time.Second)
 }
 
-// down returns the hosts whose state is down.
+// down returns the sorted host names that the pool reports as BrokerDown.
 func (m *movingNames) down() (hosts []string) {
 	for _, b := range m.Brokers() {
 		if b.State == BrokerDown {
@@ -118,14 +121,15 @@ func (m *movingNames) down() (hosts []string) {
 	return hosts
 }
 
-// requireNoProblemFor checks every second that the pool is ready, and uses the eastern cluster without any doubt.
+// requireNoProblemFor checks once per second that the pool is ready, sends lookups to the east cluster, and reports no
+// problem.
 func (m *movingNames) requireNoProblemFor(t *testing.T, d time.Duration) {
 	t.Helper()
 
 	for range d / time.Second {
 		time.Sleep(time.Second)
 
-		addr, err := use(t.Context(), m.Cluster, "group")
+		addr, err := acquireAndLookup(t.Context(), m.Cluster, "group")
 		require.NoError(t, err)
 		require.Equal(t, eastAddr, addr)
 		require.True(t, m.Ready())
@@ -135,7 +139,7 @@ func (m *movingNames) requireNoProblemFor(t *testing.T, d time.Duration) {
 	}
 }
 
-func TestMoveIsReportedUntilItEnds(t *testing.T) {
+func TestBootstrapAddressOfAnotherClusterIsReportedUntilResolved(t *testing.T) {
 	for want, end := range map[string]func(*movingNames){
 		"id-east": func(m *movingNames) { m.point("a", eastAddr) },
 		"id-west": func(m *movingNames) { m.east.Down() },
@@ -146,12 +150,12 @@ func TestMoveIsReportedUntilItEnds(t *testing.T) {
 
 			m.point("a", westAddr)
 			time.Sleep(2 * oneRound)
-			require.Contains(t, onlyProblem(t, m.Cluster, MixedClusters).Message, `("id-west" at a:9092), but results come from "id-east" until coordsvc restarts`)
+			require.Contains(t, requireOnlyProblem(t, m.Cluster, MixedClusters).Message, `("id-west" at a:9092), but results come from "id-east" until coordsvc restarts`)
 			require.Equal(t, []string{"a"}, m.down())
 
-			m.point("a", refusesAddr) // the address keeps the cluster of its last answer
+			m.point("a", refusesAddr) // while the address is down, the pool remembers the cluster that it last led to
 			time.Sleep(3 * oneRound)
-			onlyProblem(t, m.Cluster, MixedClusters)
+			requireOnlyProblem(t, m.Cluster, MixedClusters)
 
 			m.point("a", westAddr)
 			end(m)
@@ -163,7 +167,7 @@ func TestMoveIsReportedUntilItEnds(t *testing.T) {
 	}
 }
 
-func TestSilentAddressesDoNotDelayTheReportOfAMove(t *testing.T) {
+func TestDeadBootstrapAddressesDoNotDelayDetectingAClusterChange(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		for n := range 20 {
 			m.point(fmt.Sprint("retired-", n), dropsAddr)
@@ -173,11 +177,11 @@ func TestSilentAddressesDoNotDelayTheReportOfAMove(t *testing.T) {
 
 		m.point("a", westAddr)
 		time.Sleep(90 * time.Second)
-		onlyProblem(t, m.Cluster, MixedClusters)
+		requireOnlyProblem(t, m.Cluster, MixedClusters)
 	})
 }
 
-func TestManyAddressesOnASlowLink(t *testing.T) {
+func TestClusterChangeIsDetectedWithManySlowBootstrapAddresses(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.east.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
 		m.west.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
@@ -197,11 +201,11 @@ func TestManyAddressesOnASlowLink(t *testing.T) {
 			m.point(name, westAddr)
 		}
 		time.Sleep(90 * time.Second)
-		onlyProblem(t, m.Cluster, MixedClusters)
+		requireOnlyProblem(t, m.Cluster, MixedClusters)
 	})
 }
 
-func TestOneForeignVisitAfterAFailureIsNoMove(t *testing.T) {
+func TestReachingAnotherClusterOnceAfterAFailureIsNotReported(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
@@ -213,15 +217,15 @@ func TestOneForeignVisitAfterAFailureIsNoMove(t *testing.T) {
 	})
 }
 
-func TestChangesThatAreNoMove(t *testing.T) {
+func TestDeadOrPartlyMovedBootstrapAddressesAreNotAClusterChange(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b, down []string
 	}{
-		"both addresses are dead":        {[]string{refusesAddr}, []string{dropsAddr}, []string{"a", "b"}},
-		"one address still leads to us":  {[]string{westAddr}, []string{eastAddr}, []string{"a"}},
-		"a dead address last led to us":  {[]string{westAddr}, []string{refusesAddr}, []string{"a", "b"}},
-		"every other visit is foreign":   {[]string{westAddr, eastAddr}, []string{westAddr}, []string{"b"}},
-		"every other visit gets nothing": {[]string{dropsAddr, eastAddr}, []string{eastAddr}, nil},
+		"both addresses are dead":                      {[]string{refusesAddr}, []string{dropsAddr}, []string{"a", "b"}},
+		"one address still leads to our cluster":       {[]string{westAddr}, []string{eastAddr}, []string{"a"}},
+		"a dead address last led to our cluster":       {[]string{westAddr}, []string{refusesAddr}, []string{"a", "b"}},
+		"every second check reaches the other cluster": {[]string{westAddr, eastAddr}, []string{westAddr}, []string{"b"}},
+		"every second check times out":                 {[]string{dropsAddr, eastAddr}, []string{eastAddr}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withMovingNames(t, func(t *testing.T, m *movingNames) {
@@ -234,7 +238,7 @@ func TestChangesThatAreNoMove(t *testing.T) {
 				m.requireNoProblemFor(t, 4*time.Minute)
 
 				require.Equal(t, test.down, m.down())
-				require.Zero(t, m.Stats().Dials[Unreachable.String()], "visits are not dials")
+				require.Zero(t, m.Stats().Dials[Unreachable.String()], "bootstrap checks don't count as dials in Stats")
 				for _, b := range m.Brokers() {
 					require.Equal(t, slices.Contains(test.down, b.Host), b.LastError != nil, "whether %s was ever down", b.Host)
 				}
@@ -243,19 +247,19 @@ func TestChangesThatAreNoMove(t *testing.T) {
 	}
 }
 
-func TestCorrectedAddressEndsTheMixUp(t *testing.T) {
+func TestCorrectingTheBootstrapAddressesClearsMixedClusters(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", refusesAddr)
 		m.startPool(t)
 
 		m.point("b", westAddr)
-		time.Sleep(oneRound - 10*time.Second) // a first answer needs no second visit
-		require.Contains(t, onlyProblem(t, m.Cluster, MixedClusters).Message, "belong to different clusters")
+		time.Sleep(oneRound - 10*time.Second) // b has never responded before, so one check is enough to report it
+		require.Contains(t, requireOnlyProblem(t, m.Cluster, MixedClusters).Message, "belong to different clusters")
 
 		m.point("a", westAddr)
 		time.Sleep(2 * oneRound)
-		require.Contains(t, onlyProblem(t, m.Cluster, MixedClusters).Message, `"id-west" at a:9092 and b:9092`)
+		require.Contains(t, requireOnlyProblem(t, m.Cluster, MixedClusters).Message, `"id-west" at a:9092 and b:9092`)
 		require.Contains(t, m.log.String(), "restart coordsvc")
 
 		m.point("a", eastAddr)
@@ -266,7 +270,7 @@ func TestCorrectedAddressEndsTheMixUp(t *testing.T) {
 	})
 }
 
-func TestVisitsAreCheap(t *testing.T) {
+func TestBootstrapChecksAreRareAndLeaveNoConnectionsOrLogs(t *testing.T) {
 	for name, test := range map[string]struct {
 		prepare  func(*movingNames)
 		min, max int
@@ -290,18 +294,18 @@ func TestVisitsAreCheap(t *testing.T) {
 				require.GreaterOrEqual(t, visits, test.min)
 				require.LessOrEqual(t, visits, test.max)
 				require.Equal(t, log, m.log.String())
-				require.Equal(t, 1, m.east.Open(), "visits close their connections")
+				require.Equal(t, 1, m.east.Open(), "each bootstrap check closes its connection")
 			})
 		})
 	}
 }
 
-func TestVisitsIgnoreTheListOfAStaleBroker(t *testing.T) {
+func TestBootstrapChecksIgnoreTheBrokerListOfAStaleBroker(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		time.Sleep(4 * time.Minute) // until the first connections have idled out, a ping on them would correct the list
+		time.Sleep(4 * time.Minute) // lets the first connections expire, because a ping on them would correct the broker list
 
 		m.west.SetClusterID("id-east")
 		m.west.SetBrokers(m.east.Broker(), m.west.Broker())
@@ -313,7 +317,7 @@ func TestVisitsIgnoreTheListOfAStaleBroker(t *testing.T) {
 	})
 }
 
-func TestPanicInAVisitIsAnError(t *testing.T) {
+func TestPanicInABootstrapCheckIsRecordedAsAnError(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		var panics atomic.Bool
 		m.startWithPassword(t, func() (string, error) {

@@ -14,7 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// acquireNode takes a lease of one broker, which is released at the end of the test if not before.
+// acquireNode borrows a connection to the given broker. The lease is released at the end of the test, unless the test does
+// so first.
 func acquireNode(t testing.TB, c *Cluster, node int32) *Lease {
 	t.Helper()
 	lease, err := c.AcquireFor(t.Context(), Want{Node: &node})
@@ -28,8 +29,8 @@ func acquireNode(t testing.TB, c *Cluster, node int32) *Lease {
 	return lease
 }
 
-func TestAcquireOneBroker(t *testing.T) {
-	for name, start := range map[string]bool{"with the background": true, "before Start": false} {
+func TestAcquireForSelectsABrokerByNodeIDOrAddress(t *testing.T) {
+	for name, start := range map[string]bool{"after Start": true, "before Start": false} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
@@ -38,6 +39,7 @@ func TestAcquireOneBroker(t *testing.T) {
 					c.Start()
 					synctest.Wait()
 				}
+
 				for _, s := range stubs {
 					lease := acquireNode(t, c, s.Broker().NodeID)
 					require.Equal(t, s.Addr(), lease.Addr())
@@ -52,8 +54,8 @@ func TestAcquireOneBroker(t *testing.T) {
 	}
 }
 
-// Lookups may keep every other broker, and dials to them, busy.
-func TestAcquireOneBrokerBesideOthers(t *testing.T) {
+// A caller that asks for broker 2 waits until that broker's connection is free, even though broker 3 is idle.
+func TestWaitingForOneBrokerDoesNotBlockCallersOfOtherBrokers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]), oneConnection)
@@ -70,7 +72,7 @@ func TestAcquireOneBrokerBesideOthers(t *testing.T) {
 			got <- lease
 		}()
 		synctest.Wait()
-		acquire(t, c).Release() // broker 3 is idle, and serves others meanwhile
+		acquire(t, c).Release() // meanwhile, a caller that accepts any broker gets broker 3
 		held.Release()
 		lease := <-got
 		require.EqualValues(t, 2, lease.Node())
@@ -93,7 +95,7 @@ func TestTryAcquireDoesNotWait(t *testing.T) {
 	})
 }
 
-func TestAcquireBrokerThatCannotBeHad(t *testing.T) {
+func TestAcquireForDistinguishesUnknownDownAndUnlistedBrokers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
@@ -124,7 +126,7 @@ func TestAcquireBrokerThatCannotBeHad(t *testing.T) {
 		require.ErrorIs(t, err, ErrDropped)
 		require.NotErrorIs(t, err, ErrUnknownBroker)
 
-		// It is found again immediately, before the next refresh.
+		// When the broker is back, AcquireFor finds it at once, without waiting for the next Metadata refresh.
 		stubs[1].Up()
 		for _, s := range stubs {
 			s.SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker())
@@ -133,8 +135,7 @@ func TestAcquireBrokerThatCannotBeHad(t *testing.T) {
 	})
 }
 
-// Without discovery, node ids are known for the bootstrap addresses only.
-func TestAcquireOneBrokerWithoutDiscovery(t *testing.T) {
+func TestAcquireForWithoutDiscoveryFindsOnlyBootstrapBrokers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0], stubs[1]), withoutDiscovery)
@@ -147,8 +148,8 @@ func TestAcquireOneBrokerWithoutDiscovery(t *testing.T) {
 	})
 }
 
-// A node that moved to another address is not looked for at the old one, although that still answers.
-func TestAcquireBrokerThatMoved(t *testing.T) {
+// Broker 2 moves to a new address. The pool must stop using the old address, although a server still responds there.
+func TestAcquireForUsesTheNewAddressOfABrokerThatMoved(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
@@ -166,11 +167,11 @@ func TestAcquireBrokerThatMoved(t *testing.T) {
 	})
 }
 
-func TestDoNegotiatesEachAPI(t *testing.T) {
+func TestLeaseNegotiatesAVersionForEachAPI(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		apis, err := kafkatest.ReleaseAPIs("2.8.2")
 		require.NoError(t, err)
-		const unknown = kafkawire.APIKey(999) // to kafkawire
+		const unknown = kafkawire.APIKey(999) // an API that kafkawire doesn't know
 		apis[unknown] = kafkawire.VersionRange{Min: 1, Max: 4}
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, APIs: apis})
 		c := newCluster(t, network, kafkatest.Addrs(stub), withoutDiscovery)
@@ -181,7 +182,7 @@ func TestDoNegotiatesEachAPI(t *testing.T) {
 		require.Equal(t, stub.Broker(), brokers.Brokers[0])
 		v, err := lease.Version(metadata)
 		require.NoError(t, err)
-		require.EqualValues(t, 11, v, "the highest of Kafka 2.8")
+		require.EqualValues(t, 11, v, "v11 is the highest Metadata version of Kafka 2.8")
 
 		_, err = lease.Version(unknown)
 		e := requireKind(t, err, Unsupported, "the broker supports 1-4, and coordsvc supports none")
@@ -196,7 +197,7 @@ func TestDoNegotiatesEachAPI(t *testing.T) {
 	})
 }
 
-func TestDoOfAnAPIThatIsNotOffered(t *testing.T) {
+func TestDoRejectsAnUnsupportedAPIAndKeepsTheConnection(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RemoveAPI(metadata)
@@ -208,14 +209,15 @@ func TestDoOfAnAPIThatIsNotOffered(t *testing.T) {
 	})
 }
 
-// If both brokers are late with a response, the pool avoids both. A retry must still go to the broker that it has not tried.
-func TestRetryGoesElsewhereIfAllBrokersAreSlow(t *testing.T) {
+// Both brokers have a late response outstanding, so the pool would rather use neither. It must still honor Want.Avoid.
+func TestRetryGoesToAnUntriedBrokerEvenIfAllBrokersAreSlow(t *testing.T) {
 	for name, idle := range map[string]bool{"with idle connections": true, "with a dial": false} {
 		for tried := range 2 {
 			t.Run(fmt.Sprint(name, ", ", tried), func(t *testing.T) {
 				simulated(t, func(t *testing.T, network *kafkatest.Network) {
 					stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 					c := newCluster(t, network, kafkatest.Addrs(stubs...))
+
 					var slow sync.WaitGroup
 					defer slow.Wait()
 					for _, stub := range stubs {
@@ -227,6 +229,7 @@ func TestRetryGoesElsewhereIfAllBrokersAreSlow(t *testing.T) {
 						slow.Go(func() { _, _ = lookup(t.Context(), lease, "group") })
 					}
 					time.Sleep(lateAfter + 10*time.Millisecond)
+
 					lease, err := c.AcquireFor(t.Context(), Want{Avoid: []string{stubs[tried].Addr()}})
 					require.NoError(t, err)
 					defer lease.Release()

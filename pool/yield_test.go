@@ -15,11 +15,12 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestLookupsDoNotWaitBehindYieldingCallers(t *testing.T) {
+func TestLookupsAreServedBeforeLowPriorityCallers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection, func(cfg *Config) { cfg.MaxWaiters = 2 })
 		held := acquire(t, c)
+
 		var order []string
 		var all sync.WaitGroup
 		for _, name := range []string{"list 1", "list 2", "lookup 1", "lookup 2"} {
@@ -37,13 +38,14 @@ func TestLookupsDoNotWaitBehindYieldingCallers(t *testing.T) {
 		}
 		_, err := c.Acquire(Yielding(t.Context(), nil), 0)
 		require.ErrorIs(t, err, ErrTooManyWait)
+
 		held.Release()
 		all.Wait()
 		require.Equal(t, []string{"lookup 1", "lookup 2", "list 1", "list 2"}, order)
 	})
 }
 
-func TestAYieldingCallerWaitsForItsShareUntilItsDeadline(t *testing.T) {
+func TestLowPriorityCallerWaitsForAConnectionUntilItsDeadline(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), func(cfg *Config) { cfg.MaxConnectionsPerBroker = 2 })
@@ -63,7 +65,7 @@ func TestAYieldingCallerWaitsForItsShareUntilItsDeadline(t *testing.T) {
 	})
 }
 
-func TestALookupRecallsTheOnlyConnection(t *testing.T) {
+func TestLookupTakesTheOnlyConnectionFromALowPriorityCaller(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
@@ -71,20 +73,20 @@ func TestALookupRecallsTheOnlyConnection(t *testing.T) {
 		require.NoError(t, err)
 		stub.On(kafkawire.APIKeyMetadata, kafkatest.Silent)
 		recalled := make(chan error)
-		go func() { recalled <- allTopics(t, lease) }()
-		_, err = use(t.Context(), c, "key")
+		go func() { recalled <- fetchAllTopics(t, lease) }()
+		_, err = acquireAndLookup(t.Context(), c, "key")
 		require.NoError(t, err)
 		requireKind(t, <-recalled, Exhausted, "the connection was taken over for lookups, which have priority; raise pool.max-connections-per-broker")
 		require.Nil(t, c.Brokers()[0].LastError)
 	})
 }
 
-func TestAdmitRefusesAResponseBeforeItIsRead(t *testing.T) {
+func TestAdmitCallbackCanRejectAResponseBeforeItIsRead(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
 		lease, errFull := acquire(t, c), errors.New("full")
-		stub.On(kafkawire.APIKeyMetadata, announce(1<<20))
+		stub.On(kafkawire.APIKeyMetadata, announceSize(1<<20))
 		ctx := Yielding(t.Context(), func(_ context.Context, _ kafkawire.Response, bytes int) (func(), error) {
 			assert.Equal(t, 1<<20, bytes)
 			return nil, errFull
@@ -96,7 +98,7 @@ func TestAdmitRefusesAResponseBeforeItIsRead(t *testing.T) {
 	})
 }
 
-func TestPrepareOpensTheShareOfYieldingCallers(t *testing.T) {
+func TestPrepareOpensTheConnectionsThatLowPriorityCallersMayUse(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
