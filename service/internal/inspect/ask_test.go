@@ -12,13 +12,14 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// ignoreFirst leaves the first DescribeConfigs without a response. The context ends before that request does.
-func (s *script) ignoreFirst(t *testing.T) context.Context {
+// ignoreFirstDescribeConfigs makes the brokers leave the first DescribeConfigs request unanswered. It returns a context
+// that expires before that request would time out.
+func (s *fakeCluster) ignoreFirstDescribeConfigs(t *testing.T) context.Context {
 	var asked atomic.Bool
 	for _, stub := range s.stubs {
 		stub.On(kafkawire.APIKeyDescribeConfigs, func(r *kafkatest.Request) {
 			if asked.Swap(true) {
-				s.configure(r)
+				s.handleDescribeConfigs(r)
 			}
 		})
 	}
@@ -29,8 +30,8 @@ func (s *script) ignoreFirst(t *testing.T) context.Context {
 
 func TestViewDoesNotWaitForASilentBroker(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
-		ctx := s.ignoreFirst(t)
+		s := newFakeCluster(t)
+		ctx := s.ignoreFirstDescribeConfigs(t)
 		view, err := s.inspector(t).View(ctx, kafkawire.KeyTypeGroup)
 		require.NoError(t, err)
 		require.NoError(t, ctx.Err())
@@ -38,12 +39,12 @@ func TestViewDoesNotWaitForASilentBroker(t *testing.T) {
 	})
 }
 
-func TestMissingTopicDoesNotWaitForASilentBroker(t *testing.T) {
+func TestExplainingAMissingTopicDoesNotWaitForASilentBroker(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		s.topics = nil
 		s.minInSync.Settings = []kafkawire.ConfigSetting{{Name: "offsets.topic.replication.factor", Value: "4"}}
 		i, view := s.view(t)
-		require.Equal(t, TopicCannotBeCreated, i.explainMissing(s.ignoreFirst(t), view, &view.Topics[0]).Finding)
+		require.Equal(t, TopicCannotBeCreated, i.explainMissing(s.ignoreFirstDescribeConfigs(t), view, &view.Topics[0]).Finding)
 	})
 }

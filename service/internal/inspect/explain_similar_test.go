@@ -16,7 +16,7 @@ import (
 
 func seesAll(string) bool { return true }
 
-// numberedLists spreads the keys over three brokers.
+// numberedLists generates numbered group names from a format string, and spreads them over the lists of three brokers.
 func numberedLists(format string, count int) []Keys {
 	lists := make([]Keys, 3)
 	for n := range count {
@@ -26,7 +26,7 @@ func numberedLists(format string, count int) []Keys {
 	return lists
 }
 
-func TestClosestIsTheFirstOfTheSortedNames(t *testing.T) {
+func TestClosestPicksTheNameWithFewestTyposThenByAlphabet(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	name := func() string {
 		text := make([]byte, 6+random.IntN(5))
@@ -36,6 +36,7 @@ func TestClosestIsTheFirstOfTheSortedNames(t *testing.T) {
 		return string(text)
 	}
 	maySee := func(name string) bool { return !strings.HasPrefix(name, "b") }
+
 	for range 300 {
 		lists := make([]Keys, 3)
 		var all []string
@@ -44,6 +45,7 @@ func TestClosestIsTheFirstOfTheSortedNames(t *testing.T) {
 			lists[n%3].List = append(lists[n%3].List, Key{ID: all[n]})
 		}
 		keys := []string{name(), name(), all[0]}
+
 		var want []string
 		for _, key := range keys {
 			typed := spelling.NewTyped(key)
@@ -58,19 +60,20 @@ func TestClosestIsTheFirstOfTheSortedNames(t *testing.T) {
 			})
 			want = append(want, cmp.Or(near...))
 		}
+
 		got, _ := closest(t.Context(), keys, lists, maySee)
 		require.Equal(t, want, got, keys)
 	}
 }
 
-func TestTheSearchEndsWithTheCall(t *testing.T) {
+func TestSearchForSimilarNamesStopsWhenTheContextIsCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	names, searched := closest(ctx, []string{"orders-x"}, numberedLists("orders-%d", 3*longList), func(string) bool {
 		cancel()
 		return true
 	})
-	require.Nil(t, names, "a closer name may follow")
+	require.Nil(t, names, "an unfinished search returns nothing, because it may have missed a closer name")
 	require.Equal(t, longList, searched)
 }
 
@@ -80,7 +83,7 @@ func BenchmarkClosest(b *testing.B) {
 	for _, shape := range []struct{ name, group, key string }{
 		{"ksqlDB", ksqlDB, ksqlDB},
 		{"common start and end", a(47) + "%06d" + a(47), a(47) + "%06d" + a(47)},
-		{"slips far apart", "bc" + a(92) + "%06d", "cb" + a(92) + "%06d"},
+		{"typos far apart", "bc" + a(92) + "%06d", "cb" + a(92) + "%06d"},
 		{"long names", a(244) + "%06d", a(244) + "%06d"},
 	} {
 		b.Run(shape.name, func(b *testing.B) {

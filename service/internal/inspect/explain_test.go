@@ -13,7 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// lookUp trusts the response. The tests of package service cover invalid ones.
+// lookUp is a minimal [LookUp] that doesn't validate the FindCoordinator response. The tests of package service cover
+// invalid responses.
 func lookUp(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) (found []Found, err error) {
 	var resp kafkawire.FindCoordinatorResponse
 	err = lease.Do(ctx, &kafkawire.FindCoordinatorRequest{KeyType: t, Keys: keys}, &resp)
@@ -31,69 +32,72 @@ func question(t kafkawire.KeyType, keys ...string) Question {
 	return Question{KeyType: t, Keys: keys, LookUp: lookUp}
 }
 
-// lead makes lookups return the leaders of the key's partitions.
-func (s *script) lead(t *testing.T, i *Inspector) {
+// useLeadersAsCoordinators makes every broker answer FindCoordinator with the leader of the key's partition, as Kafka
+// does.
+func (s *fakeCluster) useLeadersAsCoordinators(t *testing.T, i *Inspector) {
 	view, err := i.View(t.Context(), kafkawire.KeyTypeGroup)
 	require.NoError(t, err)
 	for _, stub := range s.stubs {
-		s.serves(stub)
+		s.setProbeErrors(stub)
 		stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
 			return kafkatest.CoordinatorAt(s.stubs[view.Topics[0].Of(key).Index].Broker())
 		})
 	}
 }
 
-// unused makes the cluster one without an internal topic.
-func (s *script) unused() {
+// removeTopics makes the cluster look new: it has no topics, not even __consumer_offsets, and no broker serves any group.
+func (s *fakeCluster) removeTopics() {
 	s.topics = nil
 	for _, stub := range s.stubs {
-		s.serves(stub, slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 10)...)
+		s.setProbeErrors(stub, slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 10)...)
 	}
 }
 
-// The key "g1" lives in partition 2, which broker 3 leads.
-func TestFindings(t *testing.T) {
+// The group "g1" belongs to partition 2 of __consumer_offsets, whose leader is broker 3.
+func TestExplainDiagnosesEachKindOfCoordinatorProblem(t *testing.T) {
 	offline := kafkawire.MetadataPartition{Partition: 2, Leader: kafkawire.NoNode, Replicas: []int32{3}, ISR: []int32{3}, OfflineReplicas: []int32{3}}
-	returns := func(s *script, c kafkawire.Coordinator) {
+	returns := func(s *fakeCluster, c kafkawire.Coordinator) {
 		for _, stub := range s.stubs {
 			stub.SetCoordinator(func(kafkawire.KeyType, string) kafkawire.Coordinator { return c })
 		}
 	}
-	for want, change := range map[Finding]func(s *script){
-		Serving: func(*script) {},
-		BrokerStarting: func(s *script) {
+
+	for want, change := range map[Finding]func(s *fakeCluster){
+		Serving: func(*fakeCluster) {},
+		BrokerStarting: func(s *fakeCluster) {
 			for _, stub := range s.stubs {
 				stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) { r.Reply(&kafkawire.MetadataResponse{ClusterID: "stub"}) })
 			}
 		},
-		NotAllowed:   func(s *script) { returns(s, kafkatest.NoCoordinator(kafkawire.ErrGroupAuthorizationFailed)) },
-		TopicMissing: func(s *script) { s.unused() },
-		TopicCannotBeCreated: func(s *script) {
-			s.unused()
+		NotAllowed:   func(s *fakeCluster) { returns(s, kafkatest.NoCoordinator(kafkawire.ErrGroupAuthorizationFailed)) },
+		TopicMissing: func(s *fakeCluster) { s.removeTopics() },
+		TopicCannotBeCreated: func(s *fakeCluster) {
+			s.removeTopics()
 			s.minInSync.Settings = []kafkawire.ConfigSetting{{Name: "offsets.topic.replication.factor", Value: "4"}}
 		},
-		NoLeader: func(s *script) {
+		NoLeader: func(s *fakeCluster) {
 			offline.ErrorCode = kafkawire.ErrLeaderNotAvailable
 			s.topics[1].Partitions[2] = offline
 			returns(s, kafkatest.NoCoordinator(kafkawire.ErrCoordinatorNotAvailable))
 		},
-		ListenerMissing: func(s *script) {
+		ListenerMissing: func(s *fakeCluster) {
 			offline.ErrorCode = kafkawire.ErrListenerNotFound
 			s.topics[1].Partitions[2] = offline
 			returns(s, kafkatest.NoCoordinator(kafkawire.ErrCoordinatorNotAvailable))
 		},
-		PartitionsChanged: func(s *script) { returns(s, kafkatest.CoordinatorAt(s.stubs[0].Broker())) },
-		Unreachable:       func(s *script) { s.stubs[2].Down() },
-		Loading:           func(s *script) { s.serves(s.stubs[2], kafkawire.ErrCoordinatorLoadInProgress) },
-		NotServing:        func(s *script) { s.serves(s.stubs[2], kafkawire.ErrNotCoordinator) },
-		CommitsFail:       func(s *script) { s.topics[1].Partitions[2].ISR = []int32{3} },
+		PartitionsChanged: func(s *fakeCluster) { returns(s, kafkatest.CoordinatorAt(s.stubs[0].Broker())) },
+		Unreachable:       func(s *fakeCluster) { s.stubs[2].Down() },
+		Loading:           func(s *fakeCluster) { s.setProbeErrors(s.stubs[2], kafkawire.ErrCoordinatorLoadInProgress) },
+		NotServing:        func(s *fakeCluster) { s.setProbeErrors(s.stubs[2], kafkawire.ErrNotCoordinator) },
+		CommitsFail:       func(s *fakeCluster) { s.topics[1].Partitions[2].ISR = []int32{3} },
 	} {
 		t.Run(string(want), func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
-				s := newScript(t)
+				s := newFakeCluster(t)
 				i := s.inspector(t)
-				s.lead(t, i)
+				s.useLeadersAsCoordinators(t, i)
 				change(s)
+
 				all, err := i.Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1", "g1"))
 				require.NoError(t, err)
 				require.Len(t, all, 2)
@@ -107,12 +111,13 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// KRaft places replicas on stopped brokers too, but lists them only from Kafka 4.0 on.
-func TestStoppedBrokersMayCountForAMissingTopic(t *testing.T) {
+// KRaft can place the replicas of a new topic on stopped brokers, but lists those brokers only from Kafka 4.0 on. With an
+// older KRaft cluster, the explanation must say that its broker count may be too low.
+func TestExplainNotesThatKRaftMayHaveUnlistedStoppedBrokers(t *testing.T) {
 	const apiLeaderAndIsr = 4
 	for _, zooKeeper := range []bool{false, true} {
 		simulate(t, func(t *testing.T) {
-			s := newScript(t)
+			s := newFakeCluster(t)
 			s.topics = nil
 			s.minInSync.Settings = []kafkawire.ConfigSetting{{Name: "offsets.topic.replication.factor", Value: "4"}}
 			for _, stub := range s.stubs {
@@ -129,10 +134,10 @@ func TestStoppedBrokersMayCountForAMissingTopic(t *testing.T) {
 	}
 }
 
-// Kafka refuses to describe the empty transactional id. That says nothing about the other ids
-// in its partition.
-func TestEmptyTransactionalID(t *testing.T) {
-	s := newScript(t)
+// Kafka rejects DescribeTransactions for the empty transactional id. That error doesn't mean that the coordinator has a
+// problem, either for this id or for other ids in the same partition.
+func TestExplainReportsNoProblemForAnEmptyTransactionalID(t *testing.T) {
+	s := newFakeCluster(t)
 	s.topics[1].Name = "__transaction_state"
 	for _, stub := range s.stubs {
 		s.offer(stub, kafkawire.APIKeyDescribeTransactions, 0)
@@ -152,22 +157,24 @@ func TestEmptyTransactionalID(t *testing.T) {
 			r.Reply(&kafkawire.DescribeTransactionsResponse{Transactions: []kafkawire.DescribedTransaction{described}})
 		})
 	}
+
 	all, err := s.inspector(t).Explain(t.Context(), question(kafkawire.KeyTypeTransaction, "", "polygenelubricants"))
 	require.NoError(t, err)
 	for _, e := range all {
 		require.EqualValues(t, 0, e.Partition.Index)
 		require.Equal(t, Serving, e.Finding)
 	}
+
 	require.Equal(t, partitions.Of(kafkawire.KeyTypeTransaction, "", 1<<30), partitions.Of(kafkawire.KeyTypeTransaction, likeEmpty, 1<<30))
 }
 
-// While a leader moves, brokers disagree for a moment. That is not a wrong number of
-// partitions.
-func TestMovingLeaderIsNotAChangedPartitionCount(t *testing.T) {
+// While a partition's leader changes, FindCoordinator and Metadata briefly disagree. Explain must not conclude that the
+// topic's partition count has changed.
+func TestLeaderChangeIsNotMistakenForAChangedPartitionCount(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		i := s.inspector(t)
-		s.lead(t, i)
+		s.useLeadersAsCoordinators(t, i)
 		for _, stub := range s.stubs {
 			stub.On(kafkawire.APIKeyFindCoordinator, kafkatest.First(1, kafkatest.Fail(kafkawire.ErrCoordinatorNotAvailable)))
 		}
@@ -177,10 +184,11 @@ func TestMovingLeaderIsNotAChangedPartitionCount(t *testing.T) {
 	})
 }
 
-// KRaft places replicas also on brokers that are registered and do not run.
-func TestFencedBrokersCanGetReplicas(t *testing.T) {
-	s := newScript(t)
-	s.unused()
+// KRaft also places replicas on brokers that are registered but not running, so three running brokers and one fenced
+// broker are enough for a replication factor of 4.
+func TestFencedBrokersCountTowardTheReplicationFactor(t *testing.T) {
+	s := newFakeCluster(t)
+	s.removeTopics()
 	s.minInSync.Settings = []kafkawire.ConfigSetting{{Name: "offsets.topic.replication.factor", Value: "4"}}
 	for _, stub := range s.stubs {
 		s.offer(stub, kafkawire.APIKeyDescribeCluster, 2)
@@ -193,26 +201,26 @@ func TestFencedBrokersCanGetReplicas(t *testing.T) {
 	require.Equal(t, TopicMissing, all[0].Finding)
 }
 
-func TestTopicExistsAlthoughItIsHidden(t *testing.T) {
-	s := newScript(t)
+func TestTopicHiddenByACLsCountsAsExistingIfABrokerServesTheGroup(t *testing.T) {
+	s := newFakeCluster(t)
 	s.topics[1] = kafkawire.MetadataTopic{Name: "__consumer_offsets", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
 	for _, stub := range s.stubs {
-		s.serves(stub, kafkawire.ErrNotCoordinator, kafkawire.ErrNotCoordinator)
+		s.setProbeErrors(stub, kafkawire.ErrNotCoordinator, kafkawire.ErrNotCoordinator)
 	}
 	i := s.inspector(t)
 	absence, err := i.TopicAbsent(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"})
 	require.NoError(t, err)
 	require.True(t, absence.Hidden, "no broker serves the key")
 
-	s.serves(s.stubs[2])
+	s.setProbeErrors(s.stubs[2])
 	absence, err = i.TopicAbsent(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"})
 	require.NoError(t, err)
 	require.Nil(t, absence)
 }
 
-func TestUnsupportedKeyType(t *testing.T) {
+func TestShareKeysAreRejectedIfTheBrokersAreTooOld(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		for _, stub := range s.stubs {
 			s.offer(stub, kafkawire.APIKeyFindCoordinator, 3)
 		}
@@ -224,9 +232,9 @@ func TestUnsupportedKeyType(t *testing.T) {
 	})
 }
 
-func TestCoordinatorWithoutAnAddress(t *testing.T) {
-	s := newScript(t)
-	s.lead(t, s.inspector(t))
+func TestExplainSuggestsDiscoveryIfTheCoordinatorsAddressIsUnknown(t *testing.T) {
+	s := newFakeCluster(t)
+	s.useLeadersAsCoordinators(t, s.inspector(t))
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(s.stubs[0]), Dial: s.network.DialContext})
 	require.NoError(t, err)
 	defer cluster.Close(t.Context())
@@ -236,12 +244,13 @@ func TestCoordinatorWithoutAnAddress(t *testing.T) {
 	require.Contains(t, all[0].Coordinator.Advice, "turn on kafka.discover-brokers")
 }
 
-// Before Kafka 4.0 such a request may hold a thread, so it is not repeated. A proxy may have lost its response, too.
-func TestOverdueProbeIsNotRepeated(t *testing.T) {
+// Before Kafka 4.0, an unanswered OffsetFetch may be blocking a broker thread, and each repetition could block another.
+// coordsvc can't tell this from a response that a proxy has lost.
+func TestExplainDoesNotRepeatAnUnansweredOffsetFetch(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		i := s.inspector(t)
-		s.lead(t, i)
+		s.useLeadersAsCoordinators(t, i)
 		s.stubs[2].On(kafkawire.APIKeyOffsetFetch, kafkatest.Silent)
 		for range 2 {
 			all, err := i.Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1"))

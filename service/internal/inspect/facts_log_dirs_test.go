@@ -9,12 +9,13 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An ACL hides the topic "salaries" between two snapshots.
-func TestStoredTopicsOfDifferentSnapshots(t *testing.T) {
+// Calls share one DescribeLogDirs request to find the topics that Metadata hides. Here an ACL starts hiding "salaries"
+// between two Metadata snapshots, so the call with the newer snapshot must not reuse the earlier result.
+func TestLogDirsResultIsNotReusedForANewerTopicList(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		dir := kafkawire.LogDir{Topics: []kafkawire.LogDirTopic{{Name: "orders"}, {Name: "salaries"}}}
-		s.everywhere(kafkawire.APIKeyDescribeLogDirs, &kafkawire.DescribeLogDirsResponse{Dirs: []kafkawire.LogDir{dir}})
+		s.respondOnAllBrokers(kafkawire.APIKeyDescribeLogDirs, &kafkawire.DescribeLogDirsResponse{Dirs: []kafkawire.LogDir{dir}})
 		i := s.inspector(t)
 
 		older := &snapshot{readAt: time.Now().Add(-time.Second), topics: []packedTopic{{name: "orders"}, {name: "salaries"}}}

@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A shared read goes on after its calls have ended. Their snapshot then no longer counts toward the memory limit.
-func TestUnansweredReadKeepsNoSnapshot(t *testing.T) {
+// A request that several calls share stays in flight after the calls have timed out. Their Metadata snapshot then no
+// longer counts toward the memory limit, so the request must not keep it from being garbage collected.
+func TestUnansweredRequestDoesNotKeepTheMetadataSnapshotInMemory(t *testing.T) {
 	for key, read := range map[kafkawire.APIKey]func(context.Context, *Inspector, *snapshot) error{
 		kafkawire.APIKeyDescribeLogDirs: func(ctx context.Context, i *Inspector, s *snapshot) error {
 			_, err := i.storedTopicsNotIn(ctx, s, 1)
@@ -27,10 +28,10 @@ func TestUnansweredReadKeepsNoSnapshot(t *testing.T) {
 	} {
 		t.Run(key.String(), func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
-				s := newScript(t)
+				s := newFakeCluster(t)
 				dir := kafkawire.LogDir{Topics: []kafkawire.LogDirTopic{{Name: "orders"}}}
 				dirs := &kafkawire.DescribeLogDirsResponse{Dirs: []kafkawire.LogDir{dir}}
-				s.everywhere(kafkawire.APIKeyDescribeLogDirs, dirs)
+				s.respondOnAllBrokers(kafkawire.APIKeyDescribeLogDirs, dirs)
 				i, _ := s.view(t)
 
 				known, err := i.snapshot(t.Context(), []int32{1}, time.Now())
@@ -39,10 +40,10 @@ func TestUnansweredReadKeepsNoSnapshot(t *testing.T) {
 
 				gate := kafkatest.NewGate()
 				defer gate.Open() // the late response must be decoded without the snapshot
-				s.stubs[0].On(kafkawire.APIKeyMetadata, gate.Hold(s.describe))
+				s.stubs[0].On(kafkawire.APIKeyMetadata, gate.Hold(s.handleMetadata))
 				s.stubs[0].On(kafkawire.APIKeyDescribeLogDirs, gate.Hold(func(r *kafkatest.Request) { r.Reply(dirs) }))
 
-				ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second) // until no other call can share the snapshot
+				ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second) // after this long, the snapshot is too old to be shared
 				defer cancel()
 				require.ErrorIs(t, read(ctx, i, known), context.DeadlineExceeded)
 

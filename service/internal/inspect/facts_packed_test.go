@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-func TestPackedTopicsAgreeWithDecode(t *testing.T) {
+func TestCompactMetadataDecodingMatchesTheRegularDecoder(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	someNodes := func() (nodes []int32) {
 		for range random.IntN(4) {
@@ -64,7 +64,8 @@ func TestPackedTopicsAgreeWithDecode(t *testing.T) {
 	}
 }
 
-// Topics with one partition and one replica need the most memory per byte.
+// Decoding Metadata into the compact form must not allocate more than the memory limit estimates for it. The test uses the
+// worst case: topics with one partition and one replica need the most memory per byte of the response.
 func TestPackingAllocatesLittle(t *testing.T) {
 	for _, v := range []kafkawire.Version{1, 9, internalTopicsByName} {
 		for _, nameLength := range []int{5, 17, 33} {

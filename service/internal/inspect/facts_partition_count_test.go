@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// assignTo makes a broker assign keys to so many partitions.
-func (s *script) assignTo(broker int, count int32) {
+// setPartitionCount makes the broker s.stubs[broker] answer FindCoordinator as if the internal topic had the given number
+// of partitions.
+func (s *fakeCluster) setPartitionCount(broker int, count int32) {
 	s.stubs[broker].SetCoordinator(func(t kafkawire.KeyType, key string) kafkawire.Coordinator {
 		if p := partitions.Of(t, key, count); int(p) < len(s.stubs) {
 			return kafkatest.CoordinatorAt(s.stubs[p].Broker())
@@ -23,56 +24,58 @@ func (s *script) assignTo(broker int, count int32) {
 	})
 }
 
-func (s *script) refuseLookups(code kafkawire.ErrorCode) {
+func (s *fakeCluster) refuseLookups(code kafkawire.ErrorCode) {
 	for _, stub := range s.stubs {
 		stub.On(kafkawire.APIKeyFindCoordinator, kafkatest.Fail(code))
 	}
 }
 
-func TestResized(t *testing.T) {
+func TestCheckResizesDetectsBrokersThatUseAnotherPartitionCount(t *testing.T) {
 	for name, c := range map[string]struct {
-		change  func(*script, *Topic)
+		change  func(*fakeCluster, *Topic)
 		changed bool
 		notSeen Cause
 	}{
-		"nothing has changed":          {change: func(*script, *Topic) {}},
-		"one broker has not restarted": {change: func(s *script, _ *Topic) { s.assignTo(2, 2) }, changed: true},
-		"the topic was made too small": {change: func(s *script, _ *Topic) { s.assignTo(0, 6) }, changed: true},
-		"another broker is frozen":     {change: func(s *script, _ *Topic) { s.assignTo(2, 2); s.stubs[0].Pause() }, changed: true},
-		"a leader has moved":           {change: func(_ *script, old *Topic) { old.Partitions[0].Leader = 2 }},
-		"the brokers are starting":     {change: func(s *script, _ *Topic) { s.refuseLookups(kafkawire.ErrCoordinatorNotAvailable) }},
+		"nothing has changed":          {change: func(*fakeCluster, *Topic) {}},
+		"one broker has not restarted": {change: func(s *fakeCluster, _ *Topic) { s.setPartitionCount(2, 2) }, changed: true},
+		"the topic was made too small": {change: func(s *fakeCluster, _ *Topic) { s.setPartitionCount(0, 6) }, changed: true},
+		"another broker is frozen":     {change: func(s *fakeCluster, _ *Topic) { s.setPartitionCount(2, 2); s.stubs[0].Pause() }, changed: true},
+		"a leader has moved":           {change: func(_ *fakeCluster, old *Topic) { old.Partitions[0].Leader = 2 }},
+		"the brokers are starting":     {change: func(s *fakeCluster, _ *Topic) { s.refuseLookups(kafkawire.ErrCoordinatorNotAvailable) }},
 		"an ACL denies the keys": {
-			change: func(s *script, _ *Topic) { s.refuseLookups(kafkawire.ErrGroupAuthorizationFailed) }, notSeen: missing(ACL{"DESCRIBE", "GROUP", "*"}),
+			change: func(s *fakeCluster, _ *Topic) { s.refuseLookups(kafkawire.ErrGroupAuthorizationFailed) }, notSeen: missing(ACL{"DESCRIBE", "GROUP", "*"}),
 		},
 		"no broker responds": {
-			change: func(s *script, _ *Topic) { s.everywhere(kafkawire.APIKeyFindCoordinator, nil) }, notSeen: Cause{Text: lateText, Failed: true, late: true},
+			change: func(s *fakeCluster, _ *Topic) { s.respondOnAllBrokers(kafkawire.APIKeyFindCoordinator, nil) }, notSeen: Cause{Text: lateText, Failed: true, late: true},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
-				s := newScript(t)
+				s := newFakeCluster(t)
 				i, view := s.view(t)
-				s.lead(t, i)
+				s.useLeadersAsCoordinators(t, i)
 				c.change(s, &view.Topics[0])
+
 				want := []Resize{{Topic: &view.Topics[0], Changed: c.changed, NotSeen: c.notSeen}}
-				require.Equal(t, want, i.checkResizes(t.Context(), view, lookUp), "a lookup would create the missing topic")
+				require.Equal(t, want, i.checkResizes(t.Context(), view, lookUp), "only the existing topic is checked, because a lookup would create the missing one")
 				if c.notSeen.MissingACL != (ACL{}) {
-					require.Equal(t, [][]string{{"coordsvc-probe-0"}}, s.stubs[0].Lookups(), "Kafka logs each denied key")
+					require.Equal(t, [][]string{{"coordsvc-probe-0"}}, s.stubs[0].Lookups(), "only one key is tried, because Kafka logs each denied key")
 				}
 			})
 		})
 	}
 }
 
-// Broker 1 has no groups and refuses the probe. Broker 2 is really loading.
-func TestOnlyRealLoadingCountsAfterAResize(t *testing.T) {
+// Broker 1 still uses an old partition count, so it lists no groups and returns NOT_COORDINATOR, much like a broker that
+// is loading. Only broker 2 is really loading its groups.
+func TestBrokerWithAnOldPartitionCountIsNotReportedAsLoading(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		i := s.inspector(t)
-		s.lead(t, i)
-		s.assignTo(0, 2)
-		s.serves(s.stubs[0], slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 100)...)
-		s.groups(s.stubs[1], kafkawire.ErrCoordinatorLoadInProgress)
+		s.useLeadersAsCoordinators(t, i)
+		s.setPartitionCount(0, 2)
+		s.setProbeErrors(s.stubs[0], slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 100)...)
+		s.setGroups(s.stubs[1], kafkawire.ErrCoordinatorLoadInProgress)
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
 		f, err := i.Facts(ctx)

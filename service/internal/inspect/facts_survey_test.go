@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// survey checks all brokers, and counts the groups of some.
+// survey runs [Inspector.Survey] on all brokers. It counts the groups only of the brokers that are passed in counted.
 func survey(t testing.TB, i *Inspector, counted ...int32) (*Survey, error) {
 	view, err := i.View(t.Context(), kafkawire.KeyTypeGroup)
 	if err != nil {
@@ -23,9 +23,9 @@ func survey(t testing.TB, i *Inspector, counted ...int32) (*Survey, error) {
 }
 
 func TestSurveyFindsLoadingAndDeadBrokers(t *testing.T) {
-	s := newScript(t)
-	s.groups(s.stubs[0], kafkawire.ErrCoordinatorLoadInProgress)
-	s.serves(s.stubs[1])
+	s := newFakeCluster(t)
+	s.setGroups(s.stubs[0], kafkawire.ErrCoordinatorLoadInProgress)
+	s.setProbeErrors(s.stubs[1])
 	s.stubs[2].Down()
 	i, view := s.view(t)
 	got := i.Survey(t.Context(), view, func(*Topic) partitions.Nodes { return partitions.Nodes{2} }, view.Brokers)
@@ -33,43 +33,44 @@ func TestSurveyFindsLoadingAndDeadBrokers(t *testing.T) {
 	require.Equal(t, partitions.Nodes{3}, view.Evidence.In(partitions.BrokerSilent))
 }
 
-// A broker runs before it leads its partitions. Until then, nobody knows how many groups they have.
-func TestBrokerThatStarts(t *testing.T) {
-	s := newScript(t)
+// A restarted broker is up for a moment before it leads its partitions again. Until then, Kafka can't list their groups.
+func TestListKeysReportsALeaderlessPartitionOnlyIfItWasRequested(t *testing.T) {
+	s := newFakeCluster(t)
 	p := &s.topics[1].Partitions[1]
 	p.Leader, p.Replicas, p.ISR = kafkawire.NoNode, []int32{2}, []int32{2}
 	for _, stub := range s.stubs {
-		s.serves(stub)
+		s.setProbeErrors(stub)
 	}
 	i := s.inspector(t)
 	const want = "groups in __consumer_offsets-1: Kafka can't list them while this partition has no leader"
 	_, notSeen, err := listedGroups(t, i, nil, nil)
 	require.NoError(t, err)
-	require.Contains(t, texts(notSeen), want)
+	require.Contains(t, gapTexts(notSeen), want)
 	_, notSeen, err = listedGroups(t, i, nil, []int32{0})
 	require.NoError(t, err)
-	require.NotContains(t, texts(notSeen), want)
+	require.NotContains(t, gapTexts(notSeen), want)
 }
 
-func TestHiddenKeysNameTheirACL(t *testing.T) {
-	s := newScript(t)
+func TestSurveyNamesTheMissingACLIfGroupsCannotBeListed(t *testing.T) {
+	s := newFakeCluster(t)
 	s.operations = 1 << 3
-	s.groups(s.stubs[1], kafkawire.ErrClusterAuthorizationFailed)
+	s.setGroups(s.stubs[1], kafkawire.ErrClusterAuthorizationFailed)
 	got, err := survey(t, s.inspector(t), 2)
 	require.NoError(t, err)
 	gaps := got.Counts[kafkawire.KeyTypeGroup].Gaps
-	require.Equal(t, []string{"groups of broker 2: grant coordsvc DESCRIBE on CLUSTER", "groups that ACLs may hide: grant coordsvc DESCRIBE on CLUSTER"}, texts(gaps))
+	require.Equal(t, []string{"groups of broker 2: grant coordsvc DESCRIBE on CLUSTER", "groups that ACLs may hide: grant coordsvc DESCRIBE on CLUSTER"}, gapTexts(gaps))
 	for _, gap := range gaps {
 		require.Equal(t, ACL{"DESCRIBE", "CLUSTER", ""}, gap.Cause.MissingACL)
 	}
 }
 
-// A cluster with 100,000 groups is normal.
+// manyGroups is a realistic number of consumer groups for a large cluster.
 const manyGroups = 100_000
 
-// withManyGroups returns an inspector of six brokers, its view, and the groups of each partition.
+// withManyGroups starts six brokers that have manyGroups groups in total. It returns an Inspector, a View of the cluster,
+// and the group names by partition.
 func withManyGroups(t testing.TB) (*Inspector, *View, map[int32][]string) {
-	s := newScriptOf(t, 6)
+	s := newFakeClusterOf(t, 6)
 	i := s.inspector(t)
 	_, view := s.view(t)
 	listed := make(map[int32][]string)
@@ -79,7 +80,7 @@ func withManyGroups(t testing.TB) (*Inspector, *View, map[int32][]string) {
 		listed[at] = append(listed[at], name)
 	}
 	for n, stub := range s.stubs {
-		s.groups(stub, kafkawire.ErrNone, listed[int32(n)]...)
+		s.setGroups(stub, kafkawire.ErrNone, listed[int32(n)]...)
 	}
 	return i, view, listed
 }
@@ -92,7 +93,7 @@ func BenchmarkSurveyOfManyGroups(b *testing.B) {
 	}
 }
 
-func TestManyGroups(t *testing.T) {
+func TestSurveyCounts100000GroupsWithinAMemoryBudget(t *testing.T) {
 	i, view, listed := withManyGroups(t)
 	peak := watchHeap(t)
 	r, err := survey(t, i, view.Brokers...)
@@ -102,15 +103,15 @@ func TestManyGroups(t *testing.T) {
 		require.EqualValues(t, len(listed[index]), r.Counts[kafkawire.KeyTypeGroup].Keys[index])
 	}
 	t.Logf("%d groups: %d MiB above idle", manyGroups, above>>20)
-	require.Less(t, above, uint64(100<<20), "with the memory of the scripted brokers")
+	require.Less(t, above, uint64(100<<20), "the limit includes the memory of the stub brokers")
 
 	keys, _, err := listedGroups(t, i, nil, nil)
 	require.NoError(t, err)
 	require.Len(t, keys, manyGroups)
 }
 
-// watchHeap samples the heap, with garbage that is not free yet, until the test calls the
-// returned function. That returns the highest sample above the first one.
+// watchHeap starts sampling the heap size, including garbage that has not been collected yet. The returned function stops
+// the sampling, and returns the peak growth in bytes.
 func watchHeap(t *testing.T) func() uint64 {
 	t.Helper()
 	sample := func() uint64 {
@@ -118,6 +119,7 @@ func watchHeap(t *testing.T) func() uint64 {
 		metrics.Read(heap)
 		return heap[0].Value.Uint64()
 	}
+
 	runtime.GC()
 	idle := sample()
 	stop, highest := make(chan struct{}), make(chan uint64)
@@ -133,5 +135,6 @@ func watchHeap(t *testing.T) func() uint64 {
 			}
 		}
 	}()
+
 	return func() uint64 { close(stop); return <-highest }
 }

@@ -15,12 +15,13 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func (s *script) addTopic(name string, replicas ...int32) {
+func (s *fakeCluster) addTopic(name string, replicas ...int32) {
 	s.topics = append(s.topics, kafkawire.MetadataTopic{Name: name, Partitions: []kafkawire.MetadataPartition{{Leader: replicas[0], Replicas: replicas, ISR: replicas}}})
 }
 
-// everywhere makes all brokers offer an API, and give one response to it. With nil, they stay silent.
-func (s *script) everywhere(key kafkawire.APIKey, resp kafkawire.Response) {
+// respondOnAllBrokers makes every broker support the given API, and answer it with resp. If resp is nil, they never
+// respond.
+func (s *fakeCluster) respondOnAllBrokers(key kafkawire.APIKey, resp kafkawire.Response) {
 	for _, stub := range s.stubs {
 		stub.SetAPI(key, kafkawire.Supported(key))
 		stub.On(key, func(r *kafkatest.Request) {
@@ -31,14 +32,14 @@ func (s *script) everywhere(key kafkawire.APIKey, resp kafkawire.Response) {
 	}
 }
 
-func (s *script) requests(key kafkawire.APIKey) (n int) {
+func (s *fakeCluster) requests(key kafkawire.APIKey) (n int) {
 	for _, stub := range s.stubs {
 		n += stub.Count(key)
 	}
 	return n
 }
 
-// findNothing keeps the check of the number of partitions from sending requests.
+// findNothing is a [LookUp] that fails for every key, so that the check for a changed partition count sends no requests.
 func findNothing(_ context.Context, _ *pool.Lease, _ kafkawire.KeyType, keys []string) ([]Found, error) {
 	return fill(make([]Found, len(keys)), Found{Err: errStarting}), nil
 }
@@ -55,7 +56,7 @@ func factsOf(t *testing.T, i *Inspector, brokers ...int32) *Facts {
 	return f
 }
 
-func minimums(f *Facts) map[string]int32 {
+func minInSyncByTopic(f *Facts) map[string]int32 {
 	all := map[string]int32{f.Topics[0].Name: f.Topics[0].MinInSync}
 	for _, topic := range f.UserTopics {
 		all[topic.Name] = topic.MinInSync
@@ -63,13 +64,13 @@ func minimums(f *Facts) map[string]int32 {
 	return all
 }
 
-// describeEach makes the brokers answer DescribeConfigs topic by topic.
-func (s *script) describeEach(describe func(node int, topic string) kafkawire.DescribedConfigs) {
+// describeEach makes the brokers answer DescribeConfigs by calling the given function for each topic in the request.
+func (s *fakeCluster) describeEach(describe func(node int, topic string) kafkawire.DescribedConfigs) {
 	for n, stub := range s.stubs {
 		stub.On(kafkawire.APIKeyDescribeConfigs, func(r *kafkatest.Request) {
 			var req kafkawire.DescribeConfigsRequest
 			var resp kafkawire.DescribeConfigsResponse
-			_ = req.Decode(r.Body, r.Version) // then the response is empty, and the test fails
+			_ = req.Decode(r.Body, r.Version) // a decoding error leaves the response empty, which fails the test
 			for _, resource := range req.Resources {
 				described := describe(n+1, resource.Name)
 				described.Name = resource.Name
@@ -80,9 +81,9 @@ func (s *script) describeEach(describe func(node int, topic string) kafkawire.De
 	}
 }
 
-func TestSettingsOfTopics(t *testing.T) {
+func TestMinInSyncComesFromTheTopicOrTheHighestBrokerDefault(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		s.topics = s.topics[1:]
 		for _, name := range []string{"inherits", "own", "deleted"} {
 			s.addTopic(name, 2, 3)
@@ -98,17 +99,18 @@ func TestSettingsOfTopics(t *testing.T) {
 			}
 			return kafkawire.DescribedConfigs{Settings: []kafkawire.ConfigSetting{setting}}
 		})
+
 		i := s.inspector(t)
 		for range 5 { // whichever broker responds, the highest default counts
-			require.Equal(t, map[string]int32{"__consumer_offsets": 3, "inherits": 3, "own": 1, "elsewhere": 0}, minimums(factsOf(t, i, 2)))
+			require.Equal(t, map[string]int32{"__consumer_offsets": 3, "inherits": 3, "own": 1, "elsewhere": 0}, minInSyncByTopic(factsOf(t, i, 2)))
 		}
 	})
 }
 
-func TestTenCallsShareOneReadOfAllTopics(t *testing.T) {
+func TestConcurrentCallsShareOneMetadataRequestForAllTopics(t *testing.T) {
 	for _, v := range []kafkawire.Version{9, 12} {
 		simulate(t, func(t *testing.T) {
-			s := newScript(t)
+			s := newFakeCluster(t)
 			s.metadata = v
 			for n := range 2500 {
 				s.addTopic(fmt.Sprint("topic-", n), 1, 2, 3)
@@ -127,15 +129,15 @@ func TestTenCallsShareOneReadOfAllTopics(t *testing.T) {
 					if req.Decode(r.Body, r.Version) == nil && req.AllTopics {
 						time.Sleep(2 * hedgeAfter)
 					}
-					s.describe(r)
+					s.handleMetadata(r)
 				})
 			}
 			i := s.inspector(t)
 			var calls sync.WaitGroup
 			for n := range int32(10) {
 				calls.Go(func() {
-					if got := minimums(factsOf(t, i, n%3+1))["topic-2499"]; got != 2 {
-						t.Errorf("v%d: the minimum is %d", v, got)
+					if got := minInSyncByTopic(factsOf(t, i, n%3+1))["topic-2499"]; got != 2 {
+						t.Errorf("v%d: min.insync.replicas is %d", v, got)
 					}
 				})
 			}
@@ -149,10 +151,11 @@ func TestTenCallsShareOneReadOfAllTopics(t *testing.T) {
 	}
 }
 
-func TestVisibility(t *testing.T) {
+func TestFactsReportWhetherACLsHideTopicsOnABroker(t *testing.T) {
 	stored := &kafkawire.DescribeLogDirsResponse{Dirs: []kafkawire.LogDir{{Topics: []kafkawire.LogDirTopic{
 		{Name: "__consumer_offsets"}, {Name: "orders"}, {Name: "denied"}, {Name: "just-deleted"},
 	}}}}
+
 	for name, c := range map[string]struct {
 		authorizer kafkawire.ErrorCode
 		logDirs    kafkawire.Response
@@ -165,22 +168,23 @@ func TestVisibility(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
-				s := newScript(t)
+				s := newFakeCluster(t)
 				s.authorizer = c.authorizer
 				s.operations = 0
 				s.topics = append(s.topics, kafkawire.MetadataTopic{Name: "denied", ErrorCode: kafkawire.ErrTopicAuthorizationFailed})
-				s.everywhere(kafkawire.APIKeyDescribeLogDirs, c.logDirs)
+				s.respondOnAllBrokers(kafkawire.APIKeyDescribeLogDirs, c.logDirs)
+
 				require.Equal(t, c.want, factsOf(t, s.inspector(t), 2).Visibility[2])
 			})
 		})
 	}
 }
 
-func TestReassignmentsOnlyIfAReplicaLags(t *testing.T) {
+func TestReassignmentsAreListedOnlyIfAReplicaIsOutOfSync(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		move := kafkawire.Reassignment{Replicas: []int32{1, 2, 3}, Adding: []int32{3}}
-		s.everywhere(kafkawire.APIKeyListPartitionReassignments, &kafkawire.ListPartitionReassignmentsResponse{
+		s.respondOnAllBrokers(kafkawire.APIKeyListPartitionReassignments, &kafkawire.ListPartitionReassignmentsResponse{
 			Topics: []kafkawire.ReassignedTopic{{Name: "__consumer_offsets", Partitions: []kafkawire.Reassignment{move}}},
 		})
 		i := s.inspector(t)
@@ -191,11 +195,11 @@ func TestReassignmentsOnlyIfAReplicaLags(t *testing.T) {
 	})
 }
 
-// The brokers only forward the request, so lookups must keep using them.
-func TestSilentQuorumIsNoFaultOfTheBrokers(t *testing.T) {
+// Brokers only forward DescribeQuorum to the controllers. If no response comes, lookups must keep using these brokers.
+func TestUnansweredDescribeQuorumDoesNotMarkBrokersUnhealthy(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
-		s.everywhere(kafkawire.APIKeyDescribeQuorum, nil)
+		s := newFakeCluster(t)
+		s.respondOnAllBrokers(kafkawire.APIKeyDescribeQuorum, nil)
 		i := s.inspector(t)
 		began := time.Now()
 		f := factsOf(t, i, 2)
@@ -203,7 +207,7 @@ func TestSilentQuorumIsNoFaultOfTheBrokers(t *testing.T) {
 		require.True(t, f.Quorum.NotSeen.Failed)
 		require.True(t, f.Quorum.Silent)
 		require.Empty(t, f.Evidence.In(partitions.BrokerSilent, partitions.BrokerNotChecked))
-		for range 2 { // while the requests are in flight, and after their timeout
+		for range 2 { // check once while the requests are in flight, and again after they have timed out
 			for _, b := range i.cluster.Brokers() {
 				require.Equal(t, pool.BrokerUp, b.State)
 				require.Nil(t, b.LastError)
@@ -213,7 +217,7 @@ func TestSilentQuorumIsNoFaultOfTheBrokers(t *testing.T) {
 	})
 }
 
-func TestLaggingVoters(t *testing.T) {
+func TestNewQuorumFindsLaggingVotersByTimeOrElseByOffset(t *testing.T) {
 	read := func(voters ...kafkawire.QuorumReplica) *Quorum {
 		for n := range voters {
 			voters[n].NodeID = int32(n + 1)
@@ -231,7 +235,7 @@ func TestLaggingVoters(t *testing.T) {
 	require.Equal(t, []int32{2}, withoutTimes.Lagging)
 }
 
-func TestNodesByName(t *testing.T) {
+func TestNodesAreFoundByHostNameAndUnknownIDsAreRejected(t *testing.T) {
 	f := &Facts{
 		View: &View{Brokers: []int32{1, 2, 3}, Evidence: new(partitions.Evidence), addresses: []kafkawire.MetadataBroker{
 			{NodeID: 1, Host: "kafka-1.eu.example", Port: 9092}, {NodeID: 2, Host: "10.0.0.2", Port: 9092}, {NodeID: 3, Host: "::1", Port: 9092},
@@ -252,14 +256,16 @@ func TestNodesByName(t *testing.T) {
 	require.ErrorContains(t, f.CheckNode(9), "If node 9 is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
-// With ZooKeeper, the brokers get requests for a topic one after the other, but those for their own settings together.
-func TestLateDefaultIsAGap(t *testing.T) {
+// coordsvc reads each broker's default min.insync.replicas from the broker configs, in parallel. If that is denied, it
+// asks each broker for a topic's configs instead. With ZooKeeper those requests go one at a time, which takes too long for
+// 30 brokers.
+func TestBrokerDefaultsThatTakeTooLongToReadAreReportedAsUnchecked(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
 		kafkawire.ErrNone:                       {},
 		kafkawire.ErrClusterAuthorizationFailed: {Text: lateText, Failed: true, late: true},
 	} {
 		simulate(t, func(t *testing.T) {
-			s := newScriptOf(t, 30)
+			s := newFakeClusterOf(t, 30)
 			s.metadata = 9
 			s.minInSync.Settings[0].Inherited = true
 			for n, stub := range s.stubs {
@@ -272,13 +278,14 @@ func TestLateDefaultIsAGap(t *testing.T) {
 						r.Reply(&kafkawire.DescribeConfigsResponse{Resources: []kafkawire.DescribedConfigs{own}})
 						return
 					}
-					s.configure(r)
+					s.handleDescribeConfigs(r)
 				}))
 			}
+
 			f := factsOf(t, s.inspector(t), 1)
 			require.Equal(t, want, f.DefaultsNotSeen)
 			if code == kafkawire.ErrNone {
-				require.EqualValues(t, 3, f.Topics[0].MinInSync, "the default of the last broker")
+				require.EqualValues(t, 3, f.Topics[0].MinInSync, "the last broker has the highest default")
 			}
 		})
 	}

@@ -18,38 +18,37 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// A script says what scripted brokers return, three unless a test says otherwise. Broker n
-// leads partition n-1 of __consumer_offsets, which has as many partitions as brokers, and
-// three replicas.
-type script struct {
+// A fakeCluster is a set of stub brokers, three by default, together with the data that they return. __consumer_offsets
+// has one partition per broker, each with three replicas, and broker n leads partition n-1.
+type fakeCluster struct {
 	network *kafkatest.Network
 	stubs   []*kafkatest.Stub
 	// metadata is the highest version of Metadata that the brokers support.
 	metadata kafkawire.Version
 	topics   []kafkawire.MetadataTopic
-	// operations are the caller's permissions on the cluster.
+	// operations are the ACL operations that Metadata reports as allowed on the cluster.
 	operations kafkawire.ACLOperations
-	authorizer kafkawire.ErrorCode // returned by DescribeAcls
+	authorizer kafkawire.ErrorCode // the error code that DescribeAcls returns
 	minInSync  kafkawire.DescribedConfigs
 
-	allTopics atomic.Int32 // requests for them
-	named     atomic.Bool  // a request for Metadata named a topic
+	allTopics atomic.Int32 // the number of Metadata requests for all topics
+	named     atomic.Bool  // whether any Metadata request has named a topic
 	listed    atomic.Int32
 }
 
-// simulate runs a test that waits for pauses or timeouts, in simulated time.
+// simulate runs a test in simulated time, so that its pauses and timeouts take no real time.
 func simulate(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
-		defer time.Sleep(reads.Timeout) // until the goroutines of shared reads have ended
+		defer time.Sleep(reads.Timeout) // lets requests that outlive their calls time out, so that their goroutines exit
 		test(t)
 	})
 }
 
-func newScript(t *testing.T) *script { return newScriptOf(t, 3) }
+func newFakeCluster(t *testing.T) *fakeCluster { return newFakeClusterOf(t, 3) }
 
-func newScriptOf(t testing.TB, brokers int32) *script {
+func newFakeClusterOf(t testing.TB, brokers int32) *fakeCluster {
 	network := kafkatest.NewNetwork()
-	s := &script{
+	s := &fakeCluster{
 		network: network, stubs: kafkatest.NewStubs(t, int(brokers), kafkatest.StubConfig{Network: network}), metadata: 13,
 		topics: []kafkawire.MetadataTopic{{Name: "orders"}, {Name: "__consumer_offsets"}}, operations: kafkawire.ACLOperationDescribe,
 		authorizer: kafkawire.ErrSecurityDisabled,
@@ -61,28 +60,30 @@ func newScriptOf(t testing.TB, brokers int32) *script {
 			Partition: i, Leader: leader, Replicas: []int32{leader, next, last}, ISR: []int32{leader, next, last},
 		})
 	}
+
 	for _, stub := range s.stubs {
-		stub.On(kafkawire.APIKeyMetadata, s.describe)
+		stub.On(kafkawire.APIKeyMetadata, s.handleMetadata)
 		stub.On(kafkawire.APIKeyDescribeACLs, func(r *kafkatest.Request) {
 			r.Reply(&kafkawire.DescribeACLsResponse{ErrorCode: s.authorizer})
 		})
-		stub.On(kafkawire.APIKeyDescribeConfigs, s.configure)
+		stub.On(kafkawire.APIKeyDescribeConfigs, s.handleDescribeConfigs)
 		s.offer(stub, kafkawire.APIKeyDescribeACLs, 3)
 		s.offer(stub, kafkawire.APIKeyDescribeConfigs, 4)
 		s.offer(stub, kafkawire.APIKeyListGroups, 5)
 		s.offer(stub, kafkawire.APIKeyOffsetFetch, 8)
-		s.groups(stub, kafkawire.ErrNone)
-		s.serves(stub)
+		s.setGroups(stub, kafkawire.ErrNone)
+		s.setProbeErrors(stub)
 	}
+
 	return s
 }
 
-func (*script) offer(stub *kafkatest.Stub, key kafkawire.APIKey, highest kafkawire.Version) {
+func (*fakeCluster) offer(stub *kafkatest.Stub, key kafkawire.APIKey, highest kafkawire.Version) {
 	stub.SetAPI(key, kafkawire.VersionRange{Min: 0, Max: highest})
 }
 
-// groups makes a broker list groups, and return the code to ListGroups.
-func (s *script) groups(stub *kafkatest.Stub, code kafkawire.ErrorCode, ids ...string) {
+// setGroups makes a broker answer ListGroups with the given error code and group ids.
+func (s *fakeCluster) setGroups(stub *kafkatest.Stub, code kafkawire.ErrorCode, ids ...string) {
 	stub.On(kafkawire.APIKeyListGroups, func(r *kafkatest.Request) {
 		s.listed.Add(1)
 		resp := &kafkawire.ListGroupsResponse{ErrorCode: code}
@@ -93,8 +94,9 @@ func (s *script) groups(stub *kafkatest.Stub, code kafkawire.ErrorCode, ids ...s
 	})
 }
 
-// serves makes a broker return codes to probes, one after the other, and then NONE.
-func (s *script) serves(stub *kafkatest.Stub, codes ...kafkawire.ErrorCode) {
+// setProbeErrors makes a broker answer OffsetFetch, which checks whether it serves a partition, with each of the given
+// error codes in turn. After the last code, the requests succeed.
+func (s *fakeCluster) setProbeErrors(stub *kafkatest.Stub, codes ...kafkawire.ErrorCode) {
 	stub.On(kafkawire.APIKeyOffsetFetch, func(r *kafkatest.Request) {
 		resp := &kafkawire.OffsetFetchResponse{GroupID: "probe"}
 		if len(codes) > 0 {
@@ -104,17 +106,19 @@ func (s *script) serves(stub *kafkatest.Stub, codes ...kafkawire.ErrorCode) {
 	})
 }
 
-func (s *script) describe(r *kafkatest.Request) {
+func (s *fakeCluster) handleMetadata(r *kafkatest.Request) {
 	var req kafkawire.MetadataRequest
 	if req.Decode(r.Body, r.Version) != nil {
 		r.Conn.Close()
 		return
 	}
+
 	resp := r.DefaultAnswer().(*kafkawire.MetadataResponse)
 	resp.Topics = nil
 	if req.ClusterOperations {
 		resp.ClusterOperations = s.operations
 	}
+
 	if req.AllTopics {
 		s.allTopics.Add(1)
 		resp.Topics = slices.DeleteFunc(slices.Clone(s.topics), func(t kafkawire.MetadataTopic) bool { return t.ErrorCode != kafkawire.ErrNone })
@@ -128,10 +132,11 @@ func (s *script) describe(r *kafkatest.Request) {
 		}
 		resp.Topics = append(resp.Topics, s.topics[i])
 	}
+
 	r.Reply(resp)
 }
 
-func (s *script) configure(r *kafkatest.Request) {
+func (s *fakeCluster) handleDescribeConfigs(r *kafkatest.Request) {
 	var req kafkawire.DescribeConfigsRequest
 	if req.Decode(r.Body, r.Version) != nil {
 		r.Conn.Close()
@@ -146,7 +151,7 @@ func (s *script) configure(r *kafkatest.Request) {
 	r.Reply(resp)
 }
 
-func (s *script) inspector(t testing.TB) *Inspector {
+func (s *fakeCluster) inspector(t testing.TB) *Inspector {
 	for _, stub := range s.stubs {
 		s.offer(stub, kafkawire.APIKeyMetadata, s.metadata)
 	}
@@ -161,7 +166,7 @@ func (s *script) inspector(t testing.TB) *Inspector {
 	return New(cluster)
 }
 
-func (s *script) view(t testing.TB) (*Inspector, *View) {
+func (s *fakeCluster) view(t testing.TB) (*Inspector, *View) {
 	t.Helper()
 	i := s.inspector(t)
 	view, err := i.View(t.Context(), kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction)
@@ -169,8 +174,8 @@ func (s *script) view(t testing.TB) (*Inspector, *View) {
 	return i, view
 }
 
-func TestView(t *testing.T) {
-	_, view := newScript(t).view(t)
+func TestViewDescribesTheBrokersAndInternalTopicsOfAHealthyCluster(t *testing.T) {
+	_, view := newFakeCluster(t).view(t)
 	require.Equal(t, partitions.Nodes{1, 2, 3}, view.Brokers)
 	require.Empty(t, view.Gaps)
 	require.True(t, view.SeesAllGroups)
@@ -180,72 +185,73 @@ func TestView(t *testing.T) {
 	require.EqualValues(t, []int32{1, 2, 3}, view.Topics[0].Leaders())
 }
 
-// Up to Kafka 2.7, a broker creates an internal topic that a request names.
-func TestViewNamesNoTopicBeforeV10(t *testing.T) {
+// Before Kafka 2.8 (Metadata v10), a broker creates a missing internal topic if a Metadata request names it.
+func TestViewRequestsTopicsByNameOnlyFromMetadataV10On(t *testing.T) {
 	for v := kafkawire.Version(0); v <= 13; v++ {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		s.metadata = v
 		_, view := s.view(t)
 		require.Equal(t, v >= 10, s.named.Load(), "v%d", v)
 		require.Equal(t, Present, view.Topics[0].State, "v%d", v)
 		require.True(t, view.SeesAllGroups, "v%d", v)
-		require.Equal(t, Missing, view.Topics[1].State, "v%d: no authorizer can hide it", v)
+		require.Equal(t, Missing, view.Topics[1].State, "v%d: without an authorizer, a topic that isn't listed must be missing", v)
 	}
 }
 
-func TestNotSeen(t *testing.T) {
+func TestViewReportsWhatItCouldNotCheckAndWhy(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(*script)
+		change func(*fakeCluster)
 		want   []string
 	}{
-		"the topic is hidden": {func(s *script) {
+		"the topic is hidden": {func(s *fakeCluster) {
 			s.topics[1] = kafkawire.MetadataTopic{Name: "__consumer_offsets", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
 		}, []string{"the partitions of __consumer_offsets, if it exists: grant coordsvc DESCRIBE on TOPIC __consumer_offsets"}},
-		"an old broker does not tell hidden from missing": {func(s *script) {
+		"an old broker does not say whether the topic is hidden or missing": {func(s *fakeCluster) {
 			s.metadata, s.authorizer, s.topics = 9, kafkawire.ErrClusterAuthorizationFailed, nil
 			s.minInSync = kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
 		}, []string{
 			"the partitions of __consumer_offsets, if it exists: grant coordsvc DESCRIBE on TOPIC __consumer_offsets",
 			"the partitions of __transaction_state, if it exists: grant coordsvc DESCRIBE on TOPIC __transaction_state",
 		}},
-		"but its settings do": {func(s *script) {
+		"DescribeConfigs on an old broker shows that the topic is missing": {func(s *fakeCluster) {
 			s.metadata, s.authorizer = 9, kafkawire.ErrNone
-			s.unused()
+			s.removeTopics()
 			s.minInSync = kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrUnknownTopicOrPartition}
 		}, nil},
-		"the settings are hidden": {func(s *script) {
+		"the topic configs are hidden": {func(s *fakeCluster) {
 			s.minInSync = kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
 		}, []string{"min.insync.replicas of __consumer_offsets: grant coordsvc DESCRIBE_CONFIGS on TOPIC __consumer_offsets"}},
-		"an error that is no denial": {func(s *script) {
+		"an error that is not about authorization": {func(s *fakeCluster) {
 			s.minInSync = kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrRequestTimedOut}
 		}, []string{"min.insync.replicas of __consumer_offsets: the broker returned REQUEST_TIMED_OUT: " + kafkawire.ErrRequestTimedOut.Meaning()}},
-		"a vendor lists groups without the topic": {func(s *script) {
-			s.unused()
-			s.groups(s.stubs[1], kafkawire.ErrNone, "orders")
+		"a vendor lists groups without the topic": {func(s *fakeCluster) {
+			s.removeTopics()
+			s.setGroups(s.stubs[1], kafkawire.ErrNone, "orders")
 		}, []string{"the partitions of __consumer_offsets: the brokers serve groups, but do not show this topic"}},
-		"a vendor serves groups without the topic": {func(s *script) {
-			s.unused()
-			s.serves(s.stubs[1])
+		"a vendor serves groups without the topic": {func(s *fakeCluster) {
+			s.removeTopics()
+			s.setProbeErrors(s.stubs[1])
 		}, []string{"the partitions of __consumer_offsets: the brokers serve groups, but do not show this topic"}},
-		"Redpanda": {func(s *script) {
+		"Redpanda": {func(s *fakeCluster) {
 			for _, stub := range s.stubs {
 				stub.SetClusterID("redpanda.1234")
 			}
 		}, []string{"the coordinator partitions: this cluster is Redpanda, which chooses coordinators differently from Kafka"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScript(t)
+			s := newFakeCluster(t)
 			c.change(s)
+
 			_, view := s.view(t)
-			require.Equal(t, c.want, texts(view.Gaps))
+			require.Equal(t, c.want, gapTexts(view.Gaps))
 		})
 	}
 }
 
-// A broker that has just started lists no broker. Another one knows the cluster.
-func TestViewAsksAnotherBrokerThanOneThatStarts(t *testing.T) {
+// A broker that has just started returns Metadata with an empty broker list.
+func TestViewAsksAnotherBrokerIfTheFirstIsStillStarting(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		s.stubs[0].On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) { r.Reply(&kafkawire.MetadataResponse{ClusterID: "stub"}) })
 		for range 5 {
 			_, view := s.view(t)
@@ -254,26 +260,26 @@ func TestViewAsksAnotherBrokerThanOneThatStarts(t *testing.T) {
 	})
 }
 
-func (s *script) count(t *testing.T, i *Inspector, view *View, timeout time.Duration) (map[int32]uint32, []string) {
+func (s *fakeCluster) count(t *testing.T, i *Inspector, view *View, timeout time.Duration) (map[int32]uint32, []string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	topic := &view.Topics[0]
 	view.began = time.Now() // as if for a new call
 	keys, gaps := topic.Count(i.Keys(ctx, view, topic, topic.Leaders()))
-	return keys, texts(gaps)
+	return keys, gapTexts(gaps)
 }
 
-func texts(gaps []Gap) (list []string) {
+func gapTexts(gaps []Gap) (list []string) {
 	for _, gap := range gaps {
 		list = append(list, gap.String())
 	}
 	return list
 }
 
-func TestCountKeys(t *testing.T) {
-	s := newScript(t)
-	inPartition := make(map[int32][]string) // some names in each of the three partitions
+func TestGroupsAreCountedPerPartition(t *testing.T) {
+	s := newFakeCluster(t)
+	inPartition := make(map[int32][]string) // group names by partition of __consumer_offsets
 	i, view := s.view(t)
 	for n := range 30 {
 		name := fmt.Sprintf("group-%d", n)
@@ -281,53 +287,53 @@ func TestCountKeys(t *testing.T) {
 		inPartition[p.Index] = append(inPartition[p.Index], name)
 	}
 	for n, stub := range s.stubs {
-		s.groups(stub, kafkawire.ErrNone, inPartition[int32(n)]...)
+		s.setGroups(stub, kafkawire.ErrNone, inPartition[int32(n)]...)
 	}
 	keys, notSeen := s.count(t, i, view, 5*time.Second)
 	require.Empty(t, notSeen)
 	require.Equal(t, map[int32]uint32{0: uint32(len(inPartition[0])), 1: uint32(len(inPartition[1])), 2: uint32(len(inPartition[2]))}, keys)
 
-	// A broker that lists groups of other partitions uses another number of partitions.
-	s.groups(s.stubs[0], kafkawire.ErrNone, inPartition[1][1:]...)
+	// If a broker lists groups of partitions that it doesn't lead, it must be using a different partition count.
+	s.setGroups(s.stubs[0], kafkawire.ErrNone, inPartition[1][1:]...)
 	keys, notSeen = s.count(t, i, view, 5*time.Second)
 	require.Zero(t, keys[0])
 	require.Len(t, notSeen, 1)
 	require.Contains(t, notSeen[0], fmt.Sprintf("the partitions of %d groups of broker 1: ", len(inPartition[1])-1))
 }
 
-// In the first second after its start, a broker lists no group and returns no error.
-func TestEmptyListIsDoubted(t *testing.T) {
+// For about a second after it starts, a broker answers ListGroups with an empty list and no error, even if it has groups.
+func TestEmptyGroupListIsTrustedOnlyIfTheBrokerServesItsPartitions(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		i, view := s.view(t)
 		for _, stub := range s.stubs {
-			s.serves(stub)
+			s.setProbeErrors(stub)
 		}
 		keys, notSeen := s.count(t, i, view, 5*time.Second)
 		require.Empty(t, keys)
 		require.Empty(t, notSeen, "the brokers serve their partitions, so they have no groups")
 
-		s.serves(s.stubs[1], kafkawire.ErrCoordinatorLoadInProgress, kafkawire.ErrNotCoordinator)
+		s.setProbeErrors(s.stubs[1], kafkawire.ErrCoordinatorLoadInProgress, kafkawire.ErrNotCoordinator)
 		_, notSeen = s.count(t, i, view, 5*time.Second)
 		require.Empty(t, notSeen, "the broker became ready while the call waited")
 
-		s.serves(s.stubs[1], slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 100)...)
-		s.assignTo(1, 3)
+		s.setProbeErrors(s.stubs[1], slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 100)...)
+		s.setPartitionCount(1, 3)
 		_, notSeen = s.count(t, i, view, 300*time.Millisecond)
 		require.Equal(t, []string{"groups of broker 2: it leads __consumer_offsets-1, but does not serve it"}, notSeen)
 
-		s.serves(s.stubs[1], kafkawire.ErrGroupAuthorizationFailed)
+		s.setProbeErrors(s.stubs[1], kafkawire.ErrGroupAuthorizationFailed)
 		_, notSeen = s.count(t, i, view, 5*time.Second)
 		require.Equal(t, []string{"groups of broker 2: the list is empty, and coordsvc isn't authorized to check whether the broker is still starting; grant coordsvc DESCRIBE on GROUP *"}, notSeen[1:])
 	})
 }
 
-func TestLoadingBrokersKeepWhatTheyListed(t *testing.T) {
+func TestGroupsListedByALoadingBrokerAreStillCounted(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		s := newScript(t)
+		s := newFakeCluster(t)
 		i, view := s.view(t)
 		for _, stub := range s.stubs {
-			s.groups(stub, kafkawire.ErrCoordinatorLoadInProgress, "orders", "payments", "billing", "g1")
+			s.setGroups(stub, kafkawire.ErrCoordinatorLoadInProgress, "orders", "payments", "billing", "g1")
 		}
 		keys, notSeen := s.count(t, i, view, 300*time.Millisecond)
 		require.NotEmpty(t, keys)
@@ -335,9 +341,9 @@ func TestLoadingBrokersKeepWhatTheyListed(t *testing.T) {
 	})
 }
 
-// A list of 100,000 groups takes seconds, so calls that come together share it.
-func TestConcurrentCallsShareLists(t *testing.T) {
-	s := newScript(t)
+// Listing 100,000 groups takes a broker seconds, so calls that arrive together share one request.
+func TestConcurrentCallsShareOneListGroupsRequest(t *testing.T) {
+	s := newFakeCluster(t)
 	i, view := s.view(t)
 	hold := kafkatest.NewGate()
 	for _, stub := range s.stubs {
@@ -349,7 +355,7 @@ func TestConcurrentCallsShareLists(t *testing.T) {
 	const calls = 20
 	results := make(chan []Keys, calls)
 	for range calls {
-		own := view.clone() // a call writes what the leaders say into its view
+		own := view.clone() // each call needs its own View, because Keys records the brokers' responses in it
 		go func() { results <- i.Keys(t.Context(), own, &own.Topics[0], []int32{1}) }()
 	}
 	s.stubs[0].Await(kafkawire.APIKeyListGroups, 1)
@@ -364,17 +370,19 @@ func TestConcurrentCallsShareLists(t *testing.T) {
 	require.EqualValues(t, 2, s.listed.Load(), "a call never gets a list that was requested before it began")
 }
 
-// Ten calls reach their lists at different times, because each reads the partitions first.
-func TestTenCallsCostOneList(t *testing.T) {
+// Each call first reads the partitions, so the ten calls need the group lists at different times. They must still share
+// them.
+func TestConcurrentSurveysSendOneListGroupsRequestPerBroker(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		const calls = 10
-		s := newScript(t)
+		s := newFakeCluster(t)
 		i := s.inspector(t)
-		s.lead(t, i)
+		s.useLeadersAsCoordinators(t, i)
 		for _, stub := range s.stubs {
-			s.groups(stub, kafkawire.ErrNone, "orders")
-			stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(200*time.Millisecond, s.configure))
+			s.setGroups(stub, kafkawire.ErrNone, "orders")
+			stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(200*time.Millisecond, s.handleDescribeConfigs))
 		}
+
 		results := make(chan error, calls)
 		for range calls {
 			go func() {
@@ -385,16 +393,17 @@ func TestTenCallsCostOneList(t *testing.T) {
 		for range calls {
 			require.NoError(t, <-results)
 		}
+
 		for _, stub := range s.stubs {
 			require.Equal(t, 1, stub.Count(kafkawire.APIKeyListGroups))
 		}
 	})
 }
 
-func TestMadeUpKeys(t *testing.T) {
+func TestMadeUpKeysHashToTheRequestedPartitions(t *testing.T) {
 	topic := &Topic{Partitions: make([]partitions.Partition, 50)}
 	for partition := range int32(50) {
 		require.Equal(t, partition, partitions.Of(topic.KeyType, topic.madeUpKeys([]int32{partition})[0], 50))
 	}
-	require.NotEmpty(t, topic.madeUpKeys([]int32{50})[0], "the search ends for a partition that does not exist")
+	require.NotEmpty(t, topic.madeUpKeys([]int32{50})[0], "the search must end even if the partition does not exist")
 }

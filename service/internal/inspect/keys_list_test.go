@@ -20,14 +20,14 @@ func listedGroups(t *testing.T, i *Inspector, brokers, indexes []int32) ([]Place
 	return slices.Collect(l.From("")), l.Gaps, nil
 }
 
-func TestListKeys(t *testing.T) {
-	s := newScript(t)
+func TestListKeysListsEachGroupOnceAndFiltersByBrokerOrPartition(t *testing.T) {
+	s := newFakeCluster(t)
 	i := s.inspector(t)
-	s.lead(t, i)
-	// g1 lives in partition 2, billing in partition 1, and orders in partition 0.
-	s.groups(s.stubs[0], kafkawire.ErrNone, "orders", "g1") // g1 has just moved
-	s.groups(s.stubs[1], kafkawire.ErrNone, "billing-2")
-	s.groups(s.stubs[2], kafkawire.ErrNone, "g1")
+	s.useLeadersAsCoordinators(t, i)
+	// The group g1 belongs to partition 2, which broker 3 leads.
+	s.setGroups(s.stubs[0], kafkawire.ErrNone, "orders", "g1") // broker 1 still lists g1, as if the group had just moved
+	s.setGroups(s.stubs[1], kafkawire.ErrNone, "billing-2")
+	s.setGroups(s.stubs[2], kafkawire.ErrNone, "g1")
 	_, view := s.view(t)
 	at := func(key string) int32 { return view.Topics[0].Of(key).Index }
 
@@ -37,7 +37,7 @@ func TestListKeys(t *testing.T) {
 	for _, key := range keys {
 		names[key.ID] = key.Partition
 	}
-	require.Len(t, keys, 3, "each key is there once")
+	require.Len(t, keys, 3, "each group is listed once")
 	require.Equal(t, map[string]int32{"orders": at("orders"), "billing-2": at("billing-2"), "g1": 2}, names)
 
 	keys, _, err = listedGroups(t, i, []int32{3}, nil)
@@ -48,16 +48,16 @@ func TestListKeys(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, keys, 1)
 
-	// Without the permission to see the topic, the names remain, but not their partitions.
+	// Without permission to describe __consumer_offsets, the groups are still listed, but their partitions are unknown.
 	s.topics[1] = kafkawire.MetadataTopic{Name: "__consumer_offsets", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
 	keys, notSeen, err := listedGroups(t, i, nil, nil)
 	require.NoError(t, err)
 	require.Len(t, keys, 3)
 	require.EqualValues(t, -1, keys[0].Partition)
-	require.Equal(t, []string{"the partitions of __consumer_offsets, if it exists: grant coordsvc DESCRIBE on TOPIC __consumer_offsets"}, texts(notSeen))
+	require.Equal(t, []string{"the partitions of __consumer_offsets, if it exists: grant coordsvc DESCRIBE on TOPIC __consumer_offsets"}, gapTexts(notSeen))
 }
 
-func TestOnlyALateListAdvisesALongerTimeout(t *testing.T) {
+func TestLongerTimeoutIsSuggestedOnlyIfListingTimedOut(t *testing.T) {
 	topic := Topic{KeyType: kafkawire.KeyTypeGroup}
 	_, gaps := topic.Count([]Keys{{Node: 1, Incomplete: failed(syscall.ECONNREFUSED)}, {Node: 2, Incomplete: failed(context.DeadlineExceeded)}})
 	require.Len(t, gaps, 2)

@@ -11,22 +11,25 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A broker that names another coordinator has either handed the partition over, or counts other partitions.
-func TestALeaderThatNamesAnotherCoordinator(t *testing.T) {
+// Broker 2 leads a partition, but names broker 3 as the coordinator. Either the leadership has just moved, and the
+// partition counts as not checked, or broker 2 uses a different partition count, and the partition is healthy.
+func TestLeaderThatNamesAnotherCoordinatorIsCheckedForALeaderChange(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
-			s := newScript(t)
+			s := newFakeCluster(t)
 			i, view := s.view(t)
-			s.serves(s.stubs[1], kafkawire.ErrNotCoordinator)
+			s.setProbeErrors(s.stubs[1], kafkawire.ErrNotCoordinator)
 			s.stubs[1].On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
 				resp := r.DefaultAnswer().(*kafkawire.FindCoordinatorResponse)
 				resp.Coordinators[0].NodeID = 3
 				r.Reply(resp)
 			})
 			if moved {
-				s.believes(2, 3, 2, 1)
+				s.setKnownBrokers(2, 3, 2, 1)
 			}
+
 			_, notSeen := s.count(t, i, view, 5*time.Second)
+
 			topic := &view.Topics[0]
 			require.Equal(t, want, topic.Health(&topic.Partitions[1]))
 			if moved {

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// On a slow link, a few seconds without a response don't show that a broker has failed.
-func TestSilenceIsMeasuredAgainstThePaceOfTheLink(t *testing.T) {
+// On a slow network, two seconds without a response don't prove that a broker has failed.
+func TestBrokerIsNotDeclaredSilentTooEarlyOnASlowNetwork(t *testing.T) {
 	const silence = 2 * time.Second
 	for name, c := range map[string]struct {
 		pace latency
@@ -26,14 +26,16 @@ func TestSilenceIsMeasuredAgainstThePaceOfTheLink(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
-				s := newScript(t)
+				s := newFakeCluster(t)
 				i, view := s.view(t)
 				view.roll.latency = c.pace
 				s.stubs[2].Pause()
+
 				ctx, cancel := context.WithTimeout(t.Context(), silence)
 				defer cancel()
 				err := i.askForList(ctx, 3).err
 				require.Error(t, err)
+
 				require.InDelta(t, silence, i.cluster.Contact(3).Silence, float64(10*time.Millisecond))
 				require.Equal(t, c.want, i.observe(view, 3, err).Broker().State)
 			})
@@ -41,11 +43,12 @@ func TestSilenceIsMeasuredAgainstThePaceOfTheLink(t *testing.T) {
 	}
 }
 
-// Brokers without a quorum can disagree, so the pool may drop a broker and take it back within one call.
-func TestBrokerThatThePoolHasTakenBackIsVisited(t *testing.T) {
+// While the controller quorum is down, brokers can disagree about the broker list. The pool may then drop a broker and add
+// it again during a single call.
+func TestVisitMissingChecksABrokerThatThePoolDroppedAndReadded(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {
-			s := newScript(t)
+			s := newFakeCluster(t)
 			i, view := s.view(t)
 			i.noteResult(view, 3, &pool.Error{Kind: pool.Unreachable, Op: "acquire", Err: pool.ErrDropped})
 			if isDead {

@@ -13,12 +13,14 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// The pool can't ping while the probes hold its only connection, so the broker has been silent for seconds at the end.
-func TestLateProbesCountIfTheLinkWorkedBetweenThem(t *testing.T) {
+// Two requests to a coordinator time out. They occupy the pool's only connection, so the pool can't ping, and in both
+// cases the broker ends up silent for seconds. The coordinator is to blame only if the broker sent some response in
+// between.
+func TestTwoTimeoutsBlameTheCoordinatorOnlyIfTheNetworkWorked(t *testing.T) {
 	for name, linkWorks := range map[string]bool{"a response between the probes": true, "no response": false} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
-				s := newScript(t)
+				s := newFakeCluster(t)
 				cluster, err := pool.NewCluster(pool.Config{
 					Bootstrap: kafkatest.Addrs(s.stubs...), DiscoverBrokers: true, Dial: s.network.DialContext, MaxConnectionsPerBroker: 1,
 				})
@@ -31,13 +33,13 @@ func TestLateProbesCountIfTheLinkWorkedBetweenThem(t *testing.T) {
 				probes := 0
 				probe := func(ctx context.Context, lease *pool.Lease) (any, error) {
 					probes++
-					if probes == 1 { // it sends nothing, or the pool would get responses while it replaces the connection
+					if probes == 1 { // only pretend to time out: a real timeout would make the pool reconnect and get responses
 						<-ctx.Done()
 						return nil, &pool.Error{Kind: pool.Timeout, Err: ctx.Err()}
 					}
 
 					if linkWorks {
-						broker.On(kafkawire.APIKeyMetadata, kafkatest.After(time.Millisecond, s.describe))
+						broker.On(kafkawire.APIKeyMetadata, kafkatest.After(time.Millisecond, s.handleMetadata))
 						require.NoError(t, lease.Do(ctx, new(kafkawire.MetadataRequest), new(kafkawire.MetadataResponse)))
 					}
 
