@@ -11,8 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// requireAsProtojson compares what is written by hand with what protojson writes.
-func requireAsProtojson(t *testing.T, m proto.Message) {
+// requireSameAsProtojson checks that the hand-written JSON encoder and protojson produce the same text for m, or that both
+// fail.
+func requireSameAsProtojson(t *testing.T, m proto.Message) {
 	t.Helper()
 	want, err := marshalAny(m)
 	got, ok := appendLookupJSON([]byte("before "), m)
@@ -27,21 +28,21 @@ func requireAsProtojson(t *testing.T, m proto.Message) {
 	require.Equal(t, "before "+string(want), string(got))
 }
 
-// TestAnswersHaveEveryField fails for a field that is in the .proto but not in
-// json.go: each field of each message is set, one oneof member at a time.
-func TestAnswersHaveEveryField(t *testing.T) {
+// This test fails if the .proto file has a field that json.go doesn't write. It sets every field of each message, and tries
+// the members of a oneof in turn.
+func TestJSONEncoderWritesEveryField(t *testing.T) {
 	for _, m := range []proto.Message{&coordsvcv1.FindCoordinatorsResponse{}, &coordsvcv1.GetCoordinatorResponse{}, &coordsvcv1.CoordinatorResult{}} {
-		requireAsProtojson(t, m)
+		requireSameAsProtojson(t, m)
 		for variant := range 4 {
 			full := m.ProtoReflect().New()
 			fill(t, full, variant)
 			require.NotEqual(t, "{}", full.Interface())
-			requireAsProtojson(t, full.Interface())
+			requireSameAsProtojson(t, full.Interface())
 		}
 	}
 }
 
-// fill sets every field of m; of a oneof the member that variant picks.
+// fill sets every field of m. In a oneof, it sets only the member with the index variant, modulo the number of members.
 func fill(t *testing.T, m protoreflect.Message, variant int) {
 	t.Helper()
 	fields := m.Descriptor().Fields()
@@ -50,6 +51,7 @@ func fill(t *testing.T, m protoreflect.Message, variant int) {
 		if o := f.ContainingOneof(); o != nil && o.Fields().Get(variant%o.Fields().Len()) != f {
 			continue
 		}
+
 		switch {
 		case f.IsList() && f.Message() != nil:
 			fill(t, m.Mutable(f).List().AppendMutable().Message(), variant)
@@ -72,13 +74,13 @@ func fill(t *testing.T, m protoreflect.Message, variant int) {
 		case f.Kind() == protoreflect.BoolKind:
 			m.Set(f, protoreflect.ValueOfBool(true))
 		default:
-			t.Fatalf("%s: this test knows no %s", f.FullName(), f.Kind())
+			t.Fatalf("%s: this test doesn't support fields of kind %s", f.FullName(), f.Kind())
 		}
 	}
 }
 
-// oddAnswers are those that hand-written code gets wrong first.
-func oddAnswers() []*coordsvcv1.FindCoordinatorsResponse {
+// edgeCaseResponses returns responses that a hand-written encoder is likely to get wrong.
+func edgeCaseResponses() []*coordsvcv1.FindCoordinatorsResponse {
 	var all strings.Builder
 	for r := range rune(0x3000) {
 		all.WriteRune(r)
@@ -100,31 +102,32 @@ func oddAnswers() []*coordsvcv1.FindCoordinatorsResponse {
 	}
 }
 
-func TestOddAnswers(t *testing.T) {
-	for _, m := range oddAnswers() {
-		requireAsProtojson(t, m)
+func TestJSONEncoderMatchesProtojsonOnEdgeCases(t *testing.T) {
+	for _, m := range edgeCaseResponses() {
+		requireSameAsProtojson(t, m)
 		for _, r := range m.GetResults() {
-			requireAsProtojson(t, r)
-			requireAsProtojson(t, &coordsvcv1.GetCoordinatorResponse{Result: r})
+			requireSameAsProtojson(t, r)
+			requireSameAsProtojson(t, &coordsvcv1.GetCoordinatorResponse{Result: r})
 		}
 	}
-	requireAsProtojson(t, (*coordsvcv1.GetCoordinatorResponse)(nil))
-	requireAsProtojson(t, (*coordsvcv1.CoordinatorResult)(nil))
+	requireSameAsProtojson(t, (*coordsvcv1.GetCoordinatorResponse)(nil))
+	requireSameAsProtojson(t, (*coordsvcv1.CoordinatorResult)(nil))
 }
 
-// FuzzAnswer compares with protojson for every message that the bytes are.
-func FuzzAnswer(f *testing.F) {
-	for _, m := range oddAnswers() {
+// FuzzJSONEncoder decodes random bytes as each kind of lookup response, and checks that our encoder and protojson write the
+// same JSON for it.
+func FuzzJSONEncoder(f *testing.F) {
+	for _, m := range edgeCaseResponses() {
 		wire, _ := proto.MarshalOptions{AllowPartial: true}.Marshal(m)
 		f.Add(wire, "key")
 	}
 	f.Fuzz(func(t *testing.T, wire []byte, key string) {
 		for _, m := range []proto.Message{&coordsvcv1.FindCoordinatorsResponse{}, &coordsvcv1.GetCoordinatorResponse{}, &coordsvcv1.CoordinatorResult{}} {
 			if proto.Unmarshal(wire, m) == nil {
-				requireAsProtojson(t, m)
+				requireSameAsProtojson(t, m)
 			}
 		}
-		requireAsProtojson(t, found(key))
+		requireSameAsProtojson(t, found(key))
 	})
 }
 

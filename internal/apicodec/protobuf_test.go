@@ -14,14 +14,14 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// filled sets every field of a message, those that it may have yet to come included;
-// of a oneof it sets the one that comes choice-th.
+// filled sets the fields of m and returns it. It uses reflection, so it also covers fields that are added later. In a oneof,
+// it sets only the member with the index choice, modulo the number of members.
 func filled(m protoreflect.Message, choice int) protoreflect.Message {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
 		if f.Name() == "explanation" || f.Name() == "warning" || f.Name() == "hint" {
-			continue // these responses are left to protobuf: see TestExplainedAnswers and TestWarningOfOneResult
+			continue // the codec passes responses with these fields to protobuf-go, and separate tests cover them
 		}
 		if one := f.ContainingOneof(); one != nil && one.Fields().Get(choice%one.Fields().Len()) != f {
 			continue
@@ -51,7 +51,7 @@ func anyValue(m protoreflect.Message, f protoreflect.FieldDescriptor, choice int
 	case protoreflect.BoolKind:
 		return protoreflect.ValueOfBool(true)
 	default:
-		panic("a kind of field that this test does not know yet: " + f.Kind().String())
+		panic("this test doesn't support fields of kind " + f.Kind().String())
 	}
 }
 
@@ -61,7 +61,7 @@ func requireSameAsProtobuf(t *testing.T, m *coordsvcv1.FindCoordinatorsResponse)
 	require.NoError(t, err)
 	got, err := Protobuf{}.Marshal(m)
 	require.NoError(t, err)
-	require.True(t, bytes.Equal(want, got.Materialize()), "not the bytes that protobuf-go writes")
+	require.True(t, bytes.Equal(want, got.Materialize()), "the codec's bytes differ from protobuf-go's")
 
 	var back coordsvcv1.FindCoordinatorsResponse
 	require.NoError(t, Protobuf{}.Unmarshal(got, &back))
@@ -77,12 +77,12 @@ func TestCodecWritesEveryField(t *testing.T) {
 	requireSameAsProtobuf(t, m)
 }
 
-func TestCodecWritesWhatProtobufWrites(t *testing.T) {
+func TestCodecWritesTheSameBytesAsProtobufGo(t *testing.T) {
 	coordinator := func(c *coordsvcv1.Coordinator) *coordsvcv1.CoordinatorResult_Coordinator {
 		return &coordsvcv1.CoordinatorResult_Coordinator{Coordinator: c}
 	}
 	rows := map[string]*coordsvcv1.CoordinatorResult{
-		"nothing":           {},
+		"empty result":      {},
 		"a key":             {Key: "orders"},
 		"empty coordinator": {Key: "orders", Outcome: coordinator(&coordsvcv1.Coordinator{})},
 		"no coordinator":    {Key: "orders", Outcome: coordinator(nil)},
@@ -91,6 +91,7 @@ func TestCodecWritesWhatProtobufWrites(t *testing.T) {
 		"large numbers":     {ApiVersion: math.MinInt32, Outcome: coordinator(&coordsvcv1.Coordinator{NodeId: math.MaxInt32, Port: -1})},
 		"a long key":        {Key: strings.Repeat("ü", 1<<14), AnsweredBy: strings.Repeat("h", 127), Outcome: coordinator(&coordsvcv1.Coordinator{Host: strings.Repeat("h", 128)})},
 	}
+
 	all := &coordsvcv1.FindCoordinatorsResponse{Failed: 3}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
@@ -98,15 +99,17 @@ func TestCodecWritesWhatProtobufWrites(t *testing.T) {
 		})
 		all.Results = append(all.Results, row)
 	}
+
 	requireSameAsProtobuf(t, all)
 	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{})
-	for len(all.Results) < 1<<10 { // more than is pooled
+
+	for len(all.Results) < 1<<10 { // make the response too large for the buffer pool
 		all.Results = append(all.Results, rows["a long key"])
 	}
 	requireSameAsProtobuf(t, all)
 }
 
-func TestExplainedAnswers(t *testing.T) {
+func TestProtobufAndJSONIncludeTheExplanationOfAResult(t *testing.T) {
 	m := &coordsvcv1.FindCoordinatorsResponse{Results: []*coordsvcv1.CoordinatorResult{
 		{Key: "orders", Explanation: &coordsvcv1.Explanation{Finding: "NO_LEADER", Partition: &coordsvcv1.KeyPartition{Replicas: []int32{2, 1}}}},
 	}}
@@ -116,15 +119,15 @@ func TestExplainedAnswers(t *testing.T) {
 	require.Contains(t, string(text), `"explanation":{"finding":"NO_LEADER"`)
 }
 
-func TestHint(t *testing.T) {
+func TestCodecWritesTheHintField(t *testing.T) {
 	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Hint: new("a list")})
 }
 
-func TestWarningOfOneResult(t *testing.T) {
+func TestCodecWritesTheWarningFieldOfAResult(t *testing.T) {
 	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Results: []*coordsvcv1.CoordinatorResult{{Key: "a"}, {Key: "b", Warning: new("dead")}}})
 }
 
-func TestCodecRefusesWhatProtobufRefuses(t *testing.T) {
+func TestCodecRejectsInvalidUTF8AndMalformedMessages(t *testing.T) {
 	const invalid = "a\xffb"
 	for _, row := range []*coordsvcv1.CoordinatorResult{
 		{Key: invalid},
@@ -139,13 +142,14 @@ func TestCodecRefusesWhatProtobufRefuses(t *testing.T) {
 		_, err = Protobuf{}.Marshal(m)
 		require.ErrorContains(t, err, "not UTF-8")
 	}
+
 	_, err := Protobuf{}.Marshal("no message")
 	require.Error(t, err)
 	require.Error(t, Protobuf{}.Unmarshal(nil, "no message"))
 	require.Error(t, Protobuf{}.Unmarshal(mem.BufferSlice{mem.SliceBuffer{0x0a, 0x05}}, &coordsvcv1.FindCoordinatorsResponse{}))
 }
 
-func TestBufferPoolGivesWhatIsAskedFor(t *testing.T) {
+func TestBufferPoolReturnsBuffersOfTheRequestedLength(t *testing.T) {
 	var p bufferPool
 	for _, n := range []int{0, 1, 2, 3, 1023, 1024, 1025, 1 << 20, 1<<20 + 1} {
 		b := p.Get(n)
@@ -157,12 +161,13 @@ func TestBufferPoolGivesWhatIsAskedFor(t *testing.T) {
 	p.Put(new([]byte))
 }
 
-// BenchmarkCodec writes the answer to 1,000 keys.
+// BenchmarkCodec encodes a response with 1,000 results, using our codec and using protobuf-go.
 func BenchmarkCodec(b *testing.B) {
 	m := &coordsvcv1.FindCoordinatorsResponse{}
 	for range 1000 {
 		m.Results = append(m.Results, found("consumer-group-000001"))
 	}
+
 	b.Run("codec", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
@@ -173,6 +178,7 @@ func BenchmarkCodec(b *testing.B) {
 			data.Free()
 		}
 	})
+
 	b.Run("protobuf", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
