@@ -24,8 +24,8 @@ func writeIn(t *testing.T, dir, name, content string) string {
 	return path
 }
 
-// readFiles reads a settings file and all files that it names, and connects to nothing. It fails
-// if that takes more than a second of CPU time, which depends little on the load of the machine.
+// readFiles loads the settings and every file that they name, without opening any connection. It fails the test if that
+// takes more than a second of CPU time, which, unlike wall time, barely depends on the machine's load.
 func readFiles(t *testing.T, settings string) error {
 	t.Helper()
 	took, err := timeReading(t, settings)
@@ -64,8 +64,8 @@ func hugeFile(t *testing.T) string {
 	return path
 }
 
-// A new setting for a file needs a row here.
-func TestEveryFileHasALimit(t *testing.T) {
+// When you add a setting whose name ends in -file, add a row for it to this test.
+func TestEveryFileSettingRejectsAnOversizedFile(t *testing.T) {
 	huge, small := hugeFile(t), writeIn(t, t.TempDir(), "small", "ci:0123456789abcdef")
 	const kafka = "kafka: {brokers: '127.0.0.1:1'}\n"
 	tls := func(s string) string { return "kafka: {brokers: 'SSL://127.0.0.1:1', tls: {" + s + "}}" }
@@ -77,6 +77,7 @@ func TestEveryFileHasALimit(t *testing.T) {
 		return sasl("mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a, " + s + "}")
 	}
 	kerberos := func(s string) string { return sasl("mechanism: GSSAPI, kerberos: {" + s + "}") }
+
 	rows := map[string]string{
 		"kafka.properties-file":                      "kafka: {properties-file: HUGE}",
 		"kafka.tls.ca-file":                          tls("ca-file: HUGE"),
@@ -102,14 +103,17 @@ func TestEveryFileHasALimit(t *testing.T) {
 		"auth.policy-file":                           kafka + "auth: {token-file: SMALL, policy-file: HUGE}",
 		"auth.oidc.ca-file":                          kafka + "auth: {oidc: {issuer: 'https://127.0.0.1:1', audience: a, ca-file: HUGE}}",
 	}
+
 	pair := kafkatest.NewAuthority(t, "ca").Issue("a")
 	krb5 := writeIn(t, t.TempDir(), "krb5.conf", "[libdefaults]\ndefault_realm = A.TEST\n")
 	paths := strings.NewReplacer("HUGE", huge, "SMALL", small, "KRB5", krb5, "CERT", writeIn(t, t.TempDir(), "pair.pem", string(pair.CertPEM)+string(pair.KeyPEM)))
+
 	for s := range config.All() {
-		readAtLogin := s.Path == "kafka.sasl.kerberos.ticket-cache-file" // the package kerberos tests its limit
+		readAtLogin := s.Path == "kafka.sasl.kerberos.ticket-cache-file" // the kerberos package tests this file's limit
 		if !strings.HasSuffix(s.Path, "-file") || readAtLogin {
 			continue
 		}
+
 		require.Contains(t, rows, s.Path)
 		err := readFiles(t, paths.Replace(rows[s.Path]))
 		require.ErrorContains(t, err, s.Path+" (")
@@ -135,7 +139,7 @@ func withClientFile(t *testing.T, text string) string {
 	return "kafka: {properties-file: " + writeIn(t, t.TempDir(), "client.properties", text) + "}"
 }
 
-// numbered repeats a format with the numbers from 0.
+// numbered formats each number from 0 to n-1 with the given format, and concatenates the results.
 func numbered(format string, n int) string {
 	var text strings.Builder
 	for i := range n {
@@ -144,12 +148,13 @@ func numbered(format string, n int) string {
 	return text.String()
 }
 
-func TestReferencesHaveLimits(t *testing.T) {
+func TestConfigProviderReferencesHaveSizeAndCountLimits(t *testing.T) {
 	huge, dir := hugeFile(t), t.TempDir()
 	large := writeIn(t, dir, "large", "a=b\nlong="+strings.Repeat("x", 1e6))
 	for i := range 10 {
 		require.NoError(t, os.Symlink(large, fmt.Sprintf("%s/0000000%d.0", dir, i)))
 	}
+
 	for password, want := range map[string]string{
 		"${file:" + huge + ":a}":                       huge + " is larger than 1 MiB",
 		"${dir:" + filepath.Dir(huge) + ":huge}":       huge + " is larger than 1 MiB",
@@ -162,13 +167,14 @@ func TestReferencesHaveLimits(t *testing.T) {
 		require.ErrorContains(t, err, "sasl.password (file ")
 		require.ErrorContains(t, err, want)
 	}
+
 	require.NoError(t, readClientFile(t, withProviders+plainClient+"sasl.username=a\nsasl.password="+strings.Repeat("${file:"+large+":a}", 1000)))
 	require.ErrorContains(t, readClientFile(t, "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=ssl\nssl.ca.location="+dir), "/00000008.0: is larger than 8 MiB together")
 }
 
-// requireLinearTime compares the CPU time for the file settings(n) with the time for as much text in 32 small files. A
-// linear reader needs about the same time for both, however fast or busy the machine is, while a quadratic reader needs
-// up to 32 times as long for the large file. requireLinearTime returns the error from reading the large file.
+// requireLinearTime checks that reading one large file, settings(n), takes about as much CPU time as reading the same amount
+// of text from 32 small files. That holds for a linear parser however busy the machine is, while a quadratic parser needs up
+// to 32 times as long for the large file. It returns the error from reading the large file.
 func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 	t.Helper()
 	const (
@@ -196,7 +202,8 @@ func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 	return nil
 }
 
-// With n repetitions, each file is almost as large as its limit allows. A reader with quadratic time would take minutes.
+// The parsers for properties files and YAML must take linear time. Each case repeats a pattern n times, which brings the
+// file close to its size limit, so a quadratic parser would take minutes.
 func TestReadersTakeLinearTime(t *testing.T) {
 	const (
 		login   = plainClient + plainModule + "username=a password=b "
@@ -206,15 +213,16 @@ func TestReadersTakeLinearTime(t *testing.T) {
 		n    int
 		text func(n int) string
 	}
+
 	for name, f := range map[string]file{
 		"continued lines":       {330_000, func(n int) string { return login + ";\nother=" + strings.Repeat("a\\\n", n) }},
 		"continued backslashes": {250_000, func(n int) string { return login + ";\nother=" + strings.Repeat("\\\\\\\n", n) }},
 		"keys and brokers":      {60_000, func(n int) string { return numbered("k%d=\n", n) + "bootstrap.servers=" + strings.Repeat(":,", n*10/3) }},
 		"brokers":               {20_000, func(n int) string { return "bootstrap.servers=" + numbered("h%d:1,", n) }},
-		"keys of TLS":           {70_000, func(n int) string { return withTLS + numbered("ssl.k%d=a\n", n) }},
+		"TLS keys":              {70_000, func(n int) string { return withTLS + numbered("ssl.k%d=a\n", n) }},
 		"options":               {100_000, func(n int) string { return login + numbered("o%d=a ", n) + ";" }},
 		"comments":              {200_000, func(n int) string { return login + strings.Repeat("/**/ ", n) + ";" }},
-		"open references":       {250_000, func(n int) string { return withProviders + login + "a=" + strings.Repeat("${a:", n) + ";" }},
+		"unclosed references":   {250_000, func(n int) string { return withProviders + login + "a=" + strings.Repeat("${a:", n) + ";" }},
 		"PEM blocks":            {30_000, func(n int) string { return withTLS + "ssl.ca.pem=" + numbered("-BEGIN A%[1]d-AAAA-END A%[1]d-", n) }},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -225,6 +233,7 @@ func TestReadersTakeLinearTime(t *testing.T) {
 			}
 		})
 	}
+
 	for name, f := range map[string]file{
 		"nested lists":  {32_000, func(n int) string { return strings.Repeat("- ", n) }},
 		"nested keys":   {32_000, func(n int) string { return strings.Repeat("? ", n) }},

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestHeapGrowsByItsRoomOrDoubles(t *testing.T) {
+func TestGCPercentIsHigherForSmallHeaps(t *testing.T) {
 	for live, want := range map[uint64]int{
 		0: 400, 1 << 20: 400, 4 << 20: 400, 8 << 20: 200,
 		16 << 20: 100, 17 << 20: 100, 1 << 40: 100,
@@ -19,7 +19,7 @@ func TestHeapGrowsByItsRoomOrDoubles(t *testing.T) {
 	}
 }
 
-func TestHeapRoomFollowsWhatIsLive(t *testing.T) {
+func TestGCPercentAdaptsToTheSizeOfTheLiveHeap(t *testing.T) {
 	t.Setenv("GOGC", "")
 	usual := debug.SetGCPercent(100)
 	t.Cleanup(func() { debug.SetGCPercent(usual) })
@@ -36,15 +36,15 @@ func TestHeapRoomFollowsWhatIsLive(t *testing.T) {
 	require.Eventually(t, func() bool {
 		runtime.GC()
 		return percent() == 100
-	}, 10*time.Second, time.Millisecond, "much is live: the usual percentage is enough room")
+	}, 10*time.Second, time.Millisecond, "a large live heap must get the default GC percentage")
 	runtime.KeepAlive(live)
 	require.Eventually(t, func() bool {
 		runtime.GC()
 		return percent() > 100
-	}, 10*time.Second, time.Millisecond, "little is live")
+	}, 10*time.Second, time.Millisecond, "a small live heap must get a higher GC percentage")
 }
 
-func TestGOGCGoesBeforeHeapRoom(t *testing.T) {
+func TestGCPercentIsNotTunedIfGOGCIsSet(t *testing.T) {
 	t.Setenv("GOGC", "50")
 	usual := debug.SetGCPercent(50)
 	t.Cleanup(func() { debug.SetGCPercent(usual) })

@@ -15,20 +15,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// writes are what was written, a piece each time.
-type writes struct {
+// A writeRecorder is an io.Writer that records the text of each Write call separately.
+type writeRecorder struct {
 	mu     sync.Mutex
 	pieces []string
 }
 
-func (w *writes) Write(p []byte) (int, error) {
+func (w *writeRecorder) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.pieces = append(w.pieces, string(p))
 	return len(p), nil
 }
 
-func (w *writes) taken() []string {
+func (w *writeRecorder) taken() []string {
 	synctest.Wait()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -37,30 +37,32 @@ func (w *writes) taken() []string {
 	return pieces
 }
 
-func TestPacedWriter(t *testing.T) {
+func TestPacedWriterBatchesLinesThatArriveInQuickSuccession(t *testing.T) {
 	type step struct {
 		wait  time.Duration
-		lines string // a letter each
+		lines string // each letter is written as one log line
 		want  []string
 	}
+
 	for name, steps := range map[string][]step{
-		"a line now and then is never late": {
+		"occasional lines are written immediately": {
 			{0, "a", []string{"a"}}, {logPace, "b", []string{"b"}}, {time.Hour, "c", []string{"c"}},
 		},
-		"what follows is written together": {
+		"lines that follow quickly are batched": {
 			{0, "abc", []string{"a"}}, {logPace / 2, "d", nil}, {logPace / 2, "", []string{"bcd"}},
 			{logPace / 2, "ef", nil}, {logPace / 2, "", []string{"ef"}},
 			{2 * logPace, "g", []string{"g"}},
 		},
-		"no more than so many bytes": {
+		"a full buffer is flushed": {
 			{0, "a" + strings.Repeat("b", maxBuffered+1), []string{"a", strings.Repeat("b", maxBuffered)}},
 			{logPace, "", []string{"b"}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := &writes{}
+				w := &writeRecorder{}
 				p := newPacedWriter(w, "text")
+
 				for i, s := range steps {
 					time.Sleep(s.wait)
 					synctest.Wait()
@@ -77,9 +79,9 @@ func TestPacedWriter(t *testing.T) {
 	}
 }
 
-func TestServiceLogger(t *testing.T) {
+func TestServiceLogBuffersInfoLinesAndFlushesOnWarningOrShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &writes{}
+		w := &writeRecorder{}
 		ctx, cancel := context.WithCancel(t.Context())
 		logger, err := NewServiceLog(ctx, w, config.Log{Level: "info", Format: "text"})
 		require.NoError(t, err)
@@ -94,30 +96,36 @@ func TestServiceLogger(t *testing.T) {
 			return messages
 		}
 		group := logger.With("n", 1).WithGroup("g")
+
 		logger.Info("one")
 		require.Equal(t, []string{"one"}, written())
+
 		logger.Info("two")
 		group.Info("three", "m", 2)
 		require.Empty(t, written())
 		group.Warn("four", "m", 2)
-		require.Equal(t, []string{"two", "three n=1 g.m=2", "four n=1 g.m=2"}, written(), "a warning is written at once, and does not overtake")
+		require.Equal(t, []string{"two", "three n=1 g.m=2", "four n=1 g.m=2"}, written(), "a warning must be written immediately, after the buffered lines")
+
 		logger.Debug("nothing")
 		logger.Info("five")
 		require.Empty(t, written())
 		cancel()
-		require.Equal(t, []string{"five"}, written(), "nothing is kept back while the service stops")
+		require.Equal(t, []string{"five"}, written(), "shutdown must flush the buffered lines")
+
 		logger.Info("six")
 		logger.Info("seven")
 		require.Equal(t, []string{"six", "seven"}, written())
 	})
-	_, err := NewServiceLog(t.Context(), &writes{}, config.Log{Level: "loud"})
+
+	_, err := NewServiceLog(t.Context(), &writeRecorder{}, config.Log{Level: "loud"})
 	require.ErrorContains(t, err, "log.level")
 }
 
-func TestServiceLoggerLosesNothing(t *testing.T) {
-	w := &writes{}
+func TestServiceLogKeepsAllLinesOfConcurrentWritersInOrder(t *testing.T) {
+	w := &writeRecorder{}
 	logger, err := NewServiceLog(t.Context(), w, config.Log{Level: "info", Format: "json"})
 	require.NoError(t, err)
+
 	const loggers, lines = 8, 5_000
 	var wg sync.WaitGroup
 	for i := range loggers {
@@ -133,6 +141,7 @@ func TestServiceLoggerLosesNothing(t *testing.T) {
 	}
 	wg.Wait()
 	logger.End()
+
 	next := make([]int, loggers)
 	total := 0
 	for line := range strings.Lines(strings.Join(w.pieces, "")) {
@@ -140,7 +149,7 @@ func TestServiceLoggerLosesNothing(t *testing.T) {
 		_, message, _ := strings.Cut(line, `"msg":"`)
 		_, err := fmt.Sscanf(message, "%d:%d", &i, &j)
 		require.NoError(t, err, "%q", line)
-		require.Equal(t, next[i], j, "in order")
+		require.Equal(t, next[i], j, "each goroutine's lines must stay in order")
 		next[i]++
 		total++
 	}
@@ -148,28 +157,28 @@ func TestServiceLoggerLosesNothing(t *testing.T) {
 	require.Less(t, len(w.pieces), total/10)
 }
 
-// A stoppedReader is a log collector that reads nothing until resume is closed.
-type stoppedReader struct {
-	writes
+// A blockedWriter simulates a log collector that has stopped reading: Write blocks until the resume channel is closed.
+type blockedWriter struct {
+	writeRecorder
 
 	resume chan struct{}
 }
 
-func (r *stoppedReader) Write(p []byte) (int, error) {
+func (r *blockedWriter) Write(p []byte) (int, error) {
 	<-r.resume
-	return r.writes.Write(p)
+	return r.writeRecorder.Write(p)
 }
 
-func TestStuckLogDropsLinesAndLogsTheirNumber(t *testing.T) {
+func TestBlockedLogOutputDropsLinesAndReportsHowMany(t *testing.T) {
 	for format, want := range map[string]string{
 		"text": `^.* msg=first\n.* level=WARN msg="dropped log lines.*" lines=10000\n.* msg=last\n$`,
 		"json": `^{.*"msg":"first"}\n{.*"level":"WARN","msg":"dropped log lines.*","lines":10000}\n{.*"msg":"last"}\n$`,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			reader := &stoppedReader{resume: make(chan struct{})}
+			reader := &blockedWriter{resume: make(chan struct{})}
 			log, err := NewServiceLog(t.Context(), reader, config.Log{Level: "error", Format: format})
 			require.NoError(t, err)
-			log.End() // a pause's timer would wait for a mutex, which stops simulated time
+			log.End() // turns off batching, whose timer would block on a mutex and stop synctest's clock
 
 			began := time.Now()
 			log.Error("first")
@@ -177,11 +186,11 @@ func TestStuckLogDropsLinesAndLogsTheirNumber(t *testing.T) {
 				log.Error("lost")
 			}
 			log.End()
-			require.Equal(t, time.Second, time.Since(began), "one wait for the whole stall")
+			require.Equal(t, time.Second, time.Since(began), "the logger must wait only once while its output is blocked")
 
 			close(reader.resume)
 			beforeNextLine := reader.taken()
-			require.Len(t, beforeNextLine, 2, "the number doesn't wait for another line")
+			require.Len(t, beforeNextLine, 2, "the number of dropped lines must be logged without waiting for another line")
 
 			log.Error("last")
 			require.Regexp(t, want, strings.Join(append(beforeNextLine, reader.taken()...), ""))
@@ -189,12 +198,12 @@ func TestStuckLogDropsLinesAndLogsTheirNumber(t *testing.T) {
 	}
 }
 
-func TestLogThatPausesBrieflyLosesNoLine(t *testing.T) {
+func TestBrieflyBlockedLogOutputLosesNoLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		reader := &stoppedReader{resume: make(chan struct{})}
+		reader := &blockedWriter{resume: make(chan struct{})}
 		log, err := NewServiceLog(t.Context(), reader, config.Log{Level: "info", Format: "text"})
 		require.NoError(t, err)
-		log.End() // a pause's timer would wait for a mutex, which stops simulated time
+		log.End() // turns off batching, whose timer would block on a mutex and stop synctest's clock
 		time.AfterFunc(990*time.Millisecond, func() { close(reader.resume) })
 
 		for range 1000 {

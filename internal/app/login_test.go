@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-func TestLogin(t *testing.T) {
+func TestNewLoginDerivesTheKafkaPrincipalFromSASLOrTLS(t *testing.T) {
 	plain := newLogin(nil, nil)
 	require.Equal(t, "User:ANONYMOUS", plain.Principal())
 	require.False(t, plain.Secured)
@@ -35,7 +35,7 @@ func TestLogin(t *testing.T) {
 	require.Equal(t, `User:CN=coordsvc,O=Example\, Inc.`, newLogin(secure, nil).Principal())
 }
 
-func TestLoginWithAToken(t *testing.T) {
+func TestOAuthLoginTakesThePrincipalFromTheLatestToken(t *testing.T) {
 	token := "e30." + base64.RawURLEncoding.EncodeToString([]byte(`{"sub":"orders"}`)) + ".c2ln"
 	sasl := &pool.SASL{Mechanism: pool.MechanismOAuthBearer, Credential: func(context.Context) (string, error) { return token, nil }}
 	login := newLogin(nil, sasl)

@@ -9,50 +9,51 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestContainerLimit(t *testing.T) {
+func TestContainerLimitIsReadFromCgroupFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		files map[string]string
 		want  int64
 	}{
-		"no Linux":                    {nil, 0},
-		"version 2, container":        {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "536870912\n"}, 512 << 20},
-		"version 2, no limit":         {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "max\n"}, 0},
-		"version 2, a group above":    {map[string]string{"proc/self/cgroup": "0::/a/b\n", "sys/fs/cgroup/a/b/memory.max": "max\n", "sys/fs/cgroup/a/memory.max": "1000\n"}, 1000},
-		"version 2, the least":        {map[string]string{"proc/self/cgroup": "0::/a/b\n", "sys/fs/cgroup/a/b/memory.max": "2000\n", "sys/fs/cgroup/a/memory.max": "3000\n"}, 2000},
-		"version 2, path of the host": {map[string]string{"proc/self/cgroup": "0::/kubepods/pod1\n", "sys/fs/cgroup/memory.max": "4096\n"}, 4096},
-		"version 1":                   {map[string]string{"proc/self/cgroup": "12:cpu,cpuacct:/x\n5:memory:/x\n", "sys/fs/cgroup/memory/x/memory.limit_in_bytes": "123456\n"}, 123456},
-		"version 1, no limit":         {map[string]string{"proc/self/cgroup": "5:memory:/\n", "sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n"}, 0},
-		"nonsense":                    {map[string]string{"proc/self/cgroup": "::\nx\n0::../..\n", "sys/fs/cgroup/memory.max": "-5"}, 0},
-		"empty":                       {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": ""}, 0},
+		"not Linux":                           {nil, 0},
+		"version 2, container":                {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "536870912\n"}, 512 << 20},
+		"version 2, no limit":                 {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "max\n"}, 0},
+		"version 2, limit on a parent cgroup": {map[string]string{"proc/self/cgroup": "0::/a/b\n", "sys/fs/cgroup/a/b/memory.max": "max\n", "sys/fs/cgroup/a/memory.max": "1000\n"}, 1000},
+		"version 2, the lowest limit wins":    {map[string]string{"proc/self/cgroup": "0::/a/b\n", "sys/fs/cgroup/a/b/memory.max": "2000\n", "sys/fs/cgroup/a/memory.max": "3000\n"}, 2000},
+		"version 2, host's cgroup path":       {map[string]string{"proc/self/cgroup": "0::/kubepods/pod1\n", "sys/fs/cgroup/memory.max": "4096\n"}, 4096},
+		"version 1":                           {map[string]string{"proc/self/cgroup": "12:cpu,cpuacct:/x\n5:memory:/x\n", "sys/fs/cgroup/memory/x/memory.limit_in_bytes": "123456\n"}, 123456},
+		"version 1, no limit":                 {map[string]string{"proc/self/cgroup": "5:memory:/\n", "sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n"}, 0},
+		"malformed files":                     {map[string]string{"proc/self/cgroup": "::\nx\n0::../..\n", "sys/fs/cgroup/memory.max": "-5"}, 0},
+		"empty":                               {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": ""}, 0},
 	} {
 		files := fstest.MapFS{}
 		for path, text := range c.files {
 			files[path] = &fstest.MapFile{Data: []byte(text)}
 		}
+
 		require.Equal(t, c.want, containerLimit(files), name)
 	}
 }
 
-func TestHeapLimitLeavesRoomForTheProgram(t *testing.T) {
+func TestHeapLimitStaysBelowTheContainerMemoryLimit(t *testing.T) {
 	for container, want := range map[int64]int64{1000: 900, 256: 224, 120: 88, 32: 16} {
 		require.Equal(t, want<<20, heapLimit(container<<20), "%d MiB", container)
 	}
 }
 
-func TestSetLeavesAnExplicitLimit(t *testing.T) {
+func TestSetMemoryLimitDoesNothingIfGOMEMLIMITIsSet(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	t.Setenv("GOMEMLIMIT", "123MiB")
 	require.Zero(t, setMemoryLimit())
 	require.Equal(t, before, debug.SetMemoryLimit(-1))
 }
 
-func TestSet(t *testing.T) {
+func TestSetMemoryLimitAppliesTheLimitThatItReturns(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	before := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(before)
 	if limit := setMemoryLimit(); limit > 0 {
 		require.Equal(t, limit, debug.SetMemoryLimit(-1))
 	} else {
-		require.Equal(t, int64(math.MaxInt64), debug.SetMemoryLimit(-1), "no limit here, none set")
+		require.Equal(t, int64(math.MaxInt64), debug.SetMemoryLimit(-1), "without a container limit, the runtime's limit must stay unset")
 	}
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestErrorsOfANamedClusterNameItsSettings(t *testing.T) {
+func TestErrorsUseTheSettingNamesOfTheirOwnCluster(t *testing.T) {
 	for name, handler := range map[string]kafkatest.Handler{"specific advice": kafkatest.Raw([]byte("HTTP/1.1 400\r\n")), "general advice": kafkatest.Reset} {
 		t.Run(name, func(t *testing.T) {
 			stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
@@ -34,6 +34,7 @@ func TestErrorsOfANamedClusterNameItsSettings(t *testing.T) {
 			var log bytes.Buffer
 			direct, err := Connect(loaded, Build{}, Network{}, slog.New(slog.NewTextHandler(&log, nil)))
 			require.NoError(t, err)
+
 			var lookupErr error
 			require.Eventually(t, func() bool { // on a busy machine, a call may end before the broker has reacted
 				_, lookupErr = direct.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
@@ -52,7 +53,7 @@ func TestErrorsOfANamedClusterNameItsSettings(t *testing.T) {
 	}
 }
 
-func TestARejectedCertificateIsInTheKeystoreOfTheClientFile(t *testing.T) {
+func TestRejectedCertificateErrorPointsToTheKeystoreProperty(t *testing.T) {
 	write := func(name string, content []byte) string {
 		path := filepath.Join(t.TempDir(), name)
 		require.NoError(t, os.WriteFile(path, content, 0o600))
@@ -65,6 +66,7 @@ func TestARejectedCertificateIsInTheKeystoreOfTheClientFile(t *testing.T) {
 	server.MaxVersion = tls.VersionTLS12 // the alert is part of the handshake, so no reset can overtake it
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: server})
 	expired := authority.IssueUntil(time.Now().Add(-time.Minute), "client")
+
 	client := write("client.properties", []byte("bootstrap.servers="+stub.Addr()+"\nsecurity.protocol=SSL\nssl.keystore.type=PEM"+
 		"\nssl.keystore.location="+write("keystore.pem", slices.Concat(expired.KeyPEM, expired.CertPEM))+
 		"\nssl.truststore.location="+write("ca.pem", authority.PEM)))
@@ -73,6 +75,7 @@ func TestARejectedCertificateIsInTheKeystoreOfTheClientFile(t *testing.T) {
 	var log bytes.Buffer
 	direct, err := Connect(loaded, Build{}, Network{}, slog.New(slog.NewTextHandler(&log, nil)))
 	require.NoError(t, err)
+
 	_, err = direct.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
 	direct.instance.logger.Warn("check kafka.tls.ca-file", "setting", "kafka.tls.ca-file")
 	direct.Close()

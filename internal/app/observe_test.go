@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/server"
 )
 
-func TestAdminPortShowsNoSecret(t *testing.T) {
+func TestSettingsShownOnTheAdminPortContainNoSecrets(t *testing.T) {
 	const secret = "hunter2"
 	env := []string{"COORDSVC_KAFKA_BROKERS=127.0.0.1:1"}
 	for s := range config.All() {
@@ -17,7 +17,7 @@ func TestAdminPortShowsNoSecret(t *testing.T) {
 			env = append(env, s.Env()+"="+secret)
 		}
 	}
-	loaded, _ := config.Load(config.Sources{Environ: env}) // some secrets ask for other settings: no matter
+	loaded, _ := config.Load(config.Sources{Environ: env}) // some secrets require other settings, so Load may fail
 	o := &monitoring{}
 	var cfg server.Config
 	require.NoError(t, o.addToServer(&cfg, loaded))

@@ -2,5 +2,5 @@
 
 package app
 
-// slowdown is how many times slower the race detector makes code.
+// slowdown is the factor by which time limits are extended, because the race detector makes code slower.
 const slowdown = 20
