@@ -22,13 +22,14 @@ type client struct {
 	header http.Header
 }
 
-func onCall(t *testing.T, changes ...func(*server.Config)) client {
+// startAsOnCall starts a console and returns a client that sends the token of the on-call user.
+func startAsOnCall(t *testing.T, changes ...func(*server.Config)) client {
 	return client{t: t, site: consoletest.Start(t, changes...)}.as(consoletest.OnCall)
 }
 
 func (c client) as(token string) client { return c.with("Authorization", "Bearer "+token) }
 
-// with replaces all headers.
+// with returns a copy of the client that sends the given header instead of its current headers.
 func (c client) with(name, value string) client {
 	c.header = http.Header{name: {value}}
 	return c
@@ -74,25 +75,25 @@ func (c client) post(path string, form url.Values) reply {
 var (
 	inlineTag = regexp.MustCompile(`</?(span|bdi|b|a)\b[^>]*>`)
 	anyTag    = regexp.MustCompile(`<[^>]*>`)
-	waiting   = regexp.MustCompile(`<p class="waiting".*?</p>`) // only a slow answer has it
+	waiting   = regexp.MustCompile(`<p class="waiting".*?</p>`) // the notice that a page shows while Kafka is slow
 )
 
-// text returns the words of the page, with one blank between them.
+// text returns the text of the page without HTML tags, with single spaces between the words.
 func (r reply) text() string {
 	page := waiting.ReplaceAllString(r.html, "")
 	return strings.Join(strings.Fields(html.UnescapeString(anyTag.ReplaceAllString(inlineTag.ReplaceAllString(page, ""), " "))), " ")
 }
 
-// all returns the first group of each match in the HTML.
-func (r reply) all(pattern string) (found []string) {
+// findAll returns the first capture group of each match of the pattern in the page's HTML.
+func (r reply) findAll(pattern string) (found []string) {
 	for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(r.html, -1) {
 		found = append(found, html.UnescapeString(m[1]))
 	}
 	return found
 }
 
-// says checks the status, and that the page has the texts in this order.
-func (r reply) says(t *testing.T, status int, texts ...string) {
+// requireText checks that the reply has the given status, and that the page contains the texts in the given order.
+func (r reply) requireText(t *testing.T, status int, texts ...string) {
 	t.Helper()
 	rest := r.text()
 	for _, text := range texts {
@@ -100,7 +101,7 @@ func (r reply) says(t *testing.T, status int, texts ...string) {
 		require.True(t, ok, "%q is not in: %.300s … %s", text, rest, rest[max(0, len(rest)-1200):])
 		rest = after
 	}
-	if !strings.Contains(r.html, `class="waiting"`) { // on a busy machine, any answer can be slow
+	if !strings.Contains(r.html, `class="waiting"`) { // a slow page sends its status before it knows the result
 		require.Equal(t, status, r.status)
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console"
 )
 
-// A scriptedAPI reads all its responses from one JSON object. Each takes the fields that it has.
+// A scriptedAPI builds every response from the same JSON object, and ignores the fields that the response type lacks.
 type scriptedAPI struct {
 	console.API
 
@@ -59,7 +59,7 @@ func (s scriptedAPI) FindCoordinators(context.Context, *coordsvcv1.FindCoordinat
 	return resp, s.fill(resp)
 }
 
-func TestPagesShowWhatTheServiceSays(t *testing.T) {
+func TestPagesShowTheWarningsAndExplanationsFromTheAPI(t *testing.T) {
 	results := func(explanations ...string) string {
 		const head = `{"key":"k","coordinator":{"nodeId":1},"explanation":{`
 		return `"results":[` + head + strings.Join(explanations, "}},"+head) + `}}]`
@@ -70,6 +70,7 @@ func TestPagesShowWhatTheServiceSays(t *testing.T) {
 			`"memberCount":3,"members":[{"clientId":"orders-7","host":"10.0.3.7"}],"openSince":"2026-01-02T12:00:00Z"}`
 		gap = `"gaps":[{"fact":"its members","cause":"denied","missingAcl":{"resourceType":"TOPIC"},"command":"kafka-acls.sh User:team"}]`
 	)
+
 	for _, c := range []struct {
 		path, fields string
 		want         []string
@@ -89,12 +90,13 @@ func TestPagesShowWhatTheServiceSays(t *testing.T) {
 		api := scriptedAPI{json: `{"brokers":[{"nodeId":1},{"nodeId":2,"state":"BROKER_STATE_DOWN"}],` + c.fields + `}`}
 		page := httptest.NewRecorder()
 		console.New(api, console.Config{MaxKeys: 10, DefaultTimeout: time.Minute, Logger: slog.Default()}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/console/"+c.path, nil))
-		reply{status: page.Code, html: page.Body.String()}.says(t, http.StatusOK, c.want...)
+
+		reply{status: page.Code, html: page.Body.String()}.requireText(t, http.StatusOK, c.want...)
 		require.NotContains(t, page.Body.String(), "User:coordsvc")
 	}
 }
 
-// A runningAPI lists all its brokers as running.
+// A runningAPI is a scriptedAPI that reports all brokers as up.
 type runningAPI struct{ scriptedAPI }
 
 func (r runningAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
@@ -102,13 +104,13 @@ func (r runningAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRe
 	return resp, r.fill(resp)
 }
 
-// brokersPage shows three brokers with these partitions.
+// brokersPage renders the brokers page for a cluster with three brokers. Each argument holds the JSON fields of a partition.
 func brokersPage(partitions ...string) reply {
 	json := `{"brokers":[{"nodeId":1},{"nodeId":2},{"nodeId":3}],"partitions":[{` + strings.Join(partitions, "},{") + `}]}`
 	return record(console.New(runningAPI{scriptedAPI{json: json}}, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/brokers")
 }
 
-func TestEvenShare(t *testing.T) {
+func TestBrokersPageComparesTheBusiestBrokerWithAnEvenDistribution(t *testing.T) {
 	for keys, want := range map[[2]int]string{
 		{4, 0}:   "Broker 1 coordinates 4 of 4 groups. Checked",
 		{22, 11}: "Broker 1 coordinates 22 of 33 groups. An even share would be 11.",
@@ -116,42 +118,42 @@ func TestEvenShare(t *testing.T) {
 		{60, 39}: "Broker 1 coordinates 60 of 99 groups. An even share would be 33.",
 	} {
 		const format = `"keyType":"GROUP","leader":%d,"keys":%d`
-		brokersPage(fmt.Sprintf(format, 1, keys[0]), fmt.Sprintf(format, 2, keys[1])).says(t, http.StatusOK, want)
+		brokersPage(fmt.Sprintf(format, 1, keys[0]), fmt.Sprintf(format, 2, keys[1])).requireText(t, http.StatusOK, want)
 	}
 }
 
-func TestWarningOfPartitionsAppearsOnce(t *testing.T) {
+func TestWarningSharedBySeveralPartitionsIsShownOnce(t *testing.T) {
 	const fields = `"topic":"t","leader":1,"warning":"It has one replica."`
 	page := brokersPage(fields, `"partition":1,"leader":1`, `"partition":2,`+fields)
-	page.says(t, http.StatusOK, "The keys in 2 partitions are at risk. t-0, -2: It has one replica.")
+	page.requireText(t, http.StatusOK, "The keys in 2 partitions are at risk. t-0, -2: It has one replica.")
 	require.Equal(t, 1, strings.Count(page.html, "It has one replica."))
 }
 
-// A stopAPI reads every query as the same request.
-type stopAPI struct {
+// An okToStopAPI ignores the query string, and always parses it as the OkToStop request in its req field.
+type okToStopAPI struct {
 	scriptedAPI
 
 	req *coordsvcv1.OkToStopRequest
 }
 
-func (s stopAPI) ReadQuery(_ string, req proto.Message) error {
+func (s okToStopAPI) ReadQuery(_ string, req proto.Message) error {
 	proto.Merge(req, s.req)
 	return nil
 }
 
-func (stopAPI) OkToStop(context.Context, *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
+func (okToStopAPI) OkToStop(context.Context, *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
 	return &coordsvcv1.OkToStopResponse{NodeIds: []int32{1}}, nil
 }
 
-func TestCopiedCommandKeepsDashesAndCommas(t *testing.T) {
+func TestSuggestedCommandEscapesLeadingDashesAndCommas(t *testing.T) {
 	req := &coordsvcv1.OkToStopRequest{Racks: []string{"a,b", "-c"}, IgnoreTopics: []string{"-d*"}}
-	api := stopAPI{scriptedAPI{json: `{"brokers":[{"nodeId":1}]}`}, req}
+	api := okToStopAPI{scriptedAPI{json: `{"brokers":[{"nodeId":1}]}`}, req}
 	page := httptest.NewRecorder()
 	console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/console/ok-to-stop", nil))
-	reply{status: page.Code, html: page.Body.String()}.says(t, http.StatusOK, `--strict '--ignore-topic=-d*' --rack 'a\,b' --rack=-c --server`)
+	reply{status: page.Code, html: page.Body.String()}.requireText(t, http.StatusOK, `--strict '--ignore-topic=-d*' --rack 'a\,b' --rack=-c --server`)
 }
 
-func TestOnlyGapsThatNeedAttentionHaveAColor(t *testing.T) {
+func TestIncompleteChecksGetAWarningIconOnlyIfTheyNeedAttention(t *testing.T) {
 	for gap, colored := range map[string]bool{
 		`"kind":"SERVING"`:         false,
 		`"kind":"PARTITION_COUNT"`: false,
@@ -160,16 +162,16 @@ func TestOnlyGapsThatNeedAttentionHaveAColor(t *testing.T) {
 	} {
 		api := scriptedAPI{json: `{"gaps":[{"fact":"a fact","cause":"a cause",` + gap + `}]}`}
 		page := record(console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/keys")
-		page.says(t, http.StatusOK, "Could not check: a fact Why A cause.")
+		page.requireText(t, http.StatusOK, "Could not check: a fact Why A cause.")
 		require.Equal(t, colored, strings.Contains(page.html, `class="icon warn"`), gap)
 	}
 }
 
-func TestOnlyAddressesOfTheManualBecomeLinks(t *testing.T) {
+func TestOnlyURLsOfTheManualBecomeLinks(t *testing.T) {
 	const manual = "https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#a-heading"
 	const cause = "see " + manual + ". Not https://example.com/docs/a.md or <b>this</b>"
 	api := scriptedAPI{json: `{"gaps":[{"fact":"a fact","cause":"` + cause + `"}]}`}
 	page := record(console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/keys")
-	page.says(t, http.StatusOK, "Why S"+cause[1:])
-	require.Equal(t, []string{manual}, page.all(`href="(http[^"]+)`))
+	page.requireText(t, http.StatusOK, "Why S"+cause[1:])
+	require.Equal(t, []string{manual}, page.findAll(`href="(http[^"]+)`))
 }

@@ -18,9 +18,9 @@ import (
 
 func keys(list string) string { return "&keys=" + strings.ReplaceAll(list, " ", "&keys=") }
 
-func TestScreens(t *testing.T) {
+func TestEachScreenShowsTheExpectedTextForTheDemoClusters(t *testing.T) {
 	t.Parallel()
-	c := onCall(t)
+	c := startAsOnCall(t)
 	for path, want := range map[string][]string{
 		"/console": {"token:oncall", "0 of 500", "Find in prod-eu", "is not healthy, because replicas on brokers 1 and 3 are not in sync",
 			"Wait until replicas", "Broker 1 Up kafka-1.eu.example:9093, rack a 809 groups Safe to stop? Broker 2 Up", "823 groups", "754 groups",
@@ -96,11 +96,11 @@ func TestScreens(t *testing.T) {
 		"keys?cluster=staging&keyType=TRANSACTION":     {"No transactional ids in staging"},
 		"keys?cluster=empty":                           {"No groups yet"},
 	} {
-		t.Run(path, func(t *testing.T) { c.get(path).says(t, http.StatusOK, want...) })
+		t.Run(path, func(t *testing.T) { c.get(path).requireText(t, http.StatusOK, want...) })
 	}
 }
 
-func TestOutages(t *testing.T) {
+func TestScreensShowWhichBrokersAreDownOrCutOff(t *testing.T) {
 	t.Parallel()
 	c := client{t: t, site: consoletest.StartOutages(t)}.as(consoletest.OnCall)
 	for path, want := range map[string][]string{
@@ -116,23 +116,24 @@ func TestOutages(t *testing.T) {
 
 		"brokers?cluster=large-outage&sort=broker": {"Up 13 ", "Down 14", "Up 16 "},
 	} {
-		t.Run(path, func(t *testing.T) { c.get(path).says(t, http.StatusOK, want...) })
+		t.Run(path, func(t *testing.T) { c.get(path).requireText(t, http.StatusOK, want...) })
 	}
 }
 
-func TestUncheckedFactsUnfoldOnlyForAMissingPermission(t *testing.T) {
-	c := onCall(t)
+func TestCouldNotCheckSectionIsExpandedOnlyForAMissingACL(t *testing.T) {
+	c := startAsOnCall(t)
 	for cluster, want := range map[string][]string{"staging": nil, "outage": {""}, "crashed": {""}, "hidden": {" open"}} {
-		require.Equal(t, want, c.get("lookup?cluster="+cluster).all(`<details class="fold unchecked"([^>]*)>`), cluster)
+		require.Equal(t, want, c.get("lookup?cluster="+cluster).findAll(`<details class="fold unchecked"([^>]*)>`), cluster)
 	}
 }
 
-func TestNoAnswer(t *testing.T) {
-	c := onCall(t)
+func TestScreensExplainUnreachableClustersAndInvalidQueries(t *testing.T) {
+	c := startAsOnCall(t)
 	for _, path := range []string{"lookup?", "lookup?keys=a", "explain?key=a", "brokers?", "ok-to-stop?nodeIds=2", "keys?"} {
-		c.get(path+"&cluster=gone").says(t, http.StatusServiceUnavailable,
+		c.get(path+"&cluster=gone").requireText(t, http.StatusServiceUnavailable,
 			"No broker in gone is responding", "kafka-1.gone.example:9093 Nothing is listening", "Start Kafka", "Other clusters are reachable: prod-eu")
 	}
+
 	for path, want := range map[string]string{
 		"ok-to-stop?nodeIds=2":                    "Which cluster do you mean?",
 		"brokers?cluster=prod":                    "There is no cluster prod Continue in prod-eu",
@@ -152,21 +153,22 @@ func TestNoAnswer(t *testing.T) {
 
 		"explain?cluster=staging&key=" + strings.Repeat("k", 32<<10): "32,768 bytes",
 	} {
-		c.get(path).says(t, http.StatusBadRequest, want)
+		c.get(path).requireText(t, http.StatusBadRequest, want)
 	}
+
 	missing := c.get("a/b")
-	missing.says(t, http.StatusNotFound, "There is no such page")
+	missing.requireText(t, http.StatusNotFound, "There is no such page")
 	require.Contains(t, missing.html, `href="../console.css`)
 }
 
-func TestBrokersHasTheVerdictsOfOkToStop(t *testing.T) {
+func TestBrokersPageAgreesWithTheOkToStopPage(t *testing.T) {
 	t.Parallel()
-	c := onCall(t)
+	c := startAsOnCall(t)
 	seen := map[string]bool{}
 	for _, cluster := range []string{"prod-eu", "prod-us", "outage", "healing", "empty", "retired"} {
 		table := c.get("brokers?cluster=" + cluster)
-		verdicts := table.all(`Stop broker .*</svg><span>([^:<]+)`)
-		for i, link := range table.all(`href="(ok-to-stop[^"]+)`) {
+		verdicts := table.findAll(`Stop broker .*</svg><span>([^:<]+)`)
+		for i, link := range table.findAll(`href="(ok-to-stop[^"]+)`) {
 			require.Contains(t, c.get(link).html, `">`+strings.ToUpper(verdicts[i])+"</span> ", link)
 			seen[verdicts[i]] = true
 		}
@@ -174,82 +176,82 @@ func TestBrokersHasTheVerdictsOfOkToStop(t *testing.T) {
 	require.Len(t, seen, 3)
 }
 
-func TestPagesHaveEveryKeyOnce(t *testing.T) {
-	c := onCall(t)
+func TestPagesOfTheGroupListShowEveryGroupExactlyOnce(t *testing.T) {
+	c := startAsOnCall(t)
 	read := func(first string) (names []string) {
 		for next := []string{first}; next != nil; {
 			page := c.get(next[0])
-			rows := page.all(`class="key">.*?<bdi>(.*?)<`)
+			rows := page.findAll(`class="key">.*?<bdi>(.*?)<`)
 			require.Len(t, rows, min(500, 2386-len(names)))
-			require.Equal(t, rows, page.all(`"key":"(.*?)"`), "the copy as JSON")
-			names, next = append(names, rows...), page.all(`href="([^"]+)">Next page`)
+			require.Equal(t, rows, page.findAll(`"key":"(.*?)"`), "the JSON on the page must list the same groups as the table")
+			names, next = append(names, rows...), page.findAll(`href="([^"]+)">Next page`)
 		}
 		return names
 	}
 	want := slices.Sorted(slices.Values(democluster.Names(2386)))
 	require.Equal(t, want, read("keys?cluster=prod-eu"))
-	require.Equal(t, want, read("keys?cluster=prod-eu&pageSize=1000"), "in several parts")
+	require.Equal(t, want, read("keys?cluster=prod-eu&pageSize=1000"), "the page size in the query must not change the list")
 
 	last := c.get("keys?cluster=prod-eu&page=99")
-	last.says(t, http.StatusOK, "Page 5 of 5")
-	c.get(last.all(`href="([^"]+)">Previous page`)[0]).says(t, http.StatusOK, "Page 4 of 5")
-	c.get("keys?cluster=prod-eu&page=x").says(t, http.StatusBadRequest, "There is no such page")
+	last.requireText(t, http.StatusOK, "Page 5 of 5")
+	c.get(last.findAll(`href="([^"]+)">Previous page`)[0]).requireText(t, http.StatusOK, "Page 4 of 5")
+	c.get("keys?cluster=prod-eu&page=x").requireText(t, http.StatusBadRequest, "There is no such page")
 }
 
-func TestLists(t *testing.T) {
-	c := onCall(t)
+func TestLookupFormCleansUpAndLimitsAPastedListOfKeys(t *testing.T) {
+	c := startAsOnCall(t)
 	find := func(lines ...string) reply {
 		return c.post("lookup?cluster=staging", url.Values{"keys": {strings.Join(lines, "\r\n")}})
 	}
 	require.Equal(t, "lookup?cluster=staging&keys=b&keys=a+", find("\ufeffb", "", " ", "a ", "b").header.Get("Location"))
-	find(append(democluster.Names(500), "billing-daily")...).says(t, http.StatusOK, "All 500 groups have a coordinator", "This list is too long to fit in a URL")
-	find(democluster.Names(503)...).says(t, http.StatusBadRequest, "503 of 500", strings.Join(democluster.Names(503), " "), "Remove 3 lines")
+	find(append(democluster.Names(500), "billing-daily")...).requireText(t, http.StatusOK, "All 500 groups have a coordinator", "This list is too long to fit in a URL")
+	find(democluster.Names(503)...).requireText(t, http.StatusBadRequest, "503 of 500", strings.Join(democluster.Names(503), " "), "Remove 3 lines")
 }
 
-func TestHostileNames(t *testing.T) {
-	c := onCall(t)
+func TestMaliciousGroupNamesAreDisplayedSafely(t *testing.T) {
+	c := startAsOnCall(t)
 	for _, page := range []reply{c.get("keys?cluster=staging"), c.get("lookup?cluster=staging&" + url.Values{"keys": consoletest.Hostile}.Encode())} {
 		require.Equal(t, 1, strings.Count(page.html, "<script"))
 		for _, shown := range []string{"<script>alert(37)</script>", "ordersblank", "U+202E1t-redro", "tenant-7f3a-…tenant-7f3a- 32,400 bytes"} {
 			require.Contains(t, page.text(), shown)
 		}
 		for _, key := range consoletest.Hostile {
-			require.Contains(t, page.all(`href="(explain[^"]+)`), fmt.Sprintf("explain?cluster=staging&key=%s&keyType=GROUP", url.QueryEscape(key)))
+			require.Contains(t, page.findAll(`href="(explain[^"]+)`), fmt.Sprintf("explain?cluster=staging&key=%s&keyType=GROUP", url.QueryEscape(key)))
 		}
 	}
-	c.get("explain?cluster=staging&key=%E2%80%AEa").says(t, http.StatusOK, "[U+202E]a", "1 key has an invisible character")
+	c.get("explain?cluster=staging&key=%E2%80%AEa").requireText(t, http.StatusOK, "[U+202E]a", "1 key has an invisible character")
 	for _, question := range []string{"explain?key=", "lookup?keys=", "keys?contains=", "keys?states=", "ok-to-stop?hosts=", "ok-to-stop?ignoreTopics="} {
-		fields := c.get(question + "%E2%80%AEa&cluster=staging").all(`(?:value="|>\n)(.a)(?:"|</textarea>)`)
+		fields := c.get(question + "%E2%80%AEa&cluster=staging").findAll(`(?:value="|>\n)(.a)(?:"|</textarea>)`)
 		require.Equal(t, []string{"\u202ea"}, fields, "the form of %s must ask the same question again", question)
 	}
 	long := strings.Repeat("k", 32_767)
-	c.get("explain?cluster=staging&key="+long).says(t, http.StatusOK, "The full key 32,767 bytes "+long)
+	c.get("explain?cluster=staging&key="+long).requireText(t, http.StatusOK, "The full key 32,767 bytes "+long)
 }
 
-func TestCopiedCurlReturnsTheCopiedJSON(t *testing.T) {
+func TestCurlCommandOnAPageReturnsTheJSONShownThere(t *testing.T) {
 	for _, program := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("the copied commands need %s", program)
 		}
 	}
 
-	c := onCall(t)
+	c := startAsOnCall(t)
 	anyBroker := strings.NewReplacer(`By":"kafka-2`, `By":"kafka-1`, `By":"kafka-3`, `By":"kafka-1`)
 	restOnly := regexp.MustCompile(`,"hint":".*"`) // the console shows its own warnings about odd keys
 	for _, path := range []string{"lookup?" + url.Values{"keys": consoletest.Hostile}.Encode(), "ok-to-stop?nodeIds=1,2", "keys?nodeIds=1&pageSize=2", "lookup?nodeIds=7&ignoreQuorum=true"} {
 		page := c.get(path + "&cluster=staging")
 		require.NotContains(t, page.html, consoletest.OnCall)
-		texts := page.all(`</summary><pre[^>]*>([^<]*)`)
+		texts := page.findAll(`</summary><pre[^>]*>([^<]*)`)
 		out, err := exec.Command("bash", "-c", "TOKEN="+consoletest.OnCall+"; "+texts[1]).Output()
 		require.NoError(t, err)
 		require.JSONEq(t, anyBroker.Replace(texts[2]), anyBroker.Replace(restOnly.ReplaceAllString(string(out), "")))
 	}
 }
 
-func TestFormsKeepTheTimeout(t *testing.T) {
-	c := onCall(t)
+func TestFormsPreserveTheTimeoutParameter(t *testing.T) {
+	c := startAsOnCall(t)
 	for _, screen := range []string{"lookup", "explain", "ok-to-stop", "keys"} {
 		path := screen + "?cluster=staging&timeout=20s"
-		require.Equal(t, []string{path}, c.get(path).all(`action="(.*)#answer`))
+		require.Equal(t, []string{path}, c.get(path).findAll(`action="(.*)#answer`))
 	}
 }

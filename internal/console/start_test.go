@@ -22,7 +22,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 )
 
-// A watchedAPI calls before with the name of each RPC that asks Kafka. An error fails the call.
+// A watchedAPI is a scriptedAPI with a hook, which runs before each RPC that would query Kafka and receives the RPC's name.
+// If the hook returns an error, the RPC fails with that error.
 type watchedAPI struct {
 	scriptedAPI
 
@@ -58,7 +59,7 @@ func (w watchedAPI) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysReques
 	return w.scriptedAPI.ListKeys(ctx, req)
 }
 
-// startPage serves a healthy cluster with one broker.
+// startPage returns a console handler for a healthy cluster with one broker and the given number of groups.
 func startPage(groups int, timeout time.Duration, before func(context.Context, string) error) http.Handler {
 	json := fmt.Sprintf(`{"whole":true,"summary":{"headline":"The cluster is healthy."},"brokers":[{"nodeId":1,"host":"a"}],`+
 		`"partitions":[{"keyType":"GROUP","leader":1,"keys":%d}]}`, groups)
@@ -71,7 +72,7 @@ func record(pages http.Handler, path string) reply {
 	return reply{status: page.Code, html: page.Body.String()}
 }
 
-func TestFormArrivesWhileKafkaHangs(t *testing.T) {
+func TestStartPageSendsTheLookupFormBeforeKafkaResponds(t *testing.T) {
 	responds := make(chan struct{})
 	site := httptest.NewServer(startPage(5, time.Hour, func(context.Context, string) error {
 		<-responds
@@ -80,6 +81,7 @@ func TestFormArrivesWhileKafkaHangs(t *testing.T) {
 	defer site.Close()
 	respond := sync.OnceFunc(func() { close(responds) })
 	defer respond()
+
 	browser := &http.Client{Timeout: 30 * time.Second}
 	resp, err := browser.Get(site.URL + "/console")
 	require.NoError(t, err)
@@ -92,30 +94,31 @@ func TestFormArrivesWhileKafkaHangs(t *testing.T) {
 		require.NoError(t, err)
 		top += line
 	}
-	reply{html: top}.says(t, http.StatusOK, "Keys, one per line", "Find")
+	reply{html: top}.requireText(t, http.StatusOK, "Keys, one per line", "Find")
+
 	respond()
 	rest, err := io.ReadAll(page)
 	require.NoError(t, err)
-	reply{html: top + string(rest)}.says(t, http.StatusOK, "Keys, one per line", "The cluster is healthy", "Broker 1 Up", "5 groups")
+	reply{html: top + string(rest)}.requireText(t, http.StatusOK, "Keys, one per line", "The cluster is healthy", "Broker 1 Up", "5 groups")
 }
 
-func TestStartPageStaysCheap(t *testing.T) {
+func TestStartPageSkipsExpensiveRPCsOnLargeOrSlowClusters(t *testing.T) {
 	t.Parallel()
 	var calls []string
 	note := func(_ context.Context, rpc string) error {
 		calls = append(calls, rpc)
 		return nil
 	}
-	record(startPage(20_000, time.Hour, note), "/console").says(t, http.StatusOK, "Broker 1 Up", "20,000 groups", "No group is rebalancing")
+	record(startPage(20_000, time.Hour, note), "/console").requireText(t, http.StatusOK, "Broker 1 Up", "20,000 groups", "No group is rebalancing")
 	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP", "ListKeys 8"}, calls)
 
 	calls = nil
-	record(startPage(5_000, time.Hour, note), "/console").says(t, http.StatusOK, "5,000 groups")
+	record(startPage(5_000, time.Hour, note), "/console").requireText(t, http.StatusOK, "5,000 groups")
 	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP", "ListKeys 8", "ListKeys 5"}, calls)
 
 	calls = nil
 	page := record(startPage(200_000, time.Hour, note), "/console")
-	page.says(t, http.StatusOK, "200,000 groups", "All groups that are rebalancing")
+	page.requireText(t, http.StatusOK, "200,000 groups", "All groups that are rebalancing")
 	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP"}, calls)
 
 	calls = nil
@@ -125,11 +128,11 @@ func TestStartPageStaysCheap(t *testing.T) {
 		}
 		return note(ctx, rpc)
 	}
-	record(startPage(5, time.Millisecond, slow), "/console").says(t, http.StatusOK, "The cluster is healthy", "Broker 1 Up", "Could not check: how many groups")
+	record(startPage(5, time.Millisecond, slow), "/console").requireText(t, http.StatusOK, "The cluster is healthy", "Broker 1 Up", "Could not check: how many groups")
 	require.Equal(t, []string{"IsWhole", "ListBrokers"}, calls)
 }
 
-func TestStartPageSurvivesARefusal(t *testing.T) {
+func TestStartPageStillRendersIfOneRPCIsRefused(t *testing.T) {
 	for _, code := range []codes.Code{codes.PermissionDenied, codes.ResourceExhausted} {
 		for refused, want := range map[string]string{
 			"IsWhole":              "coordsvc could not check the cluster Not now.",
@@ -143,34 +146,34 @@ func TestStartPageSurvivesARefusal(t *testing.T) {
 				}
 				return nil
 			})
-			record(pages, "/console").says(t, http.StatusOK, "Keys, one per line", want)
+			record(pages, "/console").requireText(t, http.StatusOK, "Keys, one per line", want)
 		}
 	}
 }
 
-func TestStartPageObeysThePolicy(t *testing.T) {
-	c := onCall(t)
+func TestStartPageHidesNamesThatTheAccessPolicyForbids(t *testing.T) {
+	c := startAsOnCall(t)
 	const path = "lookup?cluster=healing"
 	page := c.get(path)
-	page.says(t, http.StatusOK, `__consumer_offsets and "logs"`, "10 groups are rebalancing", "billing-reminders-eu", "carts-1", "PreparingRebalance")
-	c.get(page.all(`href="([^"]+)">All groups that are`)[0]).says(t, http.StatusOK, "10 groups in the state")
+	page.requireText(t, http.StatusOK, `__consumer_offsets and "logs"`, "10 groups are rebalancing", "billing-reminders-eu", "carts-1", "PreparingRebalance")
+	c.get(page.findAll(`href="([^"]+)">All groups that are`)[0]).requireText(t, http.StatusOK, "10 groups in the state")
 
 	page = c.as(consoletest.Billing).get(path)
-	page.says(t, http.StatusOK, "is not healthy", "Broker 1", "coordsvc's policy", "At least 1 group is rebalancing", "billing-reminders-eu")
+	page.requireText(t, http.StatusOK, "is not healthy", "Broker 1", "coordsvc's policy", "At least 1 group is rebalancing", "billing-reminders-eu")
 	require.NotRegexp(t, `carts-|logs`, page.html)
 }
 
-func TestStartPageMarksTheBrokersOfAReason(t *testing.T) {
+func TestStartPageMarksFailedDisksAndUnresponsiveBrokers(t *testing.T) {
 	const json = `{"reasons":[{"name":"DISK_FAILED","brokers":[2]},{"name":"BROKER_SILENT","brokers":[3]}],"brokerHealth":[{"nodeId":3,"state":"SILENT"}],` +
 		`"brokers":[{"nodeId":1,"host":"a"},{"nodeId":2,"host":"b"},{"nodeId":3,"host":"c"}]}`
 	api := watchedAPI{scriptedAPI{json: json}, func(context.Context, string) error { return nil }}
 	pages := console.New(api, console.Config{DefaultTimeout: time.Hour, Logger: slog.Default()})
-	record(pages, "/console").says(t, http.StatusOK, "Broker 1 Up", "Broker 2 Disk failed", "Broker 3 Unresponsive")
+	record(pages, "/console").requireText(t, http.StatusOK, "Broker 1 Up", "Broker 2 Disk failed", "Broker 3 Unresponsive")
 }
 
-func TestOnlyTroubleHasAColor(t *testing.T) {
-	c := onCall(t)
+func TestHeadlineIsColoredOnlyIfTheClusterIsUnhealthy(t *testing.T) {
+	c := startAsOnCall(t)
 	for cluster, want := range map[string][]string{"staging": nil, "healing": {"warn"}, "outage": {"bad"}} {
-		require.Equal(t, want, c.get("lookup?cluster="+cluster).all(`class="head[^"]*tint-(\w+)`), cluster)
+		require.Equal(t, want, c.get("lookup?cluster="+cluster).findAll(`class="head[^"]*tint-(\w+)`), cluster)
 	}
 }
