@@ -48,8 +48,8 @@ func secretFile(t testing.TB, name, content string) string {
 	return path
 }
 
-// demandTokens has the server ask for one of two tokens.
-func demandTokens(t testing.TB) func(*Config) {
+// withTokenAuth returns a Config change that makes the server require a bearer token, either ciToken or opsToken.
+func withTokenAuth(t testing.TB) func(*Config) {
 	path := secretFile(t, "tokens", "ci:"+ciToken+"\nops:"+opsToken+"\n")
 	return func(c *Config) {
 		c.Auth.TokenFile = path
@@ -57,16 +57,16 @@ func demandTokens(t testing.TB) func(*Config) {
 	}
 }
 
-// bearing is a context whose gRPC calls carry these authorization headers.
-func bearing(ctx context.Context, values ...string) context.Context {
+// withAuthHeaders returns a context whose gRPC calls send the given authorization headers.
+func withAuthHeaders(ctx context.Context, values ...string) context.Context {
 	for _, v := range values {
 		ctx = metadata.AppendToOutgoingContext(ctx, "authorization", v)
 	}
 	return ctx
 }
 
-// overREST asks with these authorization headers.
-func (r *running) overREST(t testing.TB, target string, authorization ...string) answer {
+// getWithAuth sends a GET request with the given Authorization headers to the REST port.
+func (r *runningServer) getWithAuth(t testing.TB, target string, authorization ...string) httpResponse {
 	t.Helper()
 	c := &client{http: r.http, rest: "http://" + r.HTTPAddr().String()}
 	var headers []string
@@ -78,27 +78,29 @@ func (r *running) overREST(t testing.TB, target string, authorization ...string)
 	return got
 }
 
-func TestTokensOnBothProtocols(t *testing.T) {
+func TestGRPCAndRESTAuthenticateBearerTokensTheSameWay(t *testing.T) {
 	svc := &fakeService{}
-	r := start(t, svc, demandTokens(t))
+	r := start(t, svc, withTokenAuth(t))
 	for name, c := range map[string]struct {
 		authorization    []string
-		cause, challenge string // "": let in
+		cause, challenge string // empty if the call is accepted
 		caller           string
 	}{
-		"one":           {authorization: []string{"Bearer " + ciToken}, caller: "token:ci"},
-		"another":       {authorization: []string{"bearer " + opsToken}, caller: "token:ops"},
-		"none":          {cause: "NO_CREDENTIALS", challenge: `Bearer realm="coordsvc"`},
-		"wrong":         {authorization: []string{"Bearer " + ciToken + "x"}, cause: "UNKNOWN_TOKEN", challenge: `Bearer realm="coordsvc", error="invalid_token"`},
-		"other scheme":  {authorization: []string{"Basic Y2k6Y2k="}, cause: "MALFORMED_CREDENTIALS", challenge: `Bearer realm="coordsvc", error="invalid_token"`},
-		"two at a time": {authorization: []string{"Bearer " + ciToken, "Bearer " + opsToken}, cause: "MALFORMED_CREDENTIALS", challenge: `Bearer realm="coordsvc", error="invalid_token"`},
+		"first token":                    {authorization: []string{"Bearer " + ciToken}, caller: "token:ci"},
+		"second token, lowercase scheme": {authorization: []string{"bearer " + opsToken}, caller: "token:ops"},
+		"no token":                       {cause: "NO_CREDENTIALS", challenge: `Bearer realm="coordsvc"`},
+		"wrong token":                    {authorization: []string{"Bearer " + ciToken + "x"}, cause: "UNKNOWN_TOKEN", challenge: `Bearer realm="coordsvc", error="invalid_token"`},
+		"other scheme":                   {authorization: []string{"Basic Y2k6Y2k="}, cause: "MALFORMED_CREDENTIALS", challenge: `Bearer realm="coordsvc", error="invalid_token"`},
+		"two tokens":                     {authorization: []string{"Bearer " + ciToken, "Bearer " + opsToken}, cause: "MALFORMED_CREDENTIALS", challenge: `Bearer realm="coordsvc", error="invalid_token"`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			svc.saw(nil)
+			svc.setLastRequest(nil)
 			r.log.Reset()
-			_, err := r.grpc.GetCoordinator(bearing(t.Context(), c.authorization...), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
+
+			_, err := r.grpc.GetCoordinator(withAuthHeaders(t.Context(), c.authorization...), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
 			overGRPC := status.Convert(err)
-			got := r.overREST(t, "/v1/coordinator?key=a", c.authorization...)
+			got := r.getWithAuth(t, "/v1/coordinator?key=a", c.authorization...)
+
 			if c.cause == "" {
 				require.NoError(t, err)
 				require.Equal(t, 200, got.status)
@@ -107,6 +109,7 @@ func TestTokensOnBothProtocols(t *testing.T) {
 				require.NotContains(t, r.log.String(), ciToken)
 				return
 			}
+
 			require.Equal(t, 401, got.status)
 			require.Equal(t, c.challenge, got.header.Get("WWW-Authenticate"))
 			require.NotEmpty(t, got.header.Get("X-Request-Id"))
@@ -115,70 +118,77 @@ func TestTokensOnBothProtocols(t *testing.T) {
 			require.Equal(t, c.cause, errorInfoOf(overGRPC).GetMetadata()["cause"])
 			require.True(t, proto.Equal(overGRPC.Proto(), overREST.Proto()), "gRPC: %v\nREST: %v", overGRPC, overREST)
 			require.Nil(t, svc.lastRequest())
-			require.Equal(t, 2, strings.Count(r.log.String(), `"msg":"call"`), "both refusals are logged, once each: %s", r.log)
+			require.Equal(t, 2, strings.Count(r.log.String(), `"msg":"call"`), "each refusal must be logged once: %s", r.log)
 			require.Equal(t, 2, strings.Count(r.log.String(), `"method":"/coordsvc.v1.CoordinatorService/GetCoordinator"`))
-			require.Equal(t, 2, strings.Count(r.log.String(), `"cause":"`+c.cause+`"`), "by both protocols: %s", r.log)
+			require.Equal(t, 2, strings.Count(r.log.String(), `"cause":"`+c.cause+`"`), "the cause must be logged for both protocols: %s", r.log)
 			require.NotContains(t, r.log.String(), ciToken)
 		})
 	}
 }
 
-func TestTokenFileIsFollowed(t *testing.T) {
-	r := start(t, &fakeService{}, demandTokens(t))
+func TestTokenFileIsReloadedWhenItChanges(t *testing.T) {
+	r := start(t, &fakeService{}, withTokenAuth(t))
 	accepts := func(token string) bool {
-		return r.overREST(t, "/v1/brokers", "Bearer "+token).status == 200
+		return r.getWithAuth(t, "/v1/brokers", "Bearer "+token).status == 200
 	}
 	require.True(t, accepts(ciToken))
+
 	const fresh = "fresh-token-fresh-token"
 	require.NoError(t, os.WriteFile(r.cfg.Auth.TokenFile, []byte("ci:"+fresh), 0o600))
 	eventually(t, func() bool { return accepts(fresh) })
 	require.False(t, accepts(ciToken))
-	require.NoError(t, os.WriteFile(r.cfg.Auth.TokenFile, nil, 0o600)) // must not let everybody in, nor lock all out
+
+	require.NoError(t, os.WriteFile(r.cfg.Auth.TokenFile, nil, 0o600)) // an empty file must leave the last tokens in force
 	eventually(t, func() bool { return r.ReloadErrors()["auth.token-file"] != nil })
 	require.True(t, accepts(fresh))
-	require.Equal(t, 401, r.overREST(t, "/v1/brokers").status)
+	require.Equal(t, 401, r.getWithAuth(t, "/v1/brokers").status)
 	require.NotContains(t, r.log.String(), fresh)
 }
 
-// A stranger's request is refused by its head: neither its body nor what is wrong
-// with it is looked at.
-func TestStrangersAreNotRead(t *testing.T) {
-	r := start(t, &fakeService{}, demandTokens(t), func(c *Config) { c.MaxMessageBytes = 4096 })
+// The server refuses a request without credentials as soon as it has the headers. It neither reads the body nor validates
+// the request.
+func TestUnauthenticatedCallsAreRefusedBeforeTheBodyIsRead(t *testing.T) {
+	r := start(t, &fakeService{}, withTokenAuth(t), func(c *Config) { c.MaxMessageBytes = 4096 })
+
 	t.Run("REST, body over the limit", func(t *testing.T) {
 		got := r.do(t, "POST", "/v1/coordinators:find", strings.Repeat("x", 100_000))
 		require.Equal(t, 401, got.status)
 	})
-	t.Run("REST, body held back until it is asked for", func(t *testing.T) {
+
+	t.Run("REST, Expect: 100-continue", func(t *testing.T) {
 		c, err := net.Dial("tcp", r.HTTPAddr().String())
 		require.NoError(t, err)
 		defer c.Close()
 		got := sendRaw(t, c, "POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 2000\r\nExpect: 100-continue\r\n\r\n")
-		require.Equal(t, 401, got.status, "not 100")
+		require.Equal(t, 401, got.status, "the server must not ask for the body with 100 Continue")
 	})
-	t.Run("REST, wrong query", func(t *testing.T) {
-		require.Equal(t, 401, r.overREST(t, "/v1/coordinators?topics=a").status)
+
+	t.Run("REST, invalid query", func(t *testing.T) {
+		require.Equal(t, 401, r.getWithAuth(t, "/v1/coordinators?topics=a").status)
 	})
-	t.Run("gRPC, no message at all", func(t *testing.T) {
+
+	t.Run("gRPC, malformed message", func(t *testing.T) {
 		for _, c := range []struct {
 			ctx  context.Context
 			want codes.Code
-		}{{t.Context(), codes.Unauthenticated}, {bearing(t.Context(), "Bearer "+ciToken), codes.InvalidArgument}} {
+		}{{t.Context(), codes.Unauthenticated}, {withAuthHeaders(t.Context(), "Bearer "+ciToken), codes.InvalidArgument}} {
 			err := r.conn.Invoke(c.ctx, coordsvcv1.CoordinatorService_GetCoordinator_FullMethodName, "\x0a\xff", new(coordsvcv1.GetCoordinatorResponse),
 				grpc.ForceCodec(rawCodec{}))
 			require.Equal(t, c.want, status.Code(err), "%v", err)
 		}
 	})
-	t.Run("gRPC, message that never comes", func(t *testing.T) {
+
+	t.Run("gRPC, message is never sent", func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		stream, err := r.conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true},
 			coordsvcv1.CoordinatorService_GetCoordinator_FullMethodName)
 		require.NoError(t, err)
-		require.Equal(t, codes.Unauthenticated, status.Code(stream.RecvMsg(new(coordsvcv1.GetCoordinatorResponse))), "answered before a message was sent")
+		require.Equal(t, codes.Unauthenticated, status.Code(stream.RecvMsg(new(coordsvcv1.GetCoordinatorResponse))), "the server must refuse the call without waiting for a message")
 	})
 }
 
-// rawCodec sends a string as it is.
+// rawCodec is a gRPC codec that sends a string's bytes as the message, so that tests can send malformed messages.
 type rawCodec struct{}
 
 func (rawCodec) Name() string                  { return "proto" }
@@ -187,18 +197,18 @@ func (rawCodec) Unmarshal(data []byte, v any) error {
 	return proto.Unmarshal(data, v.(proto.Message))
 }
 
-// What is open to everybody, and what is not, stands here.
-func TestWhatIsOpen(t *testing.T) {
+func TestHealthAndOpenAPINeedNoTokenButReflectionAndRESTDo(t *testing.T) {
 	for name, c := range map[string]struct {
 		change     func(*Config)
-		reflection codes.Code // without a token
+		reflection codes.Code // the result of a reflection call without a token
 		docs       int
 	}{
-		"as it comes":  {func(*Config) {}, codes.Unauthenticated, 200},
-		"switched off": {func(c *Config) { c.Reflection, c.Docs = false, false }, codes.Unimplemented, 404},
+		"default config":               {func(*Config) {}, codes.Unauthenticated, 200},
+		"reflection and docs disabled": {func(c *Config) { c.Reflection, c.Docs = false, false }, codes.Unimplemented, 404},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := start(t, &fakeService{}, demandTokens(t), c.change)
+			r := start(t, &fakeService{}, withTokenAuth(t), c.change)
+
 			health := healthv1.NewHealthClient(r.conn)
 			eventually(t, func() bool {
 				h, err := health.Check(t.Context(), &healthv1.HealthCheckRequest{})
@@ -208,6 +218,7 @@ func TestWhatIsOpen(t *testing.T) {
 			require.NoError(t, err)
 			_, err = watch.Recv()
 			require.NoError(t, err)
+
 			reflect := func(ctx context.Context) error {
 				stream, err := reflectionv1.NewServerReflectionClient(r.conn).ServerReflectionInfo(ctx)
 				require.NoError(t, err)
@@ -217,13 +228,14 @@ func TestWhatIsOpen(t *testing.T) {
 			}
 			require.Equal(t, c.reflection, status.Code(reflect(t.Context())))
 			if c.reflection == codes.Unauthenticated {
-				ctx, cancel := context.WithCancel(bearing(t.Context(), "Bearer "+ciToken))
+				ctx, cancel := context.WithCancel(withAuthHeaders(t.Context(), "Bearer "+ciToken))
 				require.NoError(t, reflect(ctx))
 				cancel()
 			}
-			require.Equal(t, c.docs, r.overREST(t, "/openapi.json").status)
-			require.Equal(t, 401, r.overREST(t, "/v1/brokers").status)
-			require.Equal(t, 404, r.overREST(t, "/nothing").status)
+
+			require.Equal(t, c.docs, r.getWithAuth(t, "/openapi.json").status)
+			require.Equal(t, 401, r.getWithAuth(t, "/v1/brokers").status)
+			require.Equal(t, 404, r.getWithAuth(t, "/nothing").status)
 			require.Equal(t, 204, r.do(t, "OPTIONS", "/v1/brokers", "").status)
 			for _, page := range []string{"/livez", "/readyz"} {
 				require.Equal(t, 200, r.doAt(t, r.AdminAddr(), "GET", page, "").status)
@@ -232,27 +244,28 @@ func TestWhatIsOpen(t *testing.T) {
 	}
 }
 
-func TestPolicyOnBothProtocols(t *testing.T) {
+func TestAccessPolicyDeniesForbiddenKeysOverGRPCAndREST(t *testing.T) {
 	policy := secretFile(t, "policy.yaml", "rules:\n  - callers: ['token:ci']\n    key-types: [GROUP]\n    prefixes: [ci-]\n  - callers: ['token:ops']\n    prefixes: ['']\n")
 	svc := &fakeService{}
-	r := start(t, svc, demandTokens(t), func(c *Config) { c.Auth.PolicyFile = policy })
+	r := start(t, svc, withTokenAuth(t), func(c *Config) { c.Auth.PolicyFile = policy })
 	ci, ops := "Bearer "+ciToken, "Bearer "+opsToken
 
-	require.Equal(t, 200, r.overREST(t, "/v1/coordinators/GROUP/ci-a", ci).status)
-	require.Equal(t, 200, r.overREST(t, "/v1/coordinators/GROUP/other", ops).status)
-	require.Equal(t, 200, r.overREST(t, "/v1/brokers", ci).status)
-	_, err := r.grpc.FindCoordinators(bearing(t.Context(), ci), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"ci-a", "ci-b"}})
+	require.Equal(t, 200, r.getWithAuth(t, "/v1/coordinators/GROUP/ci-a", ci).status)
+	require.Equal(t, 200, r.getWithAuth(t, "/v1/coordinators/GROUP/other", ops).status)
+	require.Equal(t, 200, r.getWithAuth(t, "/v1/brokers", ci).status)
+	_, err := r.grpc.FindCoordinators(withAuthHeaders(t.Context(), ci), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"ci-a", "ci-b"}})
 	require.NoError(t, err)
 
-	svc.saw(nil)
+	svc.setLastRequest(nil)
 	keys := []string{"ci-a"}
 	for i := range 200 {
 		keys = append(keys, fmt.Sprintf("secret-%d-%s", i, strings.Repeat("x", 1000)))
 	}
-	_, err = r.grpc.FindCoordinators(bearing(t.Context(), ci), &coordsvcv1.FindCoordinatorsRequest{Keys: keys})
+	_, err = r.grpc.FindCoordinators(withAuthHeaders(t.Context(), ci), &coordsvcv1.FindCoordinatorsRequest{Keys: keys})
 	overGRPC := status.Convert(err)
 	require.Equal(t, codes.PermissionDenied, overGRPC.Code())
-	require.Less(t, proto.Size(overGRPC.Proto()), 8<<10, "it must fit into headers")
+	require.Less(t, proto.Size(overGRPC.Proto()), 8<<10, "the status must fit into gRPC headers")
+
 	body, err := json.Marshal(map[string]any{"keys": keys})
 	require.NoError(t, err)
 	got := r.do(t, "POST", "/v1/coordinators:find", string(body), "Content-Type", asJSON, "Authorization", ci)
@@ -261,17 +274,18 @@ func TestPolicyOnBothProtocols(t *testing.T) {
 	overREST := requireStatus(t, got, "PERMISSION_DENIED", "200 of the 201 keys", "token:ci")
 	require.Equal(t, overGRPC.Message(), overREST.Message())
 	require.Len(t, overREST.Details(), len(overGRPC.Details()))
-	for i, detail := range overGRPC.Details() { // decoded: the bytes of a map have no order
+	for i, detail := range overGRPC.Details() { // compare decoded details, because map entries are encoded in any order
 		require.True(t, proto.Equal(detail.(proto.Message), overREST.Details()[i].(proto.Message)))
 	}
+
 	info := errorInfoOf(overREST)
 	require.Equal(t, map[string]string{"cause": "KEY_NOT_ALLOWED", "denied": "200"}, info.GetMetadata())
 	named := violationsOf(overREST)
 	require.Len(t, named, maxDeniedKeys)
 	require.Equal(t, "keys[1]", named[0].GetField())
-	require.Nil(t, svc.lastRequest(), "no key was asked for")
+	require.Nil(t, svc.lastRequest(), "a denied call must not reach the service")
 
-	got = r.overREST(t, "/v1/coordinators/TRANSACTION/ci-a", ci)
+	got = r.getWithAuth(t, "/v1/coordinators/TRANSACTION/ci-a", ci)
 	require.Equal(t, 403, got.status)
 	require.Equal(t, "key", violationsOf(requireStatus(t, got, "PERMISSION_DENIED"))[0].GetField())
 }
@@ -285,16 +299,16 @@ func violationsOf(s *status.Status) []*errdetails.BadRequest_FieldViolation {
 	return nil
 }
 
-// Both layers must be passed where both are configured.
-func TestCertificateAndToken(t *testing.T) {
+func TestClientCertificateAndTokenAreBothRequiredIfConfigured(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
-	folder := newTLSFolder(t, issue(t, ca, "server", time.Hour), ca)
+	folder := newTLSDir(t, issue(t, ca, "server", time.Hour), ca)
 	policy := secretFile(t, "policy.yaml", "rules:\n  - callers: ['cert:orders']\n    prefixes: [orders-]\n  - callers: ['token:ci']\n    prefixes: [ci-]\n")
-	r := start(t, &fakeService{}, demandTokens(t), folder.demandCertificates, func(c *Config) {
+	r := start(t, &fakeService{}, withTokenAuth(t), folder.enableMutualTLS, func(c *Config) {
 		c.Auth.AllowedSubjects = []string{"orders"}
 		c.Auth.PolicyFile = policy
 	})
 	known, unknown := r.connect(t, ca, issue(t, ca, "orders", time.Hour).pair), r.connect(t, ca, issue(t, ca, "x", time.Hour).pair)
+
 	for _, c := range []struct {
 		client *client
 		token  string
@@ -307,16 +321,17 @@ func TestCertificateAndToken(t *testing.T) {
 		got, err := c.client.get(t.Context(), "/v1/coordinators/GROUP/"+c.key, "Authorization", "Bearer "+c.token)
 		require.NoError(t, err)
 		require.Equal(t, c.want, got.status, "%s", got.body)
-		_, err = c.client.grpc.GetCoordinator(bearing(t.Context(), "Bearer "+c.token), &coordsvcv1.GetCoordinatorRequest{Key: c.key})
+		_, err = c.client.grpc.GetCoordinator(withAuthHeaders(t.Context(), "Bearer "+c.token), &coordsvcv1.GetCoordinatorRequest{Key: c.key})
 		require.Equal(t, c.want, map[codes.Code]int{codes.OK: 200, codes.Unauthenticated: 401, codes.PermissionDenied: 403}[status.Code(err)])
 	}
+
 	got, err := known.get(t.Context(), "/v1/brokers")
 	require.NoError(t, err)
-	require.Equal(t, 401, got.status, "a certificate alone will not do")
+	require.Equal(t, 401, got.status, "a certificate without a token must be refused")
 }
 
-// A JWT works over both protocols, and its issuer's silence is not the caller's fault.
-func TestJWTOnBothProtocols(t *testing.T) {
+// If the issuer is unreachable, the caller gets 503 rather than 401, because the token may well be valid.
+func TestGRPCAndRESTAcceptJWTsAndReportAnUnreachableIssuer(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
 	var issuer *httptest.Server
@@ -340,14 +355,14 @@ func TestJWTOnBothProtocols(t *testing.T) {
 		}
 	}
 
-	r := start(t, &fakeService{}, demandTokens(t), trust(issuer.URL))
-	for _, bearer := range []string{"Bearer " + token, "Bearer " + ciToken} { // either will do
-		require.Equal(t, 200, r.overREST(t, "/v1/brokers", bearer).status)
-		_, err = r.grpc.ListBrokers(bearing(t.Context(), bearer), &coordsvcv1.ListBrokersRequest{})
+	r := start(t, &fakeService{}, withTokenAuth(t), trust(issuer.URL))
+	for _, bearer := range []string{"Bearer " + token, "Bearer " + ciToken} { // the server accepts both a JWT and a static token
+		require.Equal(t, 200, r.getWithAuth(t, "/v1/brokers", bearer).status)
+		_, err = r.grpc.ListBrokers(withAuthHeaders(t.Context(), bearer), &coordsvcv1.ListBrokersRequest{})
 		require.NoError(t, err)
 	}
 	require.Contains(t, r.log.String(), `"caller":"jwt:alice"`)
-	require.Equal(t, 401, r.overREST(t, "/v1/brokers", "Bearer "+token[:len(token)-4]+"AAAA").status)
+	require.Equal(t, 401, r.getWithAuth(t, "/v1/brokers", "Bearer "+token[:len(token)-4]+"AAAA").status)
 
 	address := kafkatest.ReserveAddr(t) // nobody listens there
 	r = start(t, &fakeService{}, trust("http://"+address))
@@ -355,36 +370,38 @@ func TestJWTOnBothProtocols(t *testing.T) {
 		Issuer: "http://" + address, Subject: "alice", Audience: jwt.Audience{"coordsvc"}, Expiry: jwt.NewNumericDate(time.Now().Add(time.Hour)),
 	}).Serialize()
 	require.NoError(t, err)
-	got := r.overREST(t, "/v1/brokers", "Bearer "+token)
+	got := r.getWithAuth(t, "/v1/brokers", "Bearer "+token)
 	require.Equal(t, 503, got.status)
 	require.Equal(t, "1", got.header.Get("Retry-After"))
 	requireStatus(t, got, "ISSUER_UNREACHABLE")
-	_, err = r.grpc.ListBrokers(bearing(t.Context(), "Bearer "+token), &coordsvcv1.ListBrokersRequest{})
+	_, err = r.grpc.ListBrokers(withAuthHeaders(t.Context(), "Bearer "+token), &coordsvcv1.ListBrokersRequest{})
 	require.Equal(t, "ISSUER_UNREACHABLE", reasonOf(err))
-	require.Equal(t, 401, r.overREST(t, "/v1/brokers").status, "without a token nobody needs the issuer")
+	require.Equal(t, 401, r.getWithAuth(t, "/v1/brokers").status, "a call without a token must be refused without contacting the issuer")
 	require.Error(t, r.ReloadErrors()["auth.oidc.issuer"])
 }
 
-func TestOneWarningWhereItIsNotSafe(t *testing.T) {
+func TestInsecureConfigLogsExactlyOneWarning(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
-	folder := newTLSFolder(t, issue(t, ca, "server", time.Hour), ca)
+	folder := newTLSDir(t, issue(t, ca, "server", time.Hour), ca)
 	beyond := func(c *Config) { c.GRPCAddress, c.HTTPAddress = "0.0.0.0:0", "0.0.0.0:0" }
+
 	for name, c := range map[string]struct {
 		changes []func(*Config)
 		warns   string
 	}{
-		"this machine only":      {nil, ""},
-		"one port is enough":     {[]func(*Config){func(c *Config) { c.HTTPAddress = ":0" }}, "without TLS and without authentication"},
-		"neither":                {[]func(*Config){beyond}, "without TLS and without authentication"},
-		"TLS only":               {[]func(*Config){beyond, folder.serve}, "without authentication"},
-		"tokens only":            {[]func(*Config){beyond, demandTokens(t)}, "without TLS"},
-		"TLS and tokens":         {[]func(*Config){beyond, folder.serve, demandTokens(t)}, ""},
-		"client certificates":    {[]func(*Config){beyond, folder.demandCertificates}, ""},
-		"tokens, read by others": {[]func(*Config){demandTokens(t), func(c *Config) { require.NoError(t, os.Chmod(c.Auth.TokenFile, 0o644)) }}, "can read a secret"},
-		"a dead certificate":     {[]func(*Config){newTLSFolder(t, issue(t, ca, "server", -time.Minute)).serve}, "has expired"},
+		"loopback only":             {nil, ""},
+		"one public port":           {[]func(*Config){func(c *Config) { c.HTTPAddress = ":0" }}, "without TLS and without authentication"},
+		"neither TLS nor tokens":    {[]func(*Config){beyond}, "without TLS and without authentication"},
+		"TLS only":                  {[]func(*Config){beyond, folder.enableTLS}, "without authentication"},
+		"tokens only":               {[]func(*Config){beyond, withTokenAuth(t)}, "without TLS"},
+		"TLS and tokens":            {[]func(*Config){beyond, folder.enableTLS, withTokenAuth(t)}, ""},
+		"client certificates":       {[]func(*Config){beyond, folder.enableMutualTLS}, ""},
+		"world-readable token file": {[]func(*Config){withTokenAuth(t), func(c *Config) { require.NoError(t, os.Chmod(c.Auth.TokenFile, 0o644)) }}, "can read a secret"},
+		"expired certificate":       {[]func(*Config){newTLSDir(t, issue(t, ca, "server", -time.Minute)).enableTLS}, "has expired"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := start(t, &fakeService{}, c.changes...)
+
 			warnings := 0
 			for line := range strings.Lines(r.log.String()) {
 				if strings.Contains(line, `"level":"WARN"`) {
@@ -398,23 +415,23 @@ func TestOneWarningWhereItIsNotSafe(t *testing.T) {
 	}
 }
 
-// openFiles counts the descriptors of this process.
+// openFiles returns the number of open file descriptors in this process.
 func openFiles(t *testing.T) int {
 	t.Helper()
 	entries, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
-		t.Skip("no /proc here to count descriptors in")
+		t.Skip("counting file descriptors needs /proc")
 	}
 	return len(entries)
 }
 
-// Goroutines are counted by goleak when all is over; here are descriptors and what
-// the server itself knows to be open.
-func TestRefusedCallsLeaveNothing(t *testing.T) {
+// This test checks open file descriptors and the server's count of calls in flight. TestMain checks for leaked goroutines.
+func TestRefusedCallsLeakNoFileDescriptors(t *testing.T) {
 	ca, strangers := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "strangers")
-	folder := newTLSFolder(t, issue(t, ca, "server", time.Hour), ca)
-	r := start(t, &fakeService{}, demandTokens(t), folder.demandCertificates)
+	folder := newTLSDir(t, issue(t, ca, "server", time.Hour), ca)
+	r := start(t, &fakeService{}, withTokenAuth(t), folder.enableMutualTLS)
 	allowed, refused := issue(t, ca, "x", time.Hour).pair, issue(t, strangers, "x", time.Hour).pair
+
 	round := func() {
 		for range 5 {
 			for _, pair := range []struct{ shown, fails bool }{{true, false}, {false, true}} {
@@ -422,9 +439,9 @@ func TestRefusedCallsLeaveNothing(t *testing.T) {
 				if pair.fails {
 					certificate = refused
 				}
-				t.Run("", func(t *testing.T) { // its clean-up closes the client
+				t.Run("", func(t *testing.T) { // the subtest's cleanup closes the client
 					from := r.connect(t, ca, certificate)
-					_, err := from.grpc.ListBrokers(bearing(t.Context(), "Bearer wrong-wrong-wrong"), &coordsvcv1.ListBrokersRequest{})
+					_, err := from.grpc.ListBrokers(withAuthHeaders(t.Context(), "Bearer wrong-wrong-wrong"), &coordsvcv1.ListBrokersRequest{})
 					require.Error(t, err)
 					_, err = from.get(t.Context(), "/v1/brokers", "Authorization", "Bearer wrong-wrong-wrong")
 					require.Equal(t, pair.fails, err != nil)
@@ -432,25 +449,29 @@ func TestRefusedCallsLeaveNothing(t *testing.T) {
 			}
 		}
 	}
+
 	round()
 	var before int
 	eventually(t, func() bool { before = openFiles(t); return before == openFiles(t) })
+
 	for range 5 {
 		round()
 	}
+
 	eventually(t, func() bool { return openFiles(t) <= before })
 	eventually(t, func() bool { return r.inFlight.count() == 0 })
 }
 
-// BenchmarkRefusal is a call without a good token, by each protocol from the chain
-// or the handler on (what sockets cost is not in it). cpu-ns/op is the processor
-// time of the whole process, which other processes on the machine do not lengthen.
+// BenchmarkRefusal measures the cost of refusing a call with a wrong token. It calls the REST handler and the gRPC
+// interceptor directly, without sockets. cpu-ns/op is the CPU time of the whole process, which doesn't grow when the machine
+// is busy.
 func BenchmarkRefusal(b *testing.B) {
 	cfg := DefaultConfig()
 	cfg.Auth.TokenFile = secretFile(b, "tokens", "ci:"+ciToken+"\nops:"+opsToken+"\n")
 	s, err := New(cfg, &fakeService{}, func() bool { return true }, slog.New(slog.DiscardHandler))
 	require.NoError(b, err)
 	defer s.drain.endStreams()
+
 	b.Run("REST", func(b *testing.B) {
 		measureCPU(b, func() {
 			r := httptest.NewRequest(http.MethodPost, "/v1/coordinators:find", bytes.NewReader(nil))
@@ -461,6 +482,7 @@ func BenchmarkRefusal(b *testing.B) {
 			}
 		})
 	})
+
 	calls := chain{authenticate(s.access)}
 	b.Run("gRPC", func(b *testing.B) {
 		info := &grpc.UnaryServerInfo{FullMethod: coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName}
@@ -474,8 +496,8 @@ func BenchmarkRefusal(b *testing.B) {
 	})
 }
 
-// BenchmarkRefusalOverTheWire is the same over loopback connections that are kept:
-// client and server in one process, so that cpu-ns/op has both.
+// BenchmarkRefusalOverTheWire measures the cost of refusing a gRPC call without a token, on a persistent loopback
+// connection. The client and the server run in one process, so cpu-ns/op includes both.
 func BenchmarkRefusalOverTheWire(b *testing.B) {
 	cfg := DefaultConfig()
 	cfg.GRPCAddress, cfg.HTTPAddress, cfg.AdminAddress = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
@@ -487,6 +509,7 @@ func BenchmarkRefusalOverTheWire(b *testing.B) {
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- s.Run(ctx) }()
+
 	conn, err := grpc.NewClient(s.GRPCAddr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	require.NoError(b, err)
 	defer func() {
@@ -494,6 +517,7 @@ func BenchmarkRefusalOverTheWire(b *testing.B) {
 		stop()
 		require.NoError(b, <-ended)
 	}()
+
 	calls := coordsvcv1.NewCoordinatorServiceClient(conn)
 	measureCPU(b, func() {
 		if _, err := calls.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{}); status.Code(err) != codes.Unauthenticated {

@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-func TestAdminPort(t *testing.T) {
+func TestAdminPortServesLivenessAndReadinessProbes(t *testing.T) {
 	r := start(t, &fakeService{})
 	cases := []struct {
 		method, target string
@@ -37,9 +37,11 @@ func TestAdminPort(t *testing.T) {
 		{method: "GET", target: "/", ready: true, status: 404, says: "NOT_FOUND"},
 		{method: "GET", target: "/v1/brokers", ready: true, status: 404, says: "NOT_FOUND"},
 	}
+
 	for _, c := range cases {
 		r.ready.Store(c.ready)
 		got := r.doAt(t, r.AdminAddr(), c.method, c.target, "")
+
 		require.Equal(t, c.status, got.status, "%s %s", c.method, c.target)
 		require.Contains(t, string(got.body), c.says)
 		require.Equal(t, c.allow, got.header.Get("Allow"))
@@ -48,7 +50,7 @@ func TestAdminPort(t *testing.T) {
 	}
 }
 
-// fakeClusters has the cluster prod, which is ready, and the cluster gone.
+// fakeClusters knows two clusters: "prod", which is ready, and "gone", which is not.
 type fakeClusters struct{}
 
 func (fakeClusters) ChooseFor(_ context.Context, name string) (string, error) {
@@ -61,7 +63,7 @@ func (fakeClusters) ChooseFor(_ context.Context, name string) (string, error) {
 func (fakeClusters) Ready(name string) bool { return name == "prod" }
 func (fakeClusters) Several() bool          { return true }
 
-func TestReadinessOfACluster(t *testing.T) {
+func TestReadyzChecksTheClusterNamedInTheQuery(t *testing.T) {
 	r := start(t, &fakeService{}, func(cfg *Config) { cfg.Clusters = fakeClusters{} })
 	for target, want := range map[string]struct {
 		status int
@@ -84,12 +86,12 @@ func TestReadinessOfACluster(t *testing.T) {
 	}
 }
 
-func TestAdminPagesOfMore(t *testing.T) {
+func TestAdminPagesForMetricsConfigAndPprofExistOnlyIfEnabled(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		target      string
-		plain, full int    // status of a server that shows nothing more, and of one that shows all
-		says        string // by the latter
+		plain, full int    // the HTTP status with the optional pages disabled, and with them enabled
+		says        string // part of the body when the pages are enabled
 	}{
 		{"/metrics", 404, 200, `coordsvc_calls_total{code="OK",method="GetCoordinator",protocol="REST"} 1`},
 		{"/configz", 404, 200, `[{"setting":"log.level"}]`},
@@ -101,6 +103,7 @@ func TestAdminPagesOfMore(t *testing.T) {
 		{"/debug/pprof/symbol", 404, 404, "NOT_FOUND"},
 		{"/debug/vars", 404, 404, "it has /configz, /debug/pprof/,"},
 	}
+
 	plain := start(t, &fakeService{})
 	full := start(t, &fakeService{}, func(cfg *Config) {
 		cfg.Metrics = telemetry.NewMetrics(telemetry.Build{}, false)
@@ -108,6 +111,7 @@ func TestAdminPagesOfMore(t *testing.T) {
 		cfg.Pprof = true
 	})
 	require.Equal(t, 200, full.do(t, "GET", "/v1/coordinators/GROUP/a", "").status)
+
 	for _, c := range cases {
 		require.Equal(t, c.plain, plain.doAt(t, plain.AdminAddr(), "GET", c.target, "").status, c.target)
 		got := full.doAt(t, full.AdminAddr(), "GET", c.target, "")
@@ -119,7 +123,7 @@ func TestAdminPagesOfMore(t *testing.T) {
 	}
 }
 
-func TestAPanicIsCountedAndTraced(t *testing.T) {
+func TestPanicInACallIsRecordedInMetricsAndTraces(t *testing.T) {
 	spans := tracetest.NewInMemoryExporter()
 	tracing, err := telemetry.NewTracing(telemetry.TracingConfig{Exporter: spans, SampleRatio: 1})
 	require.NoError(t, err)
@@ -138,7 +142,7 @@ func TestAPanicIsCountedAndTraced(t *testing.T) {
 	require.NoError(t, tracing.Close(t.Context()))
 }
 
-func TestHealthFollowsReadiness(t *testing.T) {
+func TestGRPCHealthStatusFollowsReadiness(t *testing.T) {
 	r := start(t, &fakeService{})
 	h := healthv1.NewHealthClient(r.conn)
 	for _, ready := range []bool{true, false, true} {
@@ -156,5 +160,5 @@ func TestHealthFollowsReadiness(t *testing.T) {
 	}
 	_, err := h.Check(t.Context(), &healthv1.HealthCheckRequest{Service: "coffee"})
 	require.Equal(t, codes.NotFound, status.Code(err))
-	require.NotContains(t, r.log.String(), "Health/Check", "probes are no news")
+	require.NotContains(t, r.log.String(), "Health/Check", "health checks must not be logged")
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// TestEveryRPCHasARule fails for a new RPC until authorize decides who may call it.
-func TestEveryRPCHasARule(t *testing.T) {
-	a, err := newAccess(DefaultConfig(), slog.New(slog.DiscardHandler)) // without a policy, so only the missing rule can refuse
+// When you add an RPC, this test fails until the authorize method has a rule for who may call it.
+func TestEveryRPCHasAnAuthorizationRule(t *testing.T) {
+	a, err := newAccess(DefaultConfig(), slog.New(slog.DiscardHandler)) // no policy, so only a missing rule can deny a call
 	require.NoError(t, err)
 	methods := coordsvcv1.File_coordsvc_v1_coordinators_proto.Services().ByName("CoordinatorService").Methods()
 	require.Equal(t, len(coordsvcv1.CoordinatorService_ServiceDesc.Methods), methods.Len())
@@ -27,6 +27,6 @@ func TestEveryRPCHasARule(t *testing.T) {
 	}
 
 	err = a.authorize(auth.Caller{}, "", &healthv1.HealthCheckRequest{})
-	require.Equal(t, codes.PermissionDenied, status.Code(err), "a request without a rule")
+	require.Equal(t, codes.PermissionDenied, status.Code(err), "a request type without a rule must be denied")
 	require.ErrorContains(t, err, "*grpc_health_v1.HealthCheckRequest")
 }

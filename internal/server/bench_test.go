@@ -10,19 +10,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
-// BenchmarkRESTHandler is one key by REST without the socket.
+// BenchmarkRESTHandler measures a REST lookup of one key. It calls the handler directly, without a socket.
 func BenchmarkRESTHandler(b *testing.B) {
 	h := handlerOf(b, &fakeService{})
 	b.ReportAllocs()
 	for b.Loop() {
 		if w, ok := send(b, h, "GET", "/v1/coordinators/GROUP/orders", ""); !ok || w.Code != 200 {
-			b.Fatal("not answered")
+			b.Fatal("the lookup failed")
 		}
 	}
 }
 
-// BenchmarkAnswer writes the answer to 10,000 keys as JSON and, to compare, as protobuf.
-func BenchmarkAnswer(b *testing.B) {
+// BenchmarkEncodeResponse encodes a response with 10,000 results as JSON and, for comparison, as protobuf.
+func BenchmarkEncodeResponse(b *testing.B) {
 	resp := &coordsvcv1.FindCoordinatorsResponse{}
 	for i := range 10_000 {
 		resp.Results = append(resp.Results, found(fmt.Sprintf("orders-%d", i)))

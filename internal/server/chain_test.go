@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
-func TestChainRunsOutermostFirst(t *testing.T) {
+func TestInterceptorChainRunsOutermostFirst(t *testing.T) {
 	var trace []string
 	mark := func(name string) step {
 		return step{unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -28,7 +28,7 @@ func TestChainRunsOutermostFirst(t *testing.T) {
 	}
 	c := chain{mark("recovery"), step{}, mark("deadline")}
 	run := c.unary()
-	for range 2 { // a chain is run many times
+	for range 2 { // the chain must be reusable
 		trace = nil
 		resp, err := run(t.Context(), "question", nil, func(_ context.Context, req any) (any, error) {
 			trace = append(trace, req.(string))
@@ -40,7 +40,7 @@ func TestChainRunsOutermostFirst(t *testing.T) {
 	}
 }
 
-func TestDeadlineIsTheEarlierOne(t *testing.T) {
+func TestCallDeadlineIsCappedAtTheMaxTimeout(t *testing.T) {
 	for _, c := range []struct{ callers, want time.Duration }{
 		{time.Second, time.Second}, {time.Hour, 30 * time.Second},
 	} {
@@ -58,16 +58,16 @@ func TestDeadlineIsTheEarlierOne(t *testing.T) {
 	}
 }
 
-func TestNoDeadlineIsMadeUp(t *testing.T) {
+func TestCallWithoutADeadlineIsNotGivenOne(t *testing.T) {
 	_, err := deadline(30*time.Second).unaryStep(t.Context(), nil, nil, func(ctx context.Context, _ any) (any, error) {
 		_, given := ctx.Deadline()
-		require.False(t, given, "the service could not tell it from the caller's wish")
+		require.False(t, given, "the service would mistake an added deadline for the caller's own")
 		return nil, nil
 	})
 	require.NoError(t, err)
 }
 
-func TestAdmissionAfterTheEnd(t *testing.T) {
+func TestNewCallsAreRefusedAfterShutdown(t *testing.T) {
 	l := newLimiter(DefaultConfig())
 	f, step := l.inFlight, admission(l).unaryStep
 	info := &grpc.UnaryServerInfo{}
@@ -88,7 +88,7 @@ func TestAdmissionAfterTheEnd(t *testing.T) {
 	require.Equal(t, 1, calls)
 }
 
-func TestInFlightIsWaitedFor(t *testing.T) {
+func TestCloseAndWaitWaitsForCallsInFlightUntilItsTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newInFlight(10)
 		require.NoError(t, f.enter())
@@ -99,11 +99,13 @@ func TestInFlightIsWaitedFor(t *testing.T) {
 			time.Sleep(time.Second)
 			f.leave()
 		}()
+
 		began := time.Now()
 		require.Zero(t, f.closeAndWait(time.Minute))
 		require.Equal(t, 2*time.Second, time.Since(began))
 		require.Error(t, f.enter())
 	})
+
 	synctest.Test(t, func(t *testing.T) {
 		f := newInFlight(10)
 		require.NoError(t, f.enter())
@@ -112,8 +114,8 @@ func TestInFlightIsWaitedFor(t *testing.T) {
 	})
 }
 
-// A call of many keys is OK also where keys failed: the log says how many.
-func TestLogOfFailedKeys(t *testing.T) {
+// A call with several keys has the status OK even if some keys fail, so its log line must say how many failed.
+func TestCallLogCountsTheFailedKeys(t *testing.T) {
 	r := start(t, &fakeService{find: func(_ context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 		resp := &coordsvcv1.FindCoordinatorsResponse{}
 		for _, key := range req.GetKeys() {
@@ -132,8 +134,10 @@ func TestLogOfFailedKeys(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, 200, r.do(t, "GET", "/v1/coordinators?keyType=SHARE&keys="+strings.Join(keys, "&keys="), "").status)
 	}
+
 	ask("orders")
 	ask("orders", "forbidden", "forbidden")
+
 	eventually(t, func() bool { return len(lines()) == 4 })
 	require.Equal(t, []string{
 		`"key_type":"GROUP","keys":1}`, `"key_type":"SHARE","keys":1}`,
@@ -141,7 +145,7 @@ func TestLogOfFailedKeys(t *testing.T) {
 	}, lines())
 }
 
-func TestLogNamesTheLongestWait(t *testing.T) {
+func TestCallLogNamesTheBrokerAndAPIThatTheCallWaitedFor(t *testing.T) {
 	r := start(t, &fakeService{find: func(ctx context.Context, _ *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 		waits.Of(ctx).Add(waits.Wait{Cause: waits.Response, Broker: "broker 2", API: "DescribeLogDirs", Took: time.Hour})
 		return &coordsvcv1.FindCoordinatorsResponse{}, nil

@@ -13,14 +13,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDocsPageIsWhole: everything that the page names is served, from here alone.
-func TestDocsPageIsWhole(t *testing.T) {
+func TestDocsPageLoadsAllItsAssetsFromThisServer(t *testing.T) {
 	r := start(t, &fakeService{})
 	page := r.do(t, "GET", "/docs", "")
 	require.Equal(t, 200, page.status)
 	require.Contains(t, page.header.Get("Content-Type"), "text/html")
 	require.Contains(t, page.header.Get("Content-Security-Policy"), "script-src 'self'")
-	require.NotContains(t, string(page.body), "://", "nothing comes from elsewhere")
+	require.NotContains(t, string(page.body), "://", "the page must not refer to another site")
 
 	names := regexp.MustCompile(`(?:src|href)="([^"]+)"`).FindAllSubmatch(page.body, -1)
 	require.Len(t, names, 5)
@@ -43,15 +42,15 @@ func TestDocsPageIsWhole(t *testing.T) {
 	require.Equal(t, 405, r.do(t, "POST", "/docs", "").status)
 }
 
-func TestDocsCanBeSwitchedOff(t *testing.T) {
+func TestDocsCanBeDisabled(t *testing.T) {
 	r := start(t, &fakeService{}, func(c *Config) { c.Docs = false })
 	for _, path := range []string{"/docs", "/docs/start.js", "/openapi.json"} {
 		require.Equal(t, 404, r.do(t, "GET", path, "").status, path)
 	}
 }
 
-// TestPagesAreUnpackedOnce: strangers may ask for them as often as they like.
-func TestPagesAreUnpackedOnce(t *testing.T) {
+// Anyone can request the API documentation without a token, so a request must not cost a decompression.
+func TestStaticPagesAreDecompressedOnlyOnce(t *testing.T) {
 	packed := 0
 	for path, write := range docsPages() {
 		var first, second lastWrite
@@ -68,7 +67,7 @@ func TestPagesAreUnpackedOnce(t *testing.T) {
 	require.Positive(t, packed)
 }
 
-// lastWrite is an http.ResponseWriter that keeps what was written last, not a copy.
+// lastWrite is an http.ResponseWriter that keeps the slice from the last Write call, without copying it.
 type lastWrite struct {
 	header http.Header
 	text   []byte
@@ -82,7 +81,7 @@ func (w *lastWrite) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func TestDocsWithASlash(t *testing.T) {
+func TestDocsURLWithATrailingSlashRedirects(t *testing.T) {
 	r := start(t, &fakeService{})
 	got := r.do(t, "GET", "/docs/", "")
 	require.Equal(t, 308, got.status)

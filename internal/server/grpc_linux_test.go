@@ -13,9 +13,9 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-// TestUnreadConnectionEnds: a gRPC client that does not read what it is sent, but goes on
-// sending, is never found out by pings. The kernel does it, if it is told to.
-func TestUnreadConnectionEnds(t *testing.T) {
+// Keepalive pings can't detect a gRPC client that keeps sending but has stopped reading. The kernel closes such a
+// connection, but only if the socket has the option TCP_USER_TIMEOUT.
+func TestGRPCConnectionsHaveTCPUserTimeoutSet(t *testing.T) {
 	const tcpUserTimeout = 0x12
 	r := start(t, &fakeService{})
 	client := make(chan net.Addr, 1)
@@ -33,7 +33,7 @@ func TestUnreadConnectionEnds(t *testing.T) {
 	require.NoError(t, err)
 
 	port := (<-client).(*net.TCPAddr).Port
-	for fd := range 4096 { // the server's end is one of this process
+	for fd := range 4096 { // the server runs in this process, so search our descriptors for its socket
 		peer, err := syscall.Getpeername(fd)
 		if peer, ok := peer.(*syscall.SockaddrInet4); err == nil && ok && peer.Port == port {
 			got, err := syscall.GetsockoptInt(fd, syscall.IPPROTO_TCP, tcpUserTimeout)
@@ -42,5 +42,5 @@ func TestUnreadConnectionEnds(t *testing.T) {
 			return
 		}
 	}
-	t.Fatal("the server's end of the connection is not found")
+	t.Fatal("the server's socket for the connection was not found")
 }

@@ -16,12 +16,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// A client sees only an alert, so the log names the party that must change something.
-func TestFailedHandshakesNameTheParty(t *testing.T) {
+// The client gets only a terse TLS alert, so the server's log must say which side has to change its configuration.
+func TestFailedTLSHandshakesAreLoggedWithTheirCause(t *testing.T) {
 	ca, strangers := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "strangers")
 	old := kafkatest.NewAuthorityUntil(t, time.Now().Add(-time.Minute), "old ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour), ca, old).demandCertificates)
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour), ca, old).enableMutualTLS)
 	r.level.Set(slog.LevelDebug)
+
 	with := func(shown ...tls.Certificate) *tls.Config {
 		return &tls.Config{RootCAs: ca.Pool(), Certificates: shown}
 	}
@@ -29,16 +30,17 @@ func TestFailedHandshakesNameTheParty(t *testing.T) {
 	openSSL := &tls.Config{RootCAs: ca.Pool(), GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		return &stranger, nil // OpenSSL sends its certificate to every server
 	}}
+
 	for name, c := range map[string]struct {
 		client *tls.Config
 		cause  string
 	}{
-		"no certificate":        {with(), "the client sent no certificate"},
-		"from another CA":       {with(stranger), "the client sent no certificate; it has none, or none from a CA in tls.client-ca-file"},
-		"from another CA, sent": {openSSL, "the client's certificate is not from a CA in tls.client-ca-file"},
-		"expired":               {with(issue(t, ca, "x", -2*time.Minute).pair), "the client's certificate has expired or is not valid yet"},
-		"from an expired CA":    {with(old.Issue("x").Pair(t)), `the CA certificate \"CN=old ca\" in tls.client-ca-file has expired`},
-		"does not trust us":     {&tls.Config{RootCAs: strangers.Pool()}, "the client refused the certificate in tls.cert-file"},
+		"no certificate":                   {with(), "the client sent no certificate"},
+		"from another CA":                  {with(stranger), "the client sent no certificate; it has none, or none from a CA in tls.client-ca-file"},
+		"from another CA, sent anyway":     {openSSL, "the client's certificate is not from a CA in tls.client-ca-file"},
+		"expired":                          {with(issue(t, ca, "x", -2*time.Minute).pair), "the client's certificate has expired or is not valid yet"},
+		"from an expired CA":               {with(old.Issue("x").Pair(t)), `the CA certificate \"CN=old ca\" in tls.client-ca-file has expired`},
+		"client does not trust the server": {&tls.Config{RootCAs: strangers.Pool()}, "the client refused the certificate in tls.cert-file"},
 		"no common cipher": {&tls.Config{RootCAs: ca.Pool(), MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{tls.TLS_RSA_WITH_AES_128_CBC_SHA}},
 			"the client supports no cipher that coordsvc accepts"},
 		"old TLS": {&tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11},
@@ -54,15 +56,17 @@ func TestFailedHandshakesNameTheParty(t *testing.T) {
 					client.Close()
 				}
 				require.Error(t, err)
+
 				line := regexp.MustCompile(`"a client's TLS handshake failed","protocol":"` + protocol + `","peer":"127\.0\.0\.1:\d+","cause":"` + regexp.QuoteMeta(c.cause))
 				eventually(t, func() bool { return line.MatchString(r.log.String()) })
 			}
 		})
 	}
-	require.Equal(t, 1, strings.Count(r.log.String(), "a CA certificate has expired"), "and the start warns of the old CA")
+
+	require.Equal(t, 1, strings.Count(r.log.String(), "a CA certificate has expired"), "the server must warn about the expired CA at startup")
 }
 
-// Clients retry, and anybody can connect: each cause is one line a minute.
+// Clients retry, and anybody can connect, so the server logs each cause of failure at most once per minute.
 func TestFailedHandshakesDoNotFloodTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
@@ -76,7 +80,7 @@ func TestFailedHandshakesDoNotFloodTheLog(t *testing.T) {
 		time.Sleep(handshakeLogPause)
 		log.failed("gRPC", "a:1", "tls: client didn't provide a certificate")
 		require.Equal(t, 3, strings.Count(out.String(), "\n"), out.String())
-		log.failed("REST", "a:1", "local error: tls: bad record MAC") // from curl, which does not trust our CA
+		log.failed("REST", "a:1", "local error: tls: bad record MAC") // curl causes this error if it doesn't trust our CA
 		require.Contains(t, out.String(), "the client probably refused the certificate in tls.cert-file")
 	})
 }

@@ -21,12 +21,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// TestRESTOverHTTP2 sends requests of every kind over one TLS connection.
-func TestRESTOverHTTP2(t *testing.T) {
+// This test sends valid and invalid requests over TLS, where the client negotiates HTTP/2.
+func TestRESTWorksOverHTTP2(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve, func(c *Config) { c.MaxMessageBytes = 1 << 20 })
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS, func(c *Config) { c.MaxMessageBytes = 1 << 20 })
 	client := r.connect(t, ca)
 	manyKeys := `{"keys":["` + strings.Repeat("k", 500_000) + `"]}`
+
 	for _, c := range []struct {
 		method, target, body string
 		status               int
@@ -49,18 +50,18 @@ func TestRESTOverHTTP2(t *testing.T) {
 		body, err := io.ReadAll(response.Body)
 		require.NoError(t, err)
 		require.NoError(t, response.Body.Close())
+
 		require.Equal(t, "HTTP/2.0", response.Proto)
 		require.Equal(t, c.status, response.StatusCode, "%s %s: %.200s", c.method, c.target, body)
 		if c.reason != "" {
-			requireStatus(t, answer{response.StatusCode, response.Header, body}, c.reason)
+			requireStatus(t, httpResponse{response.StatusCode, response.Header, body}, c.reason)
 		}
 	}
 }
 
-// TestHTTP2ConnectionsHaveAnAge sees the client change its connection without losing a call.
-func TestHTTP2ConnectionsHaveAnAge(t *testing.T) {
+func TestHTTP2ConnectionsAreReplacedAtMaxAgeWithoutFailingCalls(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve, func(c *Config) { c.MaxConnectionAge = 100 * time.Millisecond })
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS, func(c *Config) { c.MaxConnectionAge = 100 * time.Millisecond })
 	client := r.connect(t, ca)
 	connections := map[string]bool{}
 	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{
@@ -75,8 +76,8 @@ func TestHTTP2ConnectionsHaveAnAge(t *testing.T) {
 	}
 }
 
-// TestGRPCClientOnTheRESTPort must find out from the log what is wrong, and over TLS from the error.
-func TestGRPCClientOnTheRESTPort(t *testing.T) {
+// The server's log must say that the client used the wrong port. Over TLS, the client's error must say so too.
+func TestGRPCCallToTheRESTPortIsLoggedAsAMistake(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
 	for name, c := range map[string]struct {
 		change      func(*Config)
@@ -85,7 +86,7 @@ func TestGRPCClientOnTheRESTPort(t *testing.T) {
 		says        string
 	}{
 		"plaintext": {func(*Config) {}, insecure.NewCredentials(), codes.Unavailable, ""},
-		"TLS": {newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve, credentials.NewTLS(&tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS12}),
+		"TLS": {newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS, credentials.NewTLS(&tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS12}),
 			codes.Unimplemented, "connect the gRPC client to the gRPC port"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -93,6 +94,7 @@ func TestGRPCClientOnTheRESTPort(t *testing.T) {
 			conn, err := grpc.NewClient(r.HTTPAddr().String(), grpc.WithTransportCredentials(c.credentials))
 			require.NoError(t, err)
 			defer conn.Close()
+
 			_, err = coordsvcv1.NewCoordinatorServiceClient(conn).ListBrokers(t.Context(), &coordsvcv1.ListBrokersRequest{})
 			require.Equal(t, c.code, status.Code(err))
 			require.ErrorContains(t, err, c.says)
@@ -101,14 +103,14 @@ func TestGRPCClientOnTheRESTPort(t *testing.T) {
 	}
 }
 
-// TestStopFinishesHTTP2Calls stops the server while a call is in flight.
-func TestStopFinishesHTTP2Calls(t *testing.T) {
+func TestShutdownLetsHTTP2CallsInFlightFinish(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
-	svc, inside, open := stalled(t)
-	r := start(t, svc, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve)
+	svc, inside, open := blockingService(t)
+	r := start(t, svc, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS)
 	client := r.connect(t, ca)
+
 	type result struct {
-		answer answer
+		answer httpResponse
 		err    error
 	}
 	done := make(chan result, 1)
@@ -117,9 +119,11 @@ func TestStopFinishesHTTP2Calls(t *testing.T) {
 		done <- result{got, err}
 	}()
 	<-inside
+
 	r.stop()
 	eventually(t, func() bool { return strings.Contains(r.log.String(), "stopping: draining") })
 	open()
+
 	got := <-done
 	require.NoError(t, got.err)
 	require.Equal(t, 200, got.answer.status)

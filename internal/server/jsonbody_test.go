@@ -22,7 +22,7 @@ func readBody(limits *limiter, text []byte) (*coordsvcv1.FindCoordinatorsRequest
 	return request, fields.fill()
 }
 
-// FuzzJSONBody requires that we read everything that protojson reads, to the same message.
+// FuzzJSONBody checks that our parser accepts the request bodies that protojson accepts, and produces the same message.
 func FuzzJSONBody(f *testing.F) {
 	for _, text := range []string{
 		`{"keyType":"GROUP","keys":["orders","payments"]}`, `{"keyType":"TRANSACTION","keys":["a"],"timeout":"2.5s"}`,
@@ -33,6 +33,7 @@ func FuzzJSONBody(f *testing.F) {
 	} {
 		f.Add([]byte(text), "a key")
 	}
+
 	limits := newLimiter(DefaultConfig())
 	f.Fuzz(func(t *testing.T, text []byte, key string) {
 		for _, text := range [][]byte{text, fmt.Appendf(nil, `{"keys":[%s]}`, must(json.Marshal(key)))} {
@@ -40,6 +41,7 @@ func FuzzJSONBody(f *testing.F) {
 			if protojson.Unmarshal(text, &want) != nil || want.GetTimeout().GetSeconds() > longestSeconds || coordsvcv1.KeyType_name[int32(want.GetKeyType())] == "" {
 				continue
 			}
+
 			got, err := readBody(limits, text)
 			require.NoError(t, err, "%s", text)
 			require.True(t, proto.Equal(&want, got), "%s\nwant %v\ngot %v", text, &want, got)
@@ -67,7 +69,7 @@ func manyKeysJSON(n int) string {
 	return b.String()
 }
 
-// BenchmarkJSONBody reads 10,000 keys, and refuses a million.
+// BenchmarkJSONBody measures parsing a body with 10,000 keys, and rejecting a body with a million keys.
 func BenchmarkJSONBody(b *testing.B) {
 	limits := newLimiter(DefaultConfig())
 	for name, n := range map[string]int{"10000": 10_000, "1000000": 1_000_000} {

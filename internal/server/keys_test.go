@@ -19,7 +19,7 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-// awkwardKeys are keys that Kafka takes and web servers trip over.
+// awkwardKeys are valid Kafka keys that web servers often mishandle.
 var awkwardKeys = []string{
 	"", "orders", " ", "a b", " a ", "a+b", "+", "a\tb", "a\nb", "a\r\nb", "\x00", "a\x00b", "\x7f", "\u0085",
 	"/", "//", "a/b", "a//b", "/lead", "trail/", "a/../b", "./a", "../../etc/passwd",
@@ -37,7 +37,7 @@ type form struct {
 	request func(key string) (method, target, body string)
 }
 
-// forms are the ways to ask REST for one key.
+// forms lists the ways to put a key into a REST request.
 var forms = []form{
 	{"path", func(key string) (string, string, string) {
 		return "GET", "/v1/coordinators/SHARE/" + url.PathEscape(key), ""
@@ -51,7 +51,7 @@ var forms = []form{
 	{"query, everything encoded", func(key string) (string, string, string) {
 		return "GET", "/v1/coordinator?key_type=share&key=" + percentEncode(key), ""
 	}},
-	{"query of many", func(key string) (string, string, string) {
+	{"query of a bulk lookup", func(key string) (string, string, string) {
 		return "GET", "/v1/coordinators?keyType=SHARE&keys=" + url.QueryEscape(key), ""
 	}},
 	{"body", func(key string) (string, string, string) {
@@ -60,9 +60,9 @@ var forms = []form{
 	}},
 }
 
-// pathBarely encodes no more than what ends a path or a request line. Browsers and
-// net/http encode more than they are given; curl sends it like this.
-func pathBarely(key string) (method, target, body string) {
+// minimallyEncodedPath builds a request that percent-encodes only the bytes that would break the path or the request line.
+// curl sends paths like this, whereas browsers and net/http encode more characters.
+func minimallyEncodedPath(key string) (method, target, body string) {
 	var b strings.Builder
 	for i := range len(key) {
 		if c := key[i]; c <= ' ' || c == 0x7f || strings.IndexByte("/%?#", c) >= 0 {
@@ -82,7 +82,7 @@ func percentEncode(s string) string {
 	return b.String()
 }
 
-// keysOf is the key type and the keys that the service saw.
+// keysOf returns the key type and the keys of a lookup request.
 func keysOf(t testing.TB, req any) (coordsvcv1.KeyType, []string) {
 	t.Helper()
 	switch r := req.(type) {
@@ -96,7 +96,7 @@ func keysOf(t testing.TB, req any) (coordsvcv1.KeyType, []string) {
 	}
 }
 
-func TestAwkwardKeysArriveByteForByte(t *testing.T) {
+func TestKeysWithSpecialCharactersPassThroughRESTUnchanged(t *testing.T) {
 	require.GreaterOrEqual(t, len(awkwardKeys), 40)
 	svc := &fakeService{}
 	r := start(t, svc)
@@ -109,7 +109,7 @@ func TestAwkwardKeysArriveByteForByte(t *testing.T) {
 			require.Equal(t, coordsvcv1.KeyType_SHARE, keyType)
 			require.Equal(t, []string{key}, keys, "%s", form.name)
 
-			// And back, in the answer.
+			// The response must contain the same key.
 			v := got.json(t)
 			if list, ok := v["results"].([]any); ok {
 				v = map[string]any{"result": list[0]}
@@ -119,7 +119,7 @@ func TestAwkwardKeysArriveByteForByte(t *testing.T) {
 	}
 }
 
-func TestManyKeysInTheQueryKeepOrderAndDuplicates(t *testing.T) {
+func TestKeysInTheQueryStringKeepTheirOrderAndDuplicates(t *testing.T) {
 	svc := &fakeService{}
 	r := start(t, svc)
 	got := r.do(t, "GET", "/v1/coordinators?keys=b&keyType=GROUP&keys=a&keys=&keys=b&keys=x,y", "")
@@ -128,7 +128,7 @@ func TestManyKeysInTheQueryKeepOrderAndDuplicates(t *testing.T) {
 	require.Equal(t, []string{"b", "a", "", "b", "x,y"}, keys)
 }
 
-// handlerOf is the REST handler of svc without a listener.
+// handlerOf returns the REST handler of a server for svc, without opening a listener.
 func handlerOf(t testing.TB, svc *fakeService) http.Handler {
 	t.Helper()
 	cfg := DefaultConfig()
@@ -139,8 +139,8 @@ func handlerOf(t testing.TB, svc *fakeService) http.Handler {
 	return s.rest.Handler
 }
 
-// send has net/http's own parser read the request, as from a connection; ok is
-// false where it would refuse it.
+// send parses a request with net/http's parser, as a real server would, and passes it to h. It returns false if the parser
+// rejects the request.
 func send(t testing.TB, h http.Handler, method, target, body string) (w *httptest.ResponseRecorder, ok bool) {
 	t.Helper()
 	var raw bytes.Buffer
@@ -158,27 +158,30 @@ func send(t testing.TB, h http.Handler, method, target, body string) (w *httptes
 	return w, true
 }
 
-// FuzzPathToKey: every key comes back from every form as it went in; what is no
-// UTF-8 is refused.
+// FuzzPathToKey checks that a key reaches the service unchanged, whether it is in the path, the query or the body. A key
+// that is not valid UTF-8 must be rejected.
 func FuzzPathToKey(f *testing.F) {
 	for _, key := range awkwardKeys {
 		f.Add(key)
 	}
 	f.Add("\xff")
 	f.Add("a\xc0\xafb") // an overlong slash
+
 	svc := &fakeService{}
 	h := handlerOf(f, svc)
 	f.Fuzz(func(t *testing.T, key string) {
-		for _, form := range append(forms, form{"path, barely encoded", pathBarely}) {
+		for _, form := range append(forms, form{"path, barely encoded", minimallyEncodedPath}) {
 			method, target, body := form.request(key)
 			if body != "" && !utf8.ValidString(key) {
 				continue // json.Marshal has replaced the bytes
 			}
-			svc.saw(nil)
+
+			svc.setLastRequest(nil)
 			w, ok := send(t, h, method, target, body)
 			if !ok {
 				t.Fatalf("%s: net/http refuses %q", form.name, target)
 			}
+
 			if !utf8.ValidString(key) {
 				require.Equal(t, 400, w.Code, form.name)
 				require.Nil(t, svc.lastRequest())
@@ -191,7 +194,7 @@ func FuzzPathToKey(f *testing.F) {
 	})
 }
 
-// FuzzREST: whatever is sent, the answer is JSON, and is no fault of ours.
+// FuzzREST checks that no request causes a 5xx status, and that every response body is JSON.
 func FuzzREST(f *testing.F) {
 	f.Add("GET", "/v1/coordinators/GROUP/a", "")
 	f.Add("GET", "/v1/coordinators?keys=a&keyType=1&timeout=1s", "")

@@ -30,9 +30,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-// stalled is a service whose lookups end when open is called, at the latest at the
-// end of the test.
-func stalled(t *testing.T) (svc *fakeService, inside chan struct{}, open func()) {
+// blockingService returns a service whose GetCoordinator blocks until the test calls open or ends. Each call that arrives
+// sends a value on the returned channel.
+func blockingService(t *testing.T) (svc *fakeService, inside chan struct{}, open func()) {
 	t.Helper()
 	gate, once := make(chan struct{}), sync.Once{}
 	inside = make(chan struct{}, 10_000)
@@ -50,33 +50,33 @@ func stalled(t *testing.T) (svc *fakeService, inside chan struct{}, open func())
 	return svc, inside, open
 }
 
-// limitsMet counts what Config.OnLimit is told.
-type limitsMet struct {
+// A limitCounter counts the calls to Config.OnLimit for each setting.
+type limitCounter struct {
 	mu     sync.Mutex
 	counts map[string]int
 }
 
-func (l *limitsMet) met(setting string) {
+func (l *limitCounter) met(setting string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.counts[setting]++
 }
 
-func (l *limitsMet) count(setting string) int {
+func (l *limitCounter) count(setting string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.counts[setting]
 }
 
-func TestLimitsHaveMetrics(t *testing.T) {
+func TestEveryLimitHasAMetricLabel(t *testing.T) {
 	require.ElementsMatch(t, telemetry.Limits, []string{LimitCallsInFlight, LimitMemory, LimitMessageBytes, LimitWaitingKeys, LimitKeys})
 }
 
-// TestTooManyCalls: two calls are inside, of either protocol; the third is refused
-// at once by both protocols alike, and is let in as soon as there is room.
-func TestTooManyCalls(t *testing.T) {
-	svc, inside, open := stalled(t)
-	limits := &limitsMet{counts: map[string]int{}}
+// One gRPC call and one REST call use up the limit of two. Further calls on either protocol are refused immediately, until
+// the first calls have finished.
+func TestCallsBeyondMaxCallsInFlightAreRefusedAsOverloaded(t *testing.T) {
+	svc, inside, open := blockingService(t)
+	limits := &limitCounter{counts: map[string]int{}}
 	r := start(t, svc, func(c *Config) { c.MaxCallsInFlight, c.OnLimit = 2, limits.met })
 	var calls sync.WaitGroup
 	for _, call := range bothProtocols(r) {
@@ -91,11 +91,11 @@ func TestTooManyCalls(t *testing.T) {
 
 	_, err := r.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
 	requireOverloaded(t, status.Convert(err))
-	for _, ask := range []func() answer{
-		func() answer { return r.do(t, "GET", "/v1/coordinator?key=a", "") },
-		// The body is not even looked at.
-		func() answer { return r.do(t, "POST", "/v1/coordinators:find", "{", "Content-Type", asJSON) },
-		func() answer { return r.do(t, "GET", "/v1/brokers", "") },
+	for _, ask := range []func() httpResponse{
+		func() httpResponse { return r.do(t, "GET", "/v1/coordinator?key=a", "") },
+		// The body is malformed, but the server refuses the call before it reads the body.
+		func() httpResponse { return r.do(t, "POST", "/v1/coordinators:find", "{", "Content-Type", asJSON) },
+		func() httpResponse { return r.do(t, "GET", "/v1/brokers", "") },
 	} {
 		got := ask()
 		require.Equal(t, http.StatusTooManyRequests, got.status)
@@ -104,7 +104,7 @@ func TestTooManyCalls(t *testing.T) {
 	}
 	require.Equal(t, 4, limits.count(LimitCallsInFlight))
 	require.Contains(t, r.log.String(), "OVERLOADED", "refusals are logged")
-	require.Equal(t, 200, r.doAt(t, r.AdminAddr(), "GET", "/readyz", "").status, "an overloaded instance is ready all the same")
+	require.Equal(t, 200, r.doAt(t, r.AdminAddr(), "GET", "/readyz", "").status, "an overloaded instance must still be ready")
 
 	open()
 	calls.Wait()
@@ -112,17 +112,17 @@ func TestTooManyCalls(t *testing.T) {
 	require.Equal(t, 200, r.do(t, "GET", "/v1/brokers", "").status)
 }
 
-func TestMemoryIsChosen(t *testing.T) {
+func TestCallMemoryLimitIsHalfTheProcessLimitButFitsOneCall(t *testing.T) {
 	const MiB = 1 << 20
 	largest := DefaultConfig().largestCall()
 	require.EqualValues(t, 1024*MiB, chooseMemory(math.MaxInt64, largest))
 	const manyKeys = 10_000 * (memoryPerKey + memoryPerByte*40) // with ids of 36 bytes
-	require.LessOrEqual(t, int64(64*manyKeys), chooseMemory(math.MaxInt64, largest)*3/4, "64 calls of 10,000 keys are no attack")
+	require.LessOrEqual(t, int64(64*manyKeys), chooseMemory(math.MaxInt64, largest)*3/4, "the default limit must allow 64 calls of 10,000 keys")
 	require.EqualValues(t, 512*MiB, chooseMemory(1024*MiB, largest))
-	require.Equal(t, minMemory(largest), chooseMemory(50*MiB, largest), "in a small container one call at a time")
+	require.Equal(t, minMemory(largest), chooseMemory(50*MiB, largest), "a small container must still have room for the largest call")
 	require.GreaterOrEqual(t, minMemory(largest)-minMemory(largest)/4, largest)
 
-	for name, memory := range map[string]int64{"one byte less": minMemory(largest) - 1, "least": minMemory(largest), "chosen": 0} {
+	for name, memory := range map[string]int64{"one byte less": minMemory(largest) - 1, "minimum": minMemory(largest), "automatic": 0} {
 		cfg := DefaultConfig()
 		cfg.MaxMemory = memory
 		_, err := New(cfg, &fakeService{}, func() bool { return true }, nil)
@@ -154,8 +154,7 @@ func requireOverloaded(t *testing.T, s *status.Status) {
 	require.Equal(t, 1, retries)
 }
 
-// TestRefusedRESTCallsLeaveTheirPlace: whatever a request is refused for, its place is free again.
-func TestRefusedRESTCallsLeaveTheirPlace(t *testing.T) {
+func TestRejectedRESTCallsDoNotStayCountedAsInFlight(t *testing.T) {
 	r := start(t, &fakeService{}, func(c *Config) { c.MaxCallsInFlight, c.MaxMessageBytes = 1, 100 })
 	for range 3 {
 		require.Equal(t, 400, r.do(t, "POST", "/v1/coordinators:find", "{", "Content-Type", asJSON).status)
@@ -167,16 +166,15 @@ func TestRefusedRESTCallsLeaveTheirPlace(t *testing.T) {
 	eventually(t, func() bool { return r.inFlight.count() == 0 })
 }
 
-// TestMessageSize: one setting holds for both ports, to the byte on each.
-func TestMessageSize(t *testing.T) {
+func TestMaxMessageBytesAppliesExactlyToGRPCAndREST(t *testing.T) {
 	const most = 10_000
-	limits := &limitsMet{counts: map[string]int{}}
+	limits := &limitCounter{counts: map[string]int{}}
 	r := start(t, &fakeService{}, func(c *Config) { c.MaxMessageBytes, c.OnLimit = most, limits.met })
 	overGRPC := func(size int) error {
 		_, err := r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{strings.Repeat("k", size-3)}})
 		return err
 	}
-	overREST := func(size int) answer {
+	overREST := func(size int) httpResponse {
 		body := `{"keys":["` + strings.Repeat("k", size-len(`{"keys":[""]}`)) + `"]}`
 		require.Len(t, body, size)
 		return r.do(t, "POST", "/v1/coordinators:find", body, "Content-Type", asJSON)
@@ -198,11 +196,10 @@ func TestMessageSize(t *testing.T) {
 	require.Equal(t, 2, strings.Count(r.log.String(), `"reason":"REQUEST_TOO_LARGE"`), "both calls are logged")
 }
 
-// TestTooManyKeys: they are counted, not decoded.
-func TestTooManyKeys(t *testing.T) {
-	limits, svc := &limitsMet{counts: map[string]int{}}, &fakeService{}
+func TestCallsWithMoreThanMaxKeysDoNotReachTheService(t *testing.T) {
+	limits, svc := &limitCounter{counts: map[string]int{}}, &fakeService{}
 	r := start(t, svc, func(c *Config) { c.MaxKeys, c.OnLimit = 3, limits.met })
-	find := func(n int) (inBody, inQuery answer, err error) {
+	find := func(n int) (inBody, inQuery httpResponse, err error) {
 		_, err = r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: make([]string, n)})
 		body, jsonErr := json.Marshal(map[string]any{"keys": make([]string, n)})
 		require.NoError(t, jsonErr)
@@ -214,7 +211,7 @@ func TestTooManyKeys(t *testing.T) {
 	require.Equal(t, 200, inBody.status)
 	require.Equal(t, 200, inQuery.status)
 
-	svc.saw(nil)
+	svc.setLastRequest(nil)
 	inBody, inQuery, err = find(4)
 	require.Equal(t, 400, inBody.status)
 	require.Equal(t, 400, inQuery.status)
@@ -227,11 +224,10 @@ func TestTooManyKeys(t *testing.T) {
 	require.Equal(t, 3, limits.count(LimitKeys))
 }
 
-// TestMemoryOfCalls: large calls that do not fit any more are refused at once by
-// both protocols, with the body unread; small ones are let in; and all of the
-// memory is free in the end.
-func TestMemoryOfCalls(t *testing.T) {
-	const size = 100_000 // of a request; two fit into three quarters
+// When memory runs low, both protocols refuse large calls immediately but still accept small calls. All memory must be free
+// again after the calls have ended.
+func TestLargeCallsAreRefusedWhenCallMemoryRunsLow(t *testing.T) {
+	const size = 100_000 // bytes per request; two such calls fit into the 3/4 of the memory that large calls may use
 	const most = 1_204_000
 	gate, inside := make(chan struct{}), make(chan struct{}, 10)
 	svc := &fakeService{find: func(context.Context, *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
@@ -239,7 +235,7 @@ func TestMemoryOfCalls(t *testing.T) {
 		<-gate
 		return &coordsvcv1.FindCoordinatorsResponse{}, nil
 	}}
-	limits := &limitsMet{counts: map[string]int{}}
+	limits := &limitCounter{counts: map[string]int{}}
 	r := start(t, svc, func(c *Config) { c.MaxMemory, c.MaxMessageBytes, c.MaxKeys, c.OnLimit = most, 2*size, 100, limits.met })
 	body := `{"keys":["` + strings.Repeat("k", size-len(`{"keys":[""]}`)-memoryPerKey) + `"]}`
 	large := &coordsvcv1.FindCoordinatorsRequest{Keys: []string{strings.Repeat("k", size-memoryPerKey)}}
@@ -268,18 +264,20 @@ func TestMemoryOfCalls(t *testing.T) {
 	_, err := r.grpc.FindCoordinators(t.Context(), large)
 	full(status.Convert(err))
 	_, err = r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"k"}}, grpc.UseCompressor("gzip"))
-	full(status.Convert(err)) // how large it is nobody knows
+	full(status.Convert(err)) // a compressed message counts as large, because its real size is unknown
 	got := r.do(t, "POST", "/v1/coordinators:find", body, "Content-Type", asJSON)
 	require.Equal(t, http.StatusTooManyRequests, got.status)
 	require.Equal(t, "1", got.header.Get("Retry-After"))
 	full(requireStatus(t, got, "OVERLOADED"))
-	// The head is enough.
+
+	// The Content-Length header is enough for the server to refuse a call, before the body is sent.
 	c, err := net.Dial("tcp", r.HTTPAddr().String())
 	require.NoError(t, err)
 	defer c.Close()
 	got = sendRaw(t, c, "POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 100000\r\nExpect: 100-continue\r\n\r\n")
 	require.Equal(t, http.StatusTooManyRequests, got.status)
-	// In pieces of unknown number it is refused on the way.
+
+	// A chunked body has no declared length, so the server refuses it while reading it.
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+r.HTTPAddr().String()+"/v1/coordinators:find", io.MultiReader(strings.NewReader(body)))
 	require.NoError(t, err)
 	req.Header.Set("Content-Type", asJSON)
@@ -287,9 +285,10 @@ func TestMemoryOfCalls(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, resp.Body.Close())
 	require.Equal(t, http.StatusTooManyRequests, resp.StatusCode)
-	// Keys in the URL take as much as keys in a body: for their bytes, and each for itself.
+
+	// Keys in the URL cost as much memory as keys in a body: an amount per byte plus an amount per key.
 	target := "/v1/coordinators?" + strings.Repeat("keys=&", 100)
-	require.Eventually(t, func() bool { return r.memory.used.Load() == taken }, 5*time.Second, time.Millisecond, "refused calls keep nothing")
+	require.Eventually(t, func() bool { return r.memory.used.Load() == taken }, 5*time.Second, time.Millisecond, "refused calls must release their memory")
 	calls.Go(func() {
 		if got := r.do(t, "GET", target, ""); got.status != 200 {
 			t.Errorf("%d %s", got.status, got.body)
@@ -311,14 +310,14 @@ func TestMemoryOfCalls(t *testing.T) {
 	require.NoError(t, errors.Join(bothProtocols(r)["REST"](t.Context(), "k")))
 }
 
-// TestConnectionAge: both protocols make new connections, and no call is lost to it.
-func TestConnectionAge(t *testing.T) {
+func TestMaxConnectionAgeClosesConnectionsWithoutFailingCalls(t *testing.T) {
 	t.Parallel()
 	svc := &fakeService{get: func(_ context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		time.Sleep(5 * time.Millisecond)
 		return &coordsvcv1.GetCoordinatorResponse{Result: found(req.GetKey())}, nil
 	}}
 	r := start(t, svc, func(c *Config) { c.MaxConnectionAge = 100 * time.Millisecond })
+
 	var calls sync.WaitGroup
 	for _, call := range bothProtocols(r) {
 		calls.Go(func() {
@@ -330,6 +329,7 @@ func TestConnectionAge(t *testing.T) {
 		})
 	}
 	calls.Wait()
+
 	reused := func() bool {
 		var info httptrace.GotConnInfo
 		trace := &httptrace.ClientTrace{GotConn: func(i httptrace.GotConnInfo) { info = i }}
@@ -342,14 +342,14 @@ func TestConnectionAge(t *testing.T) {
 		require.NoError(t, resp.Body.Close())
 		return info.Reused
 	}
-	require.Eventually(t, reused, 10*time.Second, time.Millisecond, "connections are kept")
-	require.Eventually(t, func() bool { return !reused() }, 5*time.Second, 50*time.Millisecond, "and closed when they are old")
+
+	require.Eventually(t, reused, 10*time.Second, time.Millisecond, "young connections must be reused")
+	require.Eventually(t, func() bool { return !reused() }, 5*time.Second, 50*time.Millisecond, "old connections must be closed")
 }
 
 func shortHeaderTimeout(c *Config) { c.headerTimeout = 500 * time.Millisecond }
 
-// TestSlowHeaders: a connection that does not say what it wants is ended.
-func TestSlowHeaders(t *testing.T) {
+func TestConnectionsWithIncompleteHeadersAreClosed(t *testing.T) {
 	r := start(t, &fakeService{}, shortHeaderTimeout)
 	var waits sync.WaitGroup
 	for name, addr := range map[string]net.Addr{"gRPC": r.GRPCAddr(), "REST": r.HTTPAddr(), "admin": r.AdminAddr()} {
@@ -363,22 +363,22 @@ func TestSlowHeaders(t *testing.T) {
 			_, _ = conn.Write([]byte("P"))
 			_ = conn.SetReadDeadline(time.Now().Add(2 * readHeaderTimeout))
 			if _, err := io.Copy(io.Discard, conn); err != nil && strings.Contains(err.Error(), "timeout") {
-				t.Errorf("%s holds a connection that trickles: %v", name, err)
+				t.Errorf("the %s port did not close a connection with incomplete headers: %v", name, err)
 			}
 		})
 	}
 	waits.Wait()
 }
 
-// BenchmarkOverload is a refused call without sockets: what it costs the chain and
-// the front.
+// BenchmarkOverload measures the cost of refusing a REST call. It calls the handler directly, without sockets.
 func BenchmarkOverload(b *testing.B) {
 	cfg := DefaultConfig()
 	cfg.MaxCallsInFlight = 1
-	s, err := New(cfg, &fakeService{}, func() bool { return true }, slog.New(slog.NewJSONHandler(io.Discard, nil))) //nolint:sloglint // the line that is logged counts
+	s, err := New(cfg, &fakeService{}, func() bool { return true }, slog.New(slog.NewJSONHandler(io.Discard, nil))) //nolint:sloglint // formatting the log line is part of the cost
 	require.NoError(b, err)
 	b.Cleanup(s.drain.endStreams)
 	require.NoError(b, s.inFlight.enter())
+
 	for _, target := range []struct {
 		name, method, path, body string
 		want                     int
@@ -397,9 +397,8 @@ func BenchmarkOverload(b *testing.B) {
 	}
 }
 
-// TestHeaderLimit: one limit holds for both ports, so that a long token works by both
-// or by neither, and is told why.
-func TestHeaderLimit(t *testing.T) {
+// A long token must work on both ports or on neither, and the error must say that the headers are too large.
+func TestGRPCAndRESTHaveTheSameHeaderSizeLimit(t *testing.T) {
 	r := start(t, &fakeService{})
 	ask := func(size int) (restStatus int, grpcErr error) {
 		large := strings.Repeat("x", size)
@@ -416,15 +415,14 @@ func TestHeaderLimit(t *testing.T) {
 	require.Equal(t, http.StatusRequestHeaderFieldsTooLarge, rest)
 }
 
-// TestKeepalivePolicy: a client that pings every ten seconds stays, one that pings all
-// the time is sent away, also where it has no call in flight.
-func TestKeepalivePolicy(t *testing.T) {
+// A client may send a few keepalive pings without having a call in flight. A client that sends many gets a GOAWAY frame.
+func TestGRPCClientThatFloodsPingsIsDisconnected(t *testing.T) {
 	t.Parallel()
 	r := start(t, &fakeService{})
 	for name, c := range map[string]struct {
 		pings int
 		gone  bool
-	}{"decent": {2, false}, "flood": {20, true}} {
+	}{"few pings": {2, false}, "flood": {20, true}} {
 		t.Run(name, func(t *testing.T) {
 			conn, err := net.Dial("tcp", r.GRPCAddr().String())
 			require.NoError(t, err)
@@ -434,10 +432,12 @@ func TestKeepalivePolicy(t *testing.T) {
 			require.NoError(t, err)
 			framer := http2.NewFramer(conn, conn)
 			require.NoError(t, framer.WriteSettings())
+
 			for range c.pings {
 				_ = framer.WritePing(false, [8]byte{})
 			}
 			_ = framer.WriteSettings() // the server acknowledges these only after it has handled all pings
+
 			var said string
 			for acknowledged := 0; acknowledged < 2 && said == ""; {
 				frame, err := framer.ReadFrame()
@@ -454,11 +454,11 @@ func TestKeepalivePolicy(t *testing.T) {
 			require.Equal(t, c.gone, said == "too_many_pings", said)
 		})
 	}
-	require.LessOrEqual(t, minKeepaliveInterval, 20*time.Second, "the default of grpc-go, five minutes, sends decent clients away")
+
+	require.LessOrEqual(t, minKeepaliveInterval, 20*time.Second, "grpc-go's default of five minutes would disconnect well-behaved clients")
 }
 
-// TestPatience: a request that trickles has less time where others need its place.
-func TestPatience(t *testing.T) {
+func TestBodyTimeoutIsShorterWhenTheServerIsBusy(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.MaxCallsInFlight, cfg.MaxMemory = 4, 1<<20
 	l := newLimiter(cfg)
@@ -468,9 +468,9 @@ func TestPatience(t *testing.T) {
 	}
 }
 
-// TestIdleConnections outlive the load balancers in front, which close idle connections
-// after 10 minutes (Google) or 60 (Envoy).
-func TestIdleConnections(t *testing.T) {
+// The default timeout must be longer than that of load balancers, which close idle connections after 10 minutes (Google) or
+// 60 minutes (Envoy).
+func TestIdleHTTPConnectionsAreClosedAfterTheIdleTimeout(t *testing.T) {
 	require.Greater(t, DefaultConfig().HTTPIdleTimeout, time.Hour)
 
 	r := start(t, &fakeService{}, func(c *Config) { c.HTTPIdleTimeout = 50 * time.Millisecond })
@@ -479,5 +479,5 @@ func TestIdleConnections(t *testing.T) {
 	defer conn.Close()
 	require.Equal(t, 200, sendRaw(t, conn, "GET /v1/brokers HTTP/1.1\r\nHost: x\r\n\r\n").status)
 	_, err = conn.Read(make([]byte, 1))
-	require.ErrorIs(t, err, io.EOF, "the setting is in force")
+	require.ErrorIs(t, err, io.EOF, "the server must close the idle connection")
 }

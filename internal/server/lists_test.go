@@ -13,7 +13,7 @@ import (
 )
 
 // The fake service does not implement these RPCs, so UNIMPLEMENTED means that the request reached it.
-func TestLongListsDoNotReachTheService(t *testing.T) {
+func TestOverlongListFieldsAreRejectedBeforeReachingTheService(t *testing.T) {
 	r := start(t, &fakeService{})
 	refusal := func(field string, limit int) string {
 		return fmt.Sprintf("%s: exceeds the limit of %d entries", field, limit)

@@ -20,9 +20,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
-// TestErrorsAreTheSameOnBothProtocols has one case a way in which a call can fail:
-// both protocols answer the same status, and REST the HTTP status for it.
-func TestErrorsAreTheSameOnBothProtocols(t *testing.T) {
+// Each case is one way in which a call can fail. Both protocols must return the same google.rpc.Status, and REST must also
+// use the matching HTTP status code.
+func TestErrorsAreTheSameOverGRPCAndREST(t *testing.T) {
 	cases := []struct {
 		name   string
 		err    error
@@ -74,15 +74,15 @@ func TestErrorsAreTheSameOnBothProtocols(t *testing.T) {
 			if c.reason == "INTERNAL" {
 				require.Contains(t, overREST.Message(), got.header.Get("X-Request-Id"))
 				require.Contains(t, r.log.String(), got.header.Get("X-Request-Id"))
-				return // the request ids differ; the last case grpc-go words itself
+				return // the messages differ: each has its own request id, and grpc-go reports invalid UTF-8 itself
 			}
 			require.True(t, proto.Equal(overGRPC.Proto(), overREST.Proto()), "gRPC: %v\nREST: %v", overGRPC.Proto(), overREST.Proto())
 		})
 	}
-	require.Contains(t, r.log.String(), "the secret of the house", "the log has what the caller must not see")
+	require.Contains(t, r.log.String(), "the secret of the house", "the log must contain the error that is hidden from the caller")
 }
 
-func TestAnswersAreTheSameOnBothProtocols(t *testing.T) {
+func TestResponsesAreTheSameOverGRPCAndREST(t *testing.T) {
 	svc := &fakeService{find: func(_ context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 		resp := &coordsvcv1.FindCoordinatorsResponse{Failed: 1}
 		for _, key := range req.GetKeys() {
@@ -99,11 +99,11 @@ func TestAnswersAreTheSameOnBothProtocols(t *testing.T) {
 
 	body, err := protojson.Marshal(req)
 	require.NoError(t, err)
-	for _, ask := range []func() answer{
-		func() answer {
+	for _, ask := range []func() httpResponse{
+		func() httpResponse {
 			return r.do(t, "POST", "/v1/coordinators:find", string(body), "Content-Type", asJSON)
 		},
-		func() answer {
+		func() httpResponse {
 			return r.do(t, "GET", "/v1/coordinators?keyType=TRANSACTION&keys=b&keys=a/b&keys=b&keys=&timeout=1.500s", "")
 		},
 	} {
@@ -119,12 +119,11 @@ func TestAnswersAreTheSameOnBothProtocols(t *testing.T) {
 		require.True(t, json.Valid(got.body))
 		again, err := apicodec.MarshalJSON(want)
 		require.NoError(t, err)
-		require.Equal(t, string(again)+"\n", string(got.body), "MarshalJSON is what REST answers")
+		require.Equal(t, string(again)+"\n", string(got.body), "the REST body must equal the output of MarshalJSON")
 	}
 }
 
-// TestCallerLeaves: a caller that hangs up ends its call, on both protocols.
-func TestCallerLeaves(t *testing.T) {
+func TestCallIsCanceledWhenTheClientGivesUp(t *testing.T) {
 	entered, left := make(chan struct{}), make(chan error)
 	svc := &fakeService{get: func(ctx context.Context, _ *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		entered <- struct{}{}

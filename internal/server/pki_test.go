@@ -24,15 +24,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// issued is a certificate and its key.
-type issued struct {
+// An issuedCert holds a certificate and its private key.
+type issuedCert struct {
 	cert, key []byte // PEM
 	pair      tls.Certificate
 }
 
-// issue signs a certificate for 127.0.0.1 with this common name and these DNS
-// names and URIs; good for the time given.
-func issue(t testing.TB, ca *kafkatest.Authority, commonName string, good time.Duration, sans ...string) issued {
+// issue has ca sign a certificate for 127.0.0.1 that expires after the given duration. sans are additional subject
+// alternative names, either DNS names or URIs.
+func issue(t testing.TB, ca *kafkatest.Authority, commonName string, good time.Duration, sans ...string) issuedCert {
 	t.Helper()
 	made := ca.IssueWith(func(template *x509.Certificate) {
 		template.NotAfter = time.Now().Add(good)
@@ -48,20 +48,20 @@ func issue(t testing.TB, ca *kafkatest.Authority, commonName string, good time.D
 	}, commonName, "127.0.0.1")
 
 	made.CertPEM = bytes.TrimSuffix(made.CertPEM, ca.PEM)
-	return issued{cert: made.CertPEM, key: made.KeyPEM, pair: made.Pair(t)}
+	return issuedCert{cert: made.CertPEM, key: made.KeyPEM, pair: made.Pair(t)}
 }
 
-// tlsFolder is a folder as Kubernetes mounts a Secret: files that are links into
-// ..data, which is a link to the folder of the current version.
-type tlsFolder struct {
+// A tlsDir imitates the directory in which Kubernetes mounts a Secret. Its files are symlinks into ..data, and ..data is a
+// symlink to the directory with the current version.
+type tlsDir struct {
 	dir      string
 	versions int
 }
 
-// newTLSFolder begins with a certificate, and with client authorities if given.
-func newTLSFolder(t testing.TB, first issued, clientCAs ...*kafkatest.Authority) *tlsFolder {
+// newTLSDir creates a tlsDir that contains the given server certificate and client CAs.
+func newTLSDir(t testing.TB, first issuedCert, clientCAs ...*kafkatest.Authority) *tlsDir {
 	t.Helper()
-	f := &tlsFolder{dir: t.TempDir()}
+	f := &tlsDir{dir: t.TempDir()}
 	f.swap(t, first.cert, first.key, clientCAs...)
 	for _, name := range []string{"tls.crt", "tls.key", "ca.crt"} {
 		require.NoError(t, os.Symlink(filepath.Join("..data", name), filepath.Join(f.dir, name)))
@@ -69,10 +69,10 @@ func newTLSFolder(t testing.TB, first issued, clientCAs ...*kafkatest.Authority)
 	return f
 }
 
-func (f *tlsFolder) path(name string) string { return filepath.Join(f.dir, name) }
+func (f *tlsDir) path(name string) string { return filepath.Join(f.dir, name) }
 
-// swap replaces the version and removes the old one, as the kubelet does.
-func (f *tlsFolder) swap(t testing.TB, cert, key []byte, clientCAs ...*kafkatest.Authority) {
+// swap atomically replaces the files with a new version and deletes the old version, as the kubelet does.
+func (f *tlsDir) swap(t testing.TB, cert, key []byte, clientCAs ...*kafkatest.Authority) {
 	t.Helper()
 	old, _ := os.Readlink(f.path("..data"))
 	f.versions++
@@ -92,21 +92,21 @@ func (f *tlsFolder) swap(t testing.TB, cert, key []byte, clientCAs ...*kafkatest
 	}
 }
 
-// serve is the change of the server's Config that has it use the folder.
-func (f *tlsFolder) serve(c *Config) {
+// enableTLS configures the server to use the certificate and key in this directory.
+func (f *tlsDir) enableTLS(c *Config) {
 	c.TLS = TLS{Enabled: true, CertFile: f.path("tls.crt"), KeyFile: f.path("tls.key")}
 	c.ReloadInterval = reloadOften
 }
 
-// demandCertificates has it ask for client certificates too.
-func (f *tlsFolder) demandCertificates(c *Config) {
-	f.serve(c)
+// enableMutualTLS is like enableTLS, but also makes the server require client certificates.
+func (f *tlsDir) enableMutualTLS(c *Config) {
+	f.enableTLS(c)
 	c.TLS.ClientCAFile = f.path("ca.crt")
 }
 
 const reloadOften = 20 * time.Millisecond
 
-// client calls a server over TLS, on both protocols.
+// A client calls a server over gRPC and REST, usually with TLS.
 type client struct {
 	grpc coordsvcv1.CoordinatorServiceClient
 	conn *grpc.ClientConn
@@ -114,14 +114,13 @@ type client struct {
 	rest string // https://127.0.0.1:1234
 }
 
-// connect makes a client that trusts ca and shows the certificates given. Each
-// client has connections of its own.
-func (r *running) connect(t testing.TB, ca *kafkatest.Authority, shown ...tls.Certificate) *client {
+// connect returns a client that trusts ca and presents the given certificates. Clients don't share connections.
+func (r *runningServer) connect(t testing.TB, ca *kafkatest.Authority, shown ...tls.Certificate) *client {
 	t.Helper()
 	return r.connectWith(t, &tls.Config{RootCAs: ca.Pool(), Certificates: shown, MinVersion: tls.VersionTLS12})
 }
 
-func (r *running) connectWith(t testing.TB, cfg *tls.Config) *client {
+func (r *runningServer) connectWith(t testing.TB, cfg *tls.Config) *client {
 	t.Helper()
 	conn, err := grpc.NewClient(r.GRPCAddr().String(), grpc.WithTransportCredentials(credentials.NewTLS(cfg)))
 	require.NoError(t, err)
@@ -136,26 +135,26 @@ func (r *running) connectWith(t testing.TB, cfg *tls.Config) *client {
 	}
 }
 
-// get asks over REST.
-func (c *client) get(ctx context.Context, target string, headers ...string) (answer, error) {
+// get sends a GET request to the REST port. The headers are given as alternating names and values.
+func (c *client) get(ctx context.Context, target string, headers ...string) (httpResponse, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.rest+target, nil)
 	if err != nil {
-		return answer{}, err
+		return httpResponse{}, err
 	}
 	for i := 0; i < len(headers); i += 2 {
 		req.Header.Add(headers[i], headers[i+1])
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
-		return answer{}, err
+		return httpResponse{}, err
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	return answer{resp.StatusCode, resp.Header, text}, err
+	return httpResponse{resp.StatusCode, resp.Header, text}, err
 }
 
-// raw sends bytes to the REST port over TLS and reads what comes until the end.
-func (r *running) raw(t testing.TB, ca *kafkatest.Authority, request string) answer {
+// sendRawTLS sends a raw HTTP request to the REST port over TLS, and returns the response.
+func (r *runningServer) sendRawTLS(t testing.TB, ca *kafkatest.Authority, request string) httpResponse {
 	t.Helper()
 	c, err := tls.Dial("tcp", r.HTTPAddr().String(), &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS12})
 	require.NoError(t, err)
@@ -163,8 +162,8 @@ func (r *running) raw(t testing.TB, ca *kafkatest.Authority, request string) ans
 	return sendRaw(t, c, request)
 }
 
-// sendRaw sends bytes and reads one answer.
-func sendRaw(t testing.TB, c net.Conn, request string) answer {
+// sendRaw writes a raw HTTP request to c, and reads one response.
+func sendRaw(t testing.TB, c net.Conn, request string) httpResponse {
 	t.Helper()
 	require.NoError(t, c.SetDeadline(time.Now().Add(10*time.Second)))
 	_, err := io.WriteString(c, request)
@@ -174,5 +173,5 @@ func sendRaw(t testing.TB, c net.Conn, request string) answer {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	require.NoError(t, err)
-	return answer{resp.StatusCode, resp.Header, body}
+	return httpResponse{resp.StatusCode, resp.Header, body}
 }

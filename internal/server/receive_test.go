@@ -26,8 +26,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// asked sends messages as they are on one stream, and half-closes it if told to.
-func asked(t *testing.T, r *running, messages []string, halfClose bool, opts ...grpc.CallOption) (*coordsvcv1.FindCoordinatorsResponse, error) {
+// sendMessages sends the raw messages on one FindCoordinators stream and returns the response. If halfClose is true, it
+// closes the sending side after the last message.
+func sendMessages(t *testing.T, r *runningServer, messages []string, halfClose bool, opts ...grpc.CallOption) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
@@ -36,7 +37,7 @@ func asked(t *testing.T, r *running, messages []string, halfClose bool, opts ...
 	require.NoError(t, err)
 	for _, m := range messages {
 		if stream.SendMsg(m) != nil {
-			break // the answer is there
+			break // the server has already responded
 		}
 	}
 	if halfClose {
@@ -46,21 +47,23 @@ func asked(t *testing.T, r *running, messages []string, halfClose bool, opts ...
 	return resp, stream.RecvMsg(resp)
 }
 
-// TestReceive: what a gRPC client can send in place of one message. It fails too
-// where grpc-go's stream lacks a method of messageStream.
+// TestReceive checks how the server handles gRPC requests that are oversized, malformed or too slow, or that don't consist
+// of exactly one message. It also fails if grpc-go's stream type no longer implements messageStream.
 func TestReceive(t *testing.T) {
 	t.Parallel()
 	const most = 100_000
-	limits := &limitsMet{counts: map[string]int{}}
+	limits := &limitCounter{counts: map[string]int{}}
 	limited := func(c *Config) { c.MaxMessageBytes, c.OnLimit = most, limits.met }
 	r := start(t, &fakeService{}, limited)
-	hasty := start(t, &fakeService{}, limited, func(c *Config) { c.bodyTimeout = time.Second }) // for those who do not end
+	hasty := start(t, &fakeService{}, limited, func(c *Config) { c.bodyTimeout = time.Second }) // for clients that never half-close
+
 	good, err := proto.Marshal(&coordsvcv1.FindCoordinatorsRequest{Keys: []string{"orders", "", "orders"}})
 	require.NoError(t, err)
 	largest, err := proto.Marshal(&coordsvcv1.FindCoordinatorsRequest{Keys: []string{strings.Repeat("k", most-4)}})
 	require.NoError(t, err)
 	require.Len(t, largest, most)
 	zipped := grpc.UseCompressor("gzip")
+
 	for _, c := range []struct {
 		name     string
 		messages []string
@@ -74,73 +77,76 @@ func TestReceive(t *testing.T) {
 		{name: "the empty message", messages: []string{""}},
 		{name: "the largest message", messages: []string{string(largest)}},
 		{name: "the largest message, compressed", messages: []string{string(largest)}, opts: []grpc.CallOption{zipped}},
-		{name: "one byte more", messages: []string{string(largest) + "x"}, want: codes.ResourceExhausted, reason: "REQUEST_TOO_LARGE", text: "of 100001 bytes"},
-		{name: "one byte more, compressed", messages: []string{string(largest) + "x"}, opts: []grpc.CallOption{zipped}, want: codes.ResourceExhausted, reason: "REQUEST_TOO_LARGE", text: "exceeds the limit of 100000 bytes"},
-		{name: "2 MiB of zeroes in 2 KiB", messages: []string{strings.Repeat("\x00", 2<<20)}, opts: []grpc.CallOption{zipped}, want: codes.ResourceExhausted, reason: "REQUEST_TOO_LARGE"},
+		{name: "one byte over the limit", messages: []string{string(largest) + "x"}, want: codes.ResourceExhausted, reason: "REQUEST_TOO_LARGE", text: "of 100001 bytes"},
+		{name: "one byte over the limit, compressed", messages: []string{string(largest) + "x"}, opts: []grpc.CallOption{zipped}, want: codes.ResourceExhausted, reason: "REQUEST_TOO_LARGE", text: "exceeds the limit of 100000 bytes"},
+		{name: "2 MiB of zeros compressed to 2 KiB", messages: []string{strings.Repeat("\x00", 2<<20)}, opts: []grpc.CallOption{zipped}, want: codes.ResourceExhausted, reason: "REQUEST_TOO_LARGE"},
 		{name: "no message", want: codes.InvalidArgument, reason: "INCOMPLETE_BODY"},
 		{name: "two messages", messages: []string{string(good), string(good)}, want: codes.InvalidArgument, reason: "MALFORMED_REQUEST", text: "more than one message"},
-		{name: "no protobuf", messages: []string{"\x0a\xff"}, want: codes.InvalidArgument, reason: "MALFORMED_REQUEST", text: "not a coordsvc.v1.FindCoordinatorsRequest"},
-		{name: "no UTF-8", messages: []string{"\x12\x01\xff"}, want: codes.InvalidArgument, reason: "MALFORMED_REQUEST", text: "UTF-8"},
-		{name: "no message, and no end", open: true, want: codes.DeadlineExceeded, reason: "REQUEST_TOO_SLOW"},
-		{name: "a message, and no end", messages: []string{string(good)}, open: true, want: codes.DeadlineExceeded, reason: "REQUEST_TOO_SLOW", text: "within 1s"},
+		{name: "invalid protobuf", messages: []string{"\x0a\xff"}, want: codes.InvalidArgument, reason: "MALFORMED_REQUEST", text: "not a coordsvc.v1.FindCoordinatorsRequest"},
+		{name: "invalid UTF-8", messages: []string{"\x12\x01\xff"}, want: codes.InvalidArgument, reason: "MALFORMED_REQUEST", text: "UTF-8"},
+		{name: "no message, stream left open", open: true, want: codes.DeadlineExceeded, reason: "REQUEST_TOO_SLOW"},
+		{name: "one message, stream left open", messages: []string{string(good)}, open: true, want: codes.DeadlineExceeded, reason: "REQUEST_TOO_SLOW", text: "within 1s"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			server := r
 			if c.open {
 				server = hasty
 			}
-			resp, err := asked(t, server, c.messages, !c.open, c.opts...)
+
+			resp, err := sendMessages(t, server, c.messages, !c.open, c.opts...)
 			require.Equal(t, c.want, status.Code(err), "%v", err)
 			if c.want != codes.OK {
 				require.Equal(t, c.reason, errorInfoOf(status.Convert(err)).GetReason(), "%v", err)
 				require.ErrorContains(t, err, c.text)
 				return
 			}
+
 			sent := new(coordsvcv1.FindCoordinatorsRequest)
 			require.NoError(t, proto.Unmarshal([]byte(c.messages[0]), sent))
 			require.Len(t, resp.GetResults(), len(sent.GetKeys()))
 		})
 	}
+
 	require.Equal(t, 3, limits.count(LimitMessageBytes))
-	for _, server := range []*running{r, hasty} {
+	for _, server := range []*runningServer{r, hasty} {
 		require.Eventually(t, func() bool { return server.inFlight.count() == 0 && server.memory.used.Load() == 0 }, 5*time.Second, time.Millisecond)
 	}
 }
 
-// TestReceiveCompressed: what is said to be gzip and is not, and a compression that
-// the server does not have.
-func TestReceiveCompressed(t *testing.T) {
+func TestGRPCAcceptsGzipAndRejectsCorruptOrTruncatedMessages(t *testing.T) {
 	r := start(t, &fakeService{})
 	var zipped bytes.Buffer
 	w := gzip.NewWriter(&zipped)
 	_, _ = w.Write([]byte("\x12\x06orders"))
 	require.NoError(t, w.Close())
+
 	for name, c := range map[string]struct {
 		encoding string
 		frame    []byte
-		want     string // status, reason
+		want     string // the status code and the reason
 	}{
-		"gzip":               {"gzip", frameOf(1, zipped.Bytes()), "0 "},
-		"gzip, not used":     {"gzip", frameOf(0, []byte("\x12\x06orders")), "0 "},
-		"gzip, broken":       {"gzip", frameOf(1, zipped.Bytes()[:12]), "3 MALFORMED_REQUEST"},
-		"gzip, none":         {"gzip", frameOf(1, []byte("orders")), "3 MALFORMED_REQUEST"},
-		"gzip, not named":    {"", frameOf(1, zipped.Bytes()), "3 MALFORMED_REQUEST"},
-		"less than promised": {"", frameOf(0, []byte("\x12\x06orders"))[:8], "3 INCOMPLETE_BODY"},
-		"half a header":      {"", []byte{0, 0}, "3 INCOMPLETE_BODY"},
+		"gzip":                                {"gzip", frameOf(1, zipped.Bytes()), "0 "},
+		"gzip declared, message uncompressed": {"gzip", frameOf(0, []byte("\x12\x06orders")), "0 "},
+		"truncated gzip":                      {"gzip", frameOf(1, zipped.Bytes()[:12]), "3 MALFORMED_REQUEST"},
+		"marked as compressed, but not gzip":  {"gzip", frameOf(1, []byte("orders")), "3 MALFORMED_REQUEST"},
+		"gzip without Grpc-Encoding":          {"", frameOf(1, zipped.Bytes()), "3 MALFORMED_REQUEST"},
+		"shorter than the declared length":    {"", frameOf(0, []byte("\x12\x06orders"))[:8], "3 INCOMPLETE_BODY"},
+		"half a header":                       {"", []byte{0, 0}, "3 INCOMPLETE_BODY"},
 	} {
 		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, rawGRPC(t, r, c.encoding, c.frame)) })
 	}
+
 	require.Eventually(t, func() bool { return r.inFlight.count() == 0 && r.memory.used.Load() == 0 }, 5*time.Second, time.Millisecond)
 }
 
-// frameOf is a gRPC message with the five bytes that stand before it.
+// frameOf returns the message with gRPC's five-byte prefix, which holds the compression flag and the length.
 func frameOf(compressed byte, message []byte) []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{compressed}, uint32(len(message))), message...)
 }
 
-// rawGRPC sends the body of a call as it is, and returns the code and the reason of
-// the answer.
-func rawGRPC(t *testing.T, r *running, compression string, body []byte) string {
+// rawGRPC sends the given bytes as the HTTP/2 body of a gRPC call, and returns the status code and the error reason of the
+// response, separated by a space.
+func rawGRPC(t *testing.T, r *runningServer, compression string, body []byte) string {
 	t.Helper()
 	transport := &http.Transport{Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
@@ -153,11 +159,13 @@ func rawGRPC(t *testing.T, r *running, compression string, body []byte) string {
 	if compression != "" {
 		req.Header.Set("Grpc-Encoding", compression)
 	}
+
 	resp, err := transport.RoundTrip(req)
 	require.NoError(t, err)
 	_, err = io.Copy(io.Discard, resp.Body)
 	require.NoError(t, err)
 	require.NoError(t, resp.Body.Close())
+
 	code := cmp.Or(resp.Header.Get("Grpc-Status"), resp.Trailer.Get("Grpc-Status"))
 	details, err := base64.RawStdEncoding.DecodeString(cmp.Or(resp.Header.Get("Grpc-Status-Details-Bin"), resp.Trailer.Get("Grpc-Status-Details-Bin")))
 	require.NoError(t, err)
@@ -166,14 +174,14 @@ func rawGRPC(t *testing.T, r *running, compression string, body []byte) string {
 	return code + " " + errorInfoOf(status.FromProto(answered)).GetReason()
 }
 
-// FuzzCountField: as many keys as protobuf finds, wherever it can read the message.
+// FuzzCountField checks that countField finds the same number of keys as proto.Unmarshal in every valid message.
 func FuzzCountField(f *testing.F) {
 	for _, keys := range [][]string{nil, {""}, {"a", "b"}, {strings.Repeat("k", 127), strings.Repeat("k", 128), "x"}} {
 		message, err := proto.Marshal(&coordsvcv1.FindCoordinatorsRequest{KeyType: coordsvcv1.KeyType_SHARE, Keys: keys})
 		require.NoError(f, err)
 		f.Add(message)
 	}
-	f.Add([]byte("\x92\x00\x01a\x12\x00\x12\x05ab")) // a tag that is longer than it need be, a length beyond the end
+	f.Add([]byte("\x92\x00\x01a\x12\x00\x12\x05ab")) // an overlong tag, and a length that points past the end
 	f.Fuzz(func(t *testing.T, message []byte) {
 		req := new(coordsvcv1.FindCoordinatorsRequest)
 		if proto.Unmarshal(message, req) == nil {
@@ -182,14 +190,14 @@ func FuzzCountField(f *testing.F) {
 	})
 }
 
-// TestBodyLimitsAreNotMixedUp: the timers that end slow streams are used again, and none
-// ends the stream of another call, or before its time.
-func TestBodyLimitsAreNotMixedUp(t *testing.T) {
+// The server reuses the timers that end slow gRPC streams. A reused timer must not fire early, or end another call's stream.
+func TestReusedBodyTimeoutTimersNeverEndACallEarly(t *testing.T) {
 	t.Parallel()
 	const limit = 100 * time.Millisecond
 	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout = limit })
 	good, err := proto.Marshal(&coordsvcv1.FindCoordinatorsRequest{Keys: []string{"orders"}})
 	require.NoError(t, err)
+
 	const never = -1
 	call := func(pause time.Duration) (took time.Duration, err error) {
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -207,6 +215,7 @@ func TestBodyLimitsAreNotMixedUp(t *testing.T) {
 		err = stream.RecvMsg(new(coordsvcv1.FindCoordinatorsResponse))
 		return time.Since(began), err
 	}
+
 	var calls sync.WaitGroup
 	ends := time.Now().Add(2 * time.Second)
 	for i := range 60 {
@@ -216,11 +225,11 @@ func TestBodyLimitsAreNotMixedUp(t *testing.T) {
 				took, err := call(pause)
 				switch {
 				case err == nil && pause == never:
-					t.Error("a call without a request is answered")
+					t.Error("a call succeeded although it sent no message")
 				case err != nil && reasonOf(err) != "REQUEST_TOO_SLOW":
 					t.Error(err)
 				case err != nil && took < limit:
-					t.Errorf("a call was told after %v that it took longer than %v", took, limit)
+					t.Errorf("a call was refused as too slow after %v, but the timeout is %v", took, limit)
 				}
 			}
 		})
@@ -228,13 +237,15 @@ func TestBodyLimitsAreNotMixedUp(t *testing.T) {
 	calls.Wait()
 }
 
-// TestReceiveFallback plays a grpc-go whose streams lack the methods that we use.
-func TestReceiveFallback(t *testing.T) {
+// This test simulates a version of grpc-go whose streams don't implement messageStream. The server must fall back to normal
+// decoding, and log that once.
+func TestCallsStillWorkIfGRPCGoLacksItsInternalStreamMethods(t *testing.T) {
 	log := new(testenv.Buffer)
 	limits := newLimiter(DefaultConfig())
 	service := readAfterAuth(&coordsvcv1.CoordinatorService_ServiceDesc, slog.New(slog.NewTextHandler(log, nil)))
 	calls := chain{admission(limits)}
 	svc := &fakeService{}
+
 	for _, method := range service.Methods {
 		if method.MethodName != "GetCoordinator" {
 			continue
@@ -250,5 +261,6 @@ func TestReceiveFallback(t *testing.T) {
 			require.Equal(t, key, svc.lastRequest().(*coordsvcv1.GetCoordinatorRequest).GetKey())
 		}
 	}
+
 	require.Equal(t, 1, strings.Count(log.String(), "this version of grpc-go"), log.String())
 }

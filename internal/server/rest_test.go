@@ -39,10 +39,9 @@ import (
 
 const asJSON = "application/json"
 
-// TestREST is the table of how REST answers. Where want is given it is the answer;
-// where reason is given the answer is a google.rpc.Status with that reason whose
-// message has every part of says.
-func TestREST(t *testing.T) {
+// A successful case has the exact response body in its want field. A failing case expects a google.rpc.Status with the given
+// reason, and with a message that contains every string in its says field.
+func TestRESTResponsesToValidAndInvalidRequests(t *testing.T) {
 	const (
 		ordersFound = `{"key":"orders","coordinator":{"nodeId":0,"host":"kafka-2.example","port":9092},"apiVersion":6,"answeredBy":"kafka-1.example:9092"}`
 		oneFound    = `{"result":` + ordersFound + `}`
@@ -61,18 +60,18 @@ func TestREST(t *testing.T) {
 		says   []string
 		allow  string
 	}{
-		// The three calls in all their forms.
+		// Valid requests for GetCoordinator, FindCoordinators and ListBrokers.
 		{name: "path form", method: "GET", target: "/v1/coordinators/GROUP/orders", status: 200, want: oneFound},
 		{name: "path form, key type in lower case", method: "GET", target: "/v1/coordinators/group/orders", status: 200, want: oneFound},
 		{name: "path form, key type by number", method: "GET", target: "/v1/coordinators/1/orders", status: 200, want: oneFound},
 		{name: "path form with a timeout", method: "GET", target: "/v1/coordinators/GROUP/orders?timeout=2.5s", status: 200, want: oneFound},
-		{name: "a timeout of centuries is cut to the longest", method: "GET", target: "/v1/coordinators/GROUP/orders?timeout=45068204898s", status: 200, want: oneFound},
+		{name: "huge timeout is accepted", method: "GET", target: "/v1/coordinators/GROUP/orders?timeout=45068204898s", status: 200, want: oneFound},
 		{name: "query form", method: "GET", target: "/v1/coordinator?keyType=GROUP&key=orders", status: 200, want: oneFound},
 		{name: "query form, snake case, lower case", method: "GET", target: "/v1/coordinator?key_type=transaction&key=orders", status: 200, want: oneFound},
 		{name: "query form without a key type", method: "GET", target: "/v1/coordinator?key=orders", status: 200, want: oneFound},
 		{name: "query form, stray ampersands", method: "GET", target: "/v1/coordinator?&key=orders&", status: 200, want: oneFound},
 		{name: "keys in the query", method: "GET", target: "/v1/coordinators?keyType=Group&keys=orders", status: 200, want: listFound},
-		{name: "no keys is the service's to judge", method: "GET", target: "/v1/coordinators", status: 200, want: `{"results":[],"failed":0}`},
+		{name: "request without keys is passed to the service", method: "GET", target: "/v1/coordinators", status: 200, want: `{"results":[],"failed":0}`},
 		{name: "body", method: "POST", target: find, contentType: asJSON, body: `{"keyType":"GROUP","keys":["orders"],"timeout":"2.5s"}`, status: 200, want: listFound},
 		{name: "body, snake case, mixed case", method: "POST", target: find, contentType: asJSON, body: `{"key_type":"gRoUp","keys":["orders"]}`, status: 200, want: listFound},
 		{name: "body, escaped key type", method: "POST", target: find, contentType: asJSON, body: `{"keyType":"\u0067roup","keys":["orders"]}`, status: 200, want: listFound},
@@ -89,11 +88,11 @@ func TestREST(t *testing.T) {
 			want: `{"brokers":[{"nodeId":-1,"host":"kafka-1.example","port":9092,"rack":"","reachable":false,"connections":{"open":0,"idle":0,"inUse":0},"state":"BROKER_STATE_UNSPECIFIED","saslMechanism":"","release":""}],"departed":[],"problems":[],"gaps":[],"grantCommand":[],"brokerHealth":[],"advice":""}`},
 		{name: "HEAD", method: "HEAD", target: "/v1/coordinators/GROUP/orders", status: 200},
 		{name: "HEAD of the query form", method: "HEAD", target: "/v1/coordinator?key=orders", status: 200},
-		{name: "HEAD of the description", method: "HEAD", target: "/openapi.json", status: 200},
+		{name: "HEAD of the OpenAPI document", method: "HEAD", target: "/openapi.json", status: 200},
 		{name: "OPTIONS", method: "OPTIONS", target: "/v1/brokers", status: 204, allow: "GET, HEAD, OPTIONS"},
 		{name: "OPTIONS of find", method: "OPTIONS", target: find, status: 204, allow: "POST, OPTIONS"},
 
-		// Paths.
+		// Invalid paths.
 		{name: "root", method: "GET", target: "/", status: 404, reason: "NOT_FOUND", says: []string{"/openapi.json"}},
 		{name: "unknown path", method: "GET", target: "/v2/coordinators", status: 404, reason: "NOT_FOUND"},
 		{name: "key type alone", method: "GET", target: "/v1/coordinators/GROUP", status: 404, reason: "NOT_FOUND", says: []string{"{key type}/{key}"}},
@@ -110,7 +109,7 @@ func TestREST(t *testing.T) {
 		{name: "empty key type in the path", method: "GET", target: "/v1/coordinators//orders", status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "path is not UTF-8", method: "GET", target: "/v1/coordinators/GROUP/%ff", status: 400, reason: "INVALID_PATH", says: []string{"segment 4", "UTF-8"}},
 
-		// Methods.
+		// HTTP methods that the path doesn't allow.
 		{name: "PUT", method: "PUT", target: "/v1/coordinators/GROUP/orders", status: 405, reason: "METHOD_NOT_ALLOWED", allow: "GET, HEAD, OPTIONS"},
 		{name: "POST on a GET path", method: "POST", target: "/v1/coordinators", contentType: asJSON, body: `{"keys":["orders"]}`, status: 405, reason: "METHOD_NOT_ALLOWED", allow: "GET, HEAD, OPTIONS", says: []string{"POST goes to /v1/coordinators:find"}},
 		{name: "POST to a key that ends in a verb", method: "POST", target: "/v1/coordinators/GROUP/x:find", contentType: asJSON, body: `{"keys":["orders"]}`, status: 405, reason: "METHOD_NOT_ALLOWED", allow: "GET, HEAD, OPTIONS"},
@@ -118,42 +117,42 @@ func TestREST(t *testing.T) {
 		{name: "GET of find", method: "GET", target: find, status: 405, reason: "METHOD_NOT_ALLOWED", allow: "POST, OPTIONS"},
 		{name: "HEAD of find", method: "HEAD", target: find, status: 405, allow: "POST, OPTIONS"},
 		{name: "TRACE", method: "TRACE", target: "/v1/brokers", status: 405, reason: "METHOD_NOT_ALLOWED", allow: "GET, HEAD, OPTIONS"},
-		{name: "a method of nobody", method: "FROB", target: "/openapi.json", status: 405, reason: "METHOD_NOT_ALLOWED", allow: "GET, HEAD, OPTIONS"},
+		{name: "unknown HTTP method", method: "FROB", target: "/openapi.json", status: 405, reason: "METHOD_NOT_ALLOWED", allow: "GET, HEAD, OPTIONS"},
 
-		// Queries.
-		{name: "misspelt name", method: "GET", target: "/v1/coordinators?keyType=GROUP&kes=a", status: 400, reason: "UNKNOWN_FIELD", says: []string{`"kes"`, "did you mean keys?"}},
-		{name: "misspelt type", method: "GET", target: "/v1/coordinator?keytype=GROUP&key=a", status: 400, reason: "UNKNOWN_FIELD", says: []string{"did you mean keyType?"}},
-		{name: "name of the other call", method: "GET", target: "/v1/coordinator?keys=a", status: 400, reason: "UNKNOWN_FIELD", says: []string{"did you mean key?"}},
-		{name: "far from any name", method: "GET", target: "/v1/coordinator?key=a&pretty=true", status: 400, reason: "UNKNOWN_FIELD", says: []string{"keyType, key, timeout, readOnly, explain or cluster"}},
+		// Invalid or unusual query strings.
+		{name: "misspelled name", method: "GET", target: "/v1/coordinators?keyType=GROUP&kes=a", status: 400, reason: "UNKNOWN_FIELD", says: []string{`"kes"`, "did you mean keys?"}},
+		{name: "misspelled keyType", method: "GET", target: "/v1/coordinator?keytype=GROUP&key=a", status: 400, reason: "UNKNOWN_FIELD", says: []string{"did you mean keyType?"}},
+		{name: "parameter of another RPC", method: "GET", target: "/v1/coordinator?keys=a", status: 400, reason: "UNKNOWN_FIELD", says: []string{"did you mean key?"}},
+		{name: "parameter unlike any known name", method: "GET", target: "/v1/coordinator?key=a&pretty=true", status: 400, reason: "UNKNOWN_FIELD", says: []string{"keyType, key, timeout, readOnly, explain or cluster"}},
 		{name: "map syntax", method: "GET", target: "/v1/coordinators?keys[a]=b", status: 400, reason: "UNKNOWN_FIELD"},
-		{name: "what is in the path again", method: "GET", target: "/v1/coordinators/GROUP/orders?key=other", status: 400, reason: "UNKNOWN_FIELD", says: []string{"timeout"}},
-		{name: "name where none is known", method: "GET", target: "/v1/brokers?verbose", status: 400, reason: "UNKNOWN_FIELD", says: []string{`"verbose"`}},
-		{name: "query of a POST", method: "POST", target: find + "?verbose=1", contentType: asJSON, body: `{"keys":["orders"]}`, status: 400, reason: "INVALID_QUERY", says: []string{"in the body"}},
-		{name: "query of a POST that the body knows", method: "POST", target: find + "?keyType=TRANSACTION", contentType: asJSON, body: `{"keys":["orders"]}`, status: 400, reason: "INVALID_QUERY"},
+		{name: "key in both path and query", method: "GET", target: "/v1/coordinators/GROUP/orders?key=other", status: 400, reason: "UNKNOWN_FIELD", says: []string{"timeout"}},
+		{name: "unknown parameter without a value", method: "GET", target: "/v1/brokers?verbose", status: 400, reason: "UNKNOWN_FIELD", says: []string{`"verbose"`}},
+		{name: "POST with a query", method: "POST", target: find + "?verbose=1", contentType: asJSON, body: `{"keys":["orders"]}`, status: 400, reason: "INVALID_QUERY", says: []string{"in the body"}},
+		{name: "POST with a body field in the query", method: "POST", target: find + "?keyType=TRANSACTION", contentType: asJSON, body: `{"keys":["orders"]}`, status: 400, reason: "INVALID_QUERY"},
 		{name: "key twice", method: "GET", target: "/v1/coordinator?key=a&key=b", status: 400, reason: "INVALID_ARGUMENT", says: []string{"more than once"}},
 		{name: "key type twice, two spellings", method: "GET", target: "/v1/coordinator?key=a&keyType=GROUP&key_type=SHARE", status: 400, reason: "INVALID_ARGUMENT", says: []string{"more than once"}},
-		{name: "forgotten key", method: "GET", target: "/v1/coordinator?keyType=GROUP", status: 400, reason: "MISSING_FIELD", says: []string{"key="}},
+		{name: "missing key", method: "GET", target: "/v1/coordinator?keyType=GROUP", status: 400, reason: "MISSING_FIELD", says: []string{"key="}},
 		{name: "unknown key type", method: "GET", target: "/v1/coordinator?keyType=topic&key=a", status: 400, reason: "INVALID_ARGUMENT", says: []string{`"topic"`, "GROUP, TRANSACTION or SHARE"}},
 		{name: "dotless i", method: "GET", target: "/v1/coordinator?keyType=transact%C4%B1on&key=a", status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "empty key type", method: "GET", target: "/v1/coordinator?keyType=&key=a", status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "timeout without unit", method: "GET", target: "/v1/coordinator?key=a&timeout=5", status: 400, reason: "INVALID_ARGUMENT", says: []string{`"5"`, "2.5s"}},
 		{name: "timeout in another unit", method: "GET", target: "/v1/coordinator?key=orders&timeout=500ms", status: 200, want: oneFound},
-		{name: "boolean in another word", method: "GET", target: "/v1/coordinator?key=orders&readOnly=No", status: 200, want: oneFound},
+		{name: "boolean written as No", method: "GET", target: "/v1/coordinator?key=orders&readOnly=No", status: 200, want: oneFound},
 		{name: "query is not UTF-8", method: "GET", target: "/v1/coordinator?key=%ff", status: 400, reason: "INVALID_QUERY", says: []string{"UTF-8"}},
 		{name: "stray percent in a query", method: "GET", target: "/v1/coordinator?key=100%", status: 400, reason: "INVALID_QUERY", says: []string{"%25"}},
 
-		// Bodies.
-		{name: "misspelt field", method: "POST", target: find, contentType: asJSON, body: `{"keyTypo":"GROUP","keys":["orders"]}`, status: 400, reason: "UNKNOWN_FIELD", says: []string{`"keyTypo"`, "did you mean keyType?"}},
+		// Invalid or unusual request bodies.
+		{name: "misspelled field", method: "POST", target: find, contentType: asJSON, body: `{"keyTypo":"GROUP","keys":["orders"]}`, status: 400, reason: "UNKNOWN_FIELD", says: []string{`"keyTypo"`, "did you mean keyType?"}},
 		{name: "unknown field with a deep value", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a}"],"x":{"a":[{"b":"]"}]}}`, status: 400, reason: "UNKNOWN_FIELD", says: []string{`"x"`}},
-		{name: "field of the other call", method: "POST", target: find, contentType: asJSON, body: `{"key":"orders"}`, status: 400, reason: "UNKNOWN_FIELD", says: []string{"did you mean keys?"}},
+		{name: "field of another RPC", method: "POST", target: find, contentType: asJSON, body: `{"key":"orders"}`, status: 400, reason: "UNKNOWN_FIELD", says: []string{"did you mean keys?"}},
 		{name: "field twice", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"],"keys":["b"]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{"keys"}},
 		{name: "field twice, two spellings", method: "POST", target: find, contentType: asJSON, body: `{"keyType":"GROUP","key_type":"SHARE","keys":["b"]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{"key_type"}},
 		{name: "unknown key type", method: "POST", target: find, contentType: asJSON, body: `{"keyType":"topic","keys":["a"]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{`"topic"`, "GROUP, TRANSACTION or SHARE"}},
 		{name: "unknown key type, escaped", method: "POST", target: find, contentType: asJSON, body: `{"keyType":"\u0074opic","keys":["a"]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{`"topic"`, "GROUP, TRANSACTION or SHARE"}},
 		{name: "key type of half a surrogate pair", method: "POST", target: find, contentType: asJSON, body: `{"keyType":"\ud800","keys":["a"]}`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "second object", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"]}{"keys":["b"]}`, status: 400, reason: "TRAILING_DATA", says: []string{"byte 14"}},
-		{name: "garbage behind", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"]} x`, status: 400, reason: "TRAILING_DATA"},
-		{name: "NUL behind", method: "POST", target: find, contentType: asJSON, body: "{\"keys\":[\"a\"]}\x00", status: 400, reason: "TRAILING_DATA"},
+		{name: "trailing garbage", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"]} x`, status: 400, reason: "TRAILING_DATA"},
+		{name: "trailing NUL", method: "POST", target: find, contentType: asJSON, body: "{\"keys\":[\"a\"]}\x00", status: 400, reason: "TRAILING_DATA"},
 		{name: "no body", method: "POST", target: find, contentType: asJSON, status: 400, reason: "EMPTY_BODY", says: []string{`{"keyType"`}},
 		{name: "white space", method: "POST", target: find, contentType: asJSON, body: " \n", status: 400, reason: "EMPTY_BODY"},
 		{name: "list", method: "POST", target: find, contentType: asJSON, body: `["a"]`, status: 400, reason: "INVALID_ARGUMENT"},
@@ -162,7 +161,7 @@ func TestREST(t *testing.T) {
 		{name: "cut off in a name", method: "POST", target: find, contentType: asJSON, body: `{"keys`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "ends in a backslash", method: "POST", target: find, contentType: asJSON, body: `{"keys":["\`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "no comma", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"] "timeout":"1s"}`, status: 400, reason: "INVALID_ARGUMENT"},
-		{name: "comma too many", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"],}`, status: 400, reason: "INVALID_ARGUMENT"},
+		{name: "trailing comma", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"],}`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "comment", method: "POST", target: find, contentType: asJSON, body: `{/**/"keys":["a"]}`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "key is a number", method: "POST", target: find, contentType: asJSON, body: `{"keys":[5]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{"keys", "FindCoordinatorsRequest"}},
 		{name: "keys is a string", method: "POST", target: find, contentType: asJSON, body: `{"keys":"a"}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{`FindCoordinatorsRequest: (line 1:9)`, `write it like {"keyType":"GROUP","keys":["orders"],"timeout":"2.5s"}`}},
@@ -171,7 +170,7 @@ func TestREST(t *testing.T) {
 		{name: "timeout without a unit", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"],"timeout":"500"}`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "body is not UTF-8", method: "POST", target: find, contentType: asJSON, body: "{\"keys\":[\"\xff\"]}", status: 400, reason: "INVALID_ARGUMENT", says: []string{"UTF-8"}},
 		{name: "half a surrogate pair", method: "POST", target: find, contentType: asJSON, body: `{"keys":["\ud800"]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{"an unpaired surrogate"}},
-		{name: "nested beyond measure", method: "POST", target: find, contentType: asJSON, body: `{"keys":` + strings.Repeat("[", 100_000) + `}`, status: 400, reason: "INVALID_ARGUMENT"},
+		{name: "deeply nested", method: "POST", target: find, contentType: asJSON, body: `{"keys":` + strings.Repeat("[", 100_000) + `}`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "form", method: "POST", target: find, contentType: form, body: `{"keys":["orders"]}`, status: 415, reason: "UNSUPPORTED_MEDIA_TYPE", says: []string{form, "application/json"}},
 		{name: "plain text", method: "POST", target: find, contentType: "text/plain", body: `{"keys":["orders"]}`, status: 415, reason: "UNSUPPORTED_MEDIA_TYPE"},
 		{name: "no content type", method: "POST", target: find, body: `{"keys":["orders"]}`, status: 415, reason: "UNSUPPORTED_MEDIA_TYPE"},
@@ -193,7 +192,7 @@ func TestREST(t *testing.T) {
 			`"hint":"\"a,b\" looks like a list; coordsvc treats it as one key. To look up several keys, make each one a separate string in the array"}`},
 		{name: "too large", method: "POST", target: find, contentType: asJSON, body: `{"keys":["` + strings.Repeat("x", 5000) + `"]}`, status: 413, reason: "REQUEST_TOO_LARGE", says: []string{"4096", "limits.max-message-bytes"}},
 	}
-	const nested = 250_000 // room for the case that is nested beyond measure
+	const nested = 250_000 // more bytes than the deeply nested body has
 	r := start(t, &fakeService{})
 	small := start(t, &fakeService{}, func(c *Config) { c.MaxMessageBytes = 4096 })
 	for _, c := range cases {
@@ -230,8 +229,9 @@ func TestREST(t *testing.T) {
 	}
 }
 
-// requireStatus requires a google.rpc.Status with an ErrorInfo.
-func requireStatus(t *testing.T, got answer, reason string, says ...string) *status.Status {
+// requireStatus checks that the body is a google.rpc.Status with the given reason, and that its message contains all the
+// given strings. It returns the status.
+func requireStatus(t *testing.T, got httpResponse, reason string, says ...string) *status.Status {
 	t.Helper()
 	s := status.New(codes.OK, "").Proto()
 	require.NoError(t, protojson.Unmarshal(got.body, s), "%s", got.body)
@@ -248,7 +248,7 @@ func requireStatus(t *testing.T, got answer, reason string, says ...string) *sta
 	return st
 }
 
-func TestFieldViolationsAreNamed(t *testing.T) {
+func TestBadRequestDetailsNameTheInvalidField(t *testing.T) {
 	r := start(t, &fakeService{})
 	for target, field := range map[string]string{
 		"/v1/coordinators?topics=a":            "topics",
@@ -258,6 +258,7 @@ func TestFieldViolationsAreNamed(t *testing.T) {
 	} {
 		requireViolation(t, r.do(t, "GET", target, ""), field)
 	}
+
 	for body, field := range map[string]string{
 		`{"keys":["a"],"topics":"a"}`:             "topics",
 		`{"keys":["a"],"keyType":"topic"}`:        "key_type",
@@ -275,7 +276,7 @@ func TestFieldViolationsAreNamed(t *testing.T) {
 	}
 }
 
-func requireViolation(t *testing.T, got answer, field string) {
+func requireViolation(t *testing.T, got httpResponse, field string) {
 	t.Helper()
 	require.Equal(t, 400, got.status)
 	details := got.json(t)["details"].([]any)
@@ -284,9 +285,9 @@ func requireViolation(t *testing.T, got answer, field string) {
 	require.Equal(t, field, violations[0].(map[string]any)["field"])
 }
 
-// TestOddRequests sends what no client of net/http would send. The text of the first
-// cases is net/http's own.
-func TestOddRequests(t *testing.T) {
+// This test sends requests that Go's HTTP client would not send. net/http itself rejects the requests in the table, so only
+// their status codes are checked.
+func TestRESTHandlesMalformedAndUnusualRawHTTPRequests(t *testing.T) {
 	metrics := telemetry.NewMetrics(telemetry.Build{}, false)
 	r := start(t, &fakeService{}, func(c *Config) { c.Metrics = metrics })
 	for request, want := range map[string]int{
@@ -313,17 +314,18 @@ func TestOddRequests(t *testing.T) {
 	require.Equal(t, 404, got.status)
 	requireStatus(t, got, "NOT_FOUND")
 	got = exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n0\r\n\r\n")
-	require.Equal(t, 200, got.status, "an empty body is none")
+	require.Equal(t, 200, got.status, "an empty chunked body must count as no body")
 	got = exchange(t, r.HTTPAddr(), "GET http://x/v1/brokers HTTP/1.1\r\nHost: x\r\n\r\n")
 	require.Equal(t, 200, got.status)
 }
 
-// TestHeadersGivenTwice: a proxy in front may have judged the other one.
-func TestHeadersGivenTwice(t *testing.T) {
+// Duplicate headers are dangerous, because a proxy may check one value while the server uses the other.
+func TestRESTRejectsDuplicateHostAndContentHeaders(t *testing.T) {
 	r := start(t, &fakeService{})
 	const post = "POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 14\r\n"
 	const json = "Content-Type: application/json\r\n"
 	const body = "\r\n{\"keys\":[\"a\"]}"
+
 	for _, c := range []struct {
 		head   string
 		status int
@@ -341,11 +343,12 @@ func TestHeadersGivenTwice(t *testing.T) {
 			requireStatus(t, got, c.reason)
 		}
 	}
+
 	require.Equal(t, 200, exchange(t, r.HTTPAddr(), post+json+body).status)
 }
 
-// exchange sends raw bytes and reads one answer.
-func exchange(t *testing.T, at net.Addr, raw string) answer {
+// exchange sends a raw HTTP request on a new connection, and reads one response.
+func exchange(t *testing.T, at net.Addr, raw string) httpResponse {
 	t.Helper()
 	c, err := net.Dial("tcp", at.String())
 	require.NoError(t, err)
@@ -357,11 +360,10 @@ func exchange(t *testing.T, at net.Addr, raw string) answer {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	require.NoError(t, err)
-	return answer{resp.StatusCode, resp.Header, body}
+	return httpResponse{resp.StatusCode, resp.Header, body}
 }
 
-// TestBodyIsBoundedWhateverItSays sends a body over the limit whose length is not told.
-func TestBodyIsBoundedWhateverItSays(t *testing.T) {
+func TestBodySizeLimitAppliesWithoutContentLength(t *testing.T) {
 	r := start(t, &fakeService{}, func(c *Config) { c.MaxMessageBytes = 4096 })
 	endless := io.MultiReader(strings.NewReader(`{"keys":["`), strings.NewReader(strings.Repeat("x", 1<<20)))
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+r.HTTPAddr().String()+"/v1/coordinators:find", endless)
@@ -373,15 +375,15 @@ func TestBodyIsBoundedWhateverItSays(t *testing.T) {
 	defer resp.Body.Close()
 	require.Equal(t, 413, resp.StatusCode)
 
-	// The limit is the same on the other port.
+	// The gRPC port has the same limit.
 	_, err = r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{strings.Repeat("x", 5000)}})
 	require.Equal(t, codes.ResourceExhausted, status.Code(err))
 	_, err = r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{strings.Repeat("x", 4000)}})
 	require.NoError(t, err)
 }
 
-// TestLongBodyThatIsRefused: the answer comes to clients who send all before they read, as Python's do.
-func TestLongBodyThatIsRefused(t *testing.T) {
+// Some clients, such as Python's, send the whole body before they read the response. They must still receive the error.
+func TestClientGetsTheErrorAfterSendingAHugeRejectedBody(t *testing.T) {
 	r := start(t, &fakeService{})
 	for path, reason := range map[string]string{"/v1/coordinators:find": "REQUEST_TOO_LARGE", "/v1/nothing": "NOT_FOUND"} {
 		c, err := net.Dial("tcp", r.HTTPAddr().String())
@@ -396,11 +398,11 @@ func TestLongBodyThatIsRefused(t *testing.T) {
 		require.NoError(t, err)
 		defer resp.Body.Close()
 		body, _ := io.ReadAll(resp.Body)
-		requireStatus(t, answer{resp.StatusCode, resp.Header, body}, reason)
+		requireStatus(t, httpResponse{resp.StatusCode, resp.Header, body}, reason)
 	}
 }
 
-func TestBodyThatStops(t *testing.T) {
+func TestTruncatedBodyIsRejectedAsIncomplete(t *testing.T) {
 	r := start(t, &fakeService{})
 	c, err := net.Dial("tcp", r.HTTPAddr().String())
 	require.NoError(t, err)
@@ -413,13 +415,14 @@ func TestBodyThatStops(t *testing.T) {
 	defer resp.Body.Close()
 	require.Equal(t, 400, resp.StatusCode)
 	body, _ := io.ReadAll(resp.Body)
-	requireStatus(t, answer{400, resp.Header, body}, "INCOMPLETE_BODY")
+	requireStatus(t, httpResponse{400, resp.Header, body}, "INCOMPLETE_BODY")
 }
 
-// TestBodyThatTrickles: the answer comes when the time is up, however much is missing.
-func TestBodyThatTrickles(t *testing.T) {
+// The server must respond when the body timeout expires, however much of the body is still missing.
+func TestStalledRequestBodyTimesOut(t *testing.T) {
 	t.Parallel()
 	r := start(t, &fakeService{}, shortHeaderTimeout, func(c *Config) { c.bodyTimeout = 500 * time.Millisecond })
+
 	for _, length := range []int{100, netHTTPDiscardBytes * 2} {
 		began := time.Now()
 		got := exchange(t, r.HTTPAddr(), fmt.Sprintf("POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n{", length))
@@ -427,24 +430,27 @@ func TestBodyThatTrickles(t *testing.T) {
 		require.Equal(t, http.StatusRequestTimeout, got.status)
 		requireStatus(t, got, "REQUEST_TOO_SLOW", "within 500ms")
 	}
-	for head, refusal := range map[string]string{ // refused before the body is read: nobody waits for it
+
+	for head, refusal := range map[string]string{ // these are refused without waiting for the body
 		"POST /nothing HTTP/1.1\r\n":                                          "NOT_FOUND",
 		"POST /v1/coordinators:find HTTP/1.1\r\nContent-Type: text/plain\r\n": "UNSUPPORTED_MEDIA_TYPE",
 	} {
+
 		began := time.Now()
 		got := exchange(t, r.HTTPAddr(), head+"Host: x\r\nContent-Length: 100\r\n\r\n{")
 		require.Less(t, time.Since(began), 2*readHeaderTimeout)
 		requireStatus(t, got, refusal)
 	}
 	began := time.Now()
-	got := exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n") // a body that may come or not
+	got := exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n") // a chunked body that never starts
 	require.Less(t, time.Since(began), 2*readHeaderTimeout)
 	require.Equal(t, http.StatusRequestTimeout, got.status)
 	eventually(t, func() bool { return r.inFlight.count() == 0 })
 }
 
-// TestHeadersThatMustDoNothing is about doors that grpc-gateway has or had.
-func TestHeadersThatMustDoNothing(t *testing.T) {
+// By default, grpc-gateway lets clients override the method and inject gRPC metadata with HTTP headers. Neither may work
+// here.
+func TestRESTIgnoresMethodOverrideAndGRPCMetadataHeaders(t *testing.T) {
 	var md metadata.MD
 	svc := &fakeService{get: func(ctx context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		md, _ = metadata.FromIncomingContext(ctx)
@@ -466,7 +472,7 @@ func TestHeadersThatMustDoNothing(t *testing.T) {
 	}
 }
 
-func TestGRPCTimeoutHeader(t *testing.T) {
+func TestGrpcTimeoutHeaderSetsTheDeadlineOfARESTCall(t *testing.T) {
 	remaining := make(chan time.Duration, 1)
 	svc := &fakeService{get: func(ctx context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		until, ok := ctx.Deadline()
@@ -478,6 +484,7 @@ func TestGRPCTimeoutHeader(t *testing.T) {
 	}}
 	const most = 10 * time.Second
 	r := start(t, svc, func(c *Config) { c.MaxTimeout = most })
+
 	for given, want := range map[string]time.Duration{
 		"2500m": 2500 * time.Millisecond, "3S": 3 * time.Second, "99999999H": most, "11S": most, "1M": most, "4000000u": 4 * time.Second,
 	} {
@@ -485,12 +492,14 @@ func TestGRPCTimeoutHeader(t *testing.T) {
 		require.Equal(t, 200, got.status, "%s", got.body)
 		require.InDelta(t, want.Seconds(), (<-remaining).Seconds(), 1, "Grpc-Timeout: %s", given)
 	}
+
 	for _, given := range []string{"5", "S", "5s", "-5S", "+5S", "1.5S", "é"} {
 		got := r.do(t, "GET", "/v1/coordinator?key=a", "", "Grpc-Timeout", given)
 		require.Equal(t, 400, got.status, "Grpc-Timeout: %s", given)
 		requireStatus(t, got, "INVALID_ARGUMENT", "grpc-timeout")
 	}
-	// gRPC callers are capped alike.
+
+	// MaxTimeout also caps the deadline of gRPC calls.
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	_, err := r.grpc.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "a"})
@@ -498,7 +507,7 @@ func TestGRPCTimeoutHeader(t *testing.T) {
 	require.InDelta(t, most.Seconds(), (<-remaining).Seconds(), 1)
 }
 
-func TestRequestID(t *testing.T) {
+func TestValidRequestIDIsEchoedAndInvalidIDIsReplaced(t *testing.T) {
 	r := start(t, &fakeService{get: func(context.Context, *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		return nil, status.Error(codes.Unavailable, "no broker")
 	}})
@@ -529,11 +538,11 @@ func TestRequestID(t *testing.T) {
 		var trailer metadata.MD
 		_, err = r.grpc.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{}, grpc.Trailer(&trailer))
 		require.Error(t, err)
-		require.Len(t, trailer.Get("x-request-id"), 1, "a call that fails has it in the trailer")
+		require.Len(t, trailer.Get("x-request-id"), 1, "a failed call must have the request id in its trailer")
 	}
 }
 
-func TestMetadataAndPeerOfRESTCalls(t *testing.T) {
+func TestRESTCallsHaveAPeerAddressAndReturnHeaderMetadata(t *testing.T) {
 	var from string
 	var fail bool
 	r := start(t, &fakeService{get: func(ctx context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
@@ -559,7 +568,7 @@ func TestMetadataAndPeerOfRESTCalls(t *testing.T) {
 	require.Equal(t, "7", got.header.Get("Grpc-Metadata-X-Shard"))
 }
 
-func TestRetryAfter(t *testing.T) {
+func TestRetryAfterHeaderRoundsTheDelayUpToWholeSeconds(t *testing.T) {
 	var delay time.Duration
 	r := start(t, &fakeService{get: func(context.Context, *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		return nil, newStatus(codes.ResourceExhausted, "OVERLOADED", "too many keys are waiting",
@@ -583,8 +592,8 @@ func TestOpenAPIIsServed(t *testing.T) {
 	require.Equal(t, openapi.JSON, got.body)
 }
 
-// TestRoutesAreTheOpenAPI asks the gateway for every path and method in the document.
-func TestRoutesAreTheOpenAPI(t *testing.T) {
+// In addition to the documented methods, every path allows OPTIONS, and every GET path allows HEAD.
+func TestEachOpenAPIPathAllowsExactlyItsDocumentedMethods(t *testing.T) {
 	var doc struct {
 		Paths map[string]map[string]json.RawMessage
 	}
@@ -603,18 +612,17 @@ func TestRoutesAreTheOpenAPI(t *testing.T) {
 	}
 }
 
-// TestPanicOfTheHandler ends in a JSON error, too.
-func TestPanicOfTheHandler(t *testing.T) {
+func TestPanicInTheRESTHandlerReturnsAJSONError(t *testing.T) {
 	log := new(testenv.Buffer)
-	h := &restHandler{maxConnectionAge: time.Hour, stopping: new(atomic.Bool), logger: slog.New(slog.NewJSONHandler(log, nil))} // without a gateway
+	h := &restHandler{maxConnectionAge: time.Hour, stopping: new(atomic.Bool), logger: slog.New(slog.NewJSONHandler(log, nil))} // panics, because it has no gateway
 	w, ok := send(t, h, "GET", "/v1/brokers", "")
 	require.True(t, ok)
 	require.Equal(t, 500, w.Code)
-	requireStatus(t, answer{w.Code, w.Header(), w.Body.Bytes()}, "INTERNAL", w.Header().Get("X-Request-Id"))
+	requireStatus(t, httpResponse{w.Code, w.Header(), w.Body.Bytes()}, "INTERNAL", w.Header().Get("X-Request-Id"))
 	require.Contains(t, log.String(), "panic in a REST request")
 }
 
-func TestStatusesThatJSONCannotHold(t *testing.T) {
+func TestErrorsWithUnknownDetailsOrInvalidUTF8AreStillEncoded(t *testing.T) {
 	foreign := status.FromProto(&spb.Status{Code: 14, Message: "no broker", Details: []*anypb.Any{{TypeUrl: "type.googleapis.com/a.B"}}})
 	require.JSONEq(t, `{"code":14,"message":"no broker","details":[]}`, string(statusJSON(foreign)))
 
@@ -629,7 +637,7 @@ func TestStatusesThatJSONCannotHold(t *testing.T) {
 	require.Equal(t, "the broker says \ufffd", status.Convert(err).Message())
 }
 
-func TestKeysAreNotLogged(t *testing.T) {
+func TestLookupKeysAreNotLogged(t *testing.T) {
 	r := start(t, &fakeService{get: func(context.Context, *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		return nil, status.Error(codes.InvalidArgument, "key sesame is bad")
 	}})
@@ -647,19 +655,17 @@ func TestKeysAreNotLogged(t *testing.T) {
 	require.NotContains(t, r.log.String(), "sesame")
 }
 
-// goneWriter is a client that has gone.
-type goneWriter struct{ *httptest.ResponseRecorder }
+// A disconnectedWriter is an http.ResponseWriter whose client has reset the connection.
+type disconnectedWriter struct{ *httptest.ResponseRecorder }
 
-func (goneWriter) Write([]byte) (int, error) { return 0, syscall.ECONNRESET }
+func (disconnectedWriter) Write([]byte) (int, error) { return 0, syscall.ECONNRESET }
 
-// TestClientThatGoesAmidItsAnswer: it is no line on stderr, past the log, and one in the
-// log only for those who look.
-func TestClientThatGoesAmidItsAnswer(t *testing.T) {
+func TestDisconnectDuringAResponseIsLoggedOnlyAtDebugLevel(t *testing.T) {
 	r := start(t, &fakeService{})
 	for level, lines := range map[slog.Level]int{slog.LevelInfo: 0, slog.LevelDebug: 1} {
 		r.level.Set(level)
 		r.log.Reset()
-		r.rest.Handler.ServeHTTP(goneWriter{httptest.NewRecorder()}, httptest.NewRequest(http.MethodGet, "/v1/brokers", http.NoBody))
+		r.rest.Handler.ServeHTTP(disconnectedWriter{httptest.NewRecorder()}, httptest.NewRequest(http.MethodGet, "/v1/brokers", http.NoBody))
 		require.Equal(t, lines, strings.Count(r.log.String(), `"msg":"a REST response could not be delivered"`), r.log.String())
 	}
 }

@@ -28,14 +28,14 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-// retryable is a failure that may succeed after 20 ms.
+// retryable returns an UNAVAILABLE error that tells the client to retry after 20 ms.
 func retryable() error {
 	return newStatus(codes.Unavailable, "COORDINATOR_NOT_AVAILABLE", "retry", &errdetails.RetryInfo{RetryDelay: durationpb.New(20 * time.Millisecond)}).Err()
 }
 
-// TestFailuresHaveNoHeader looks at failures on the wire. A gRPC client retries only a
-// response whose first frame ends it, which net/http shows as a response without trailers.
-func TestFailuresHaveNoHeader(t *testing.T) {
+// A gRPC client retries a failed call only if the response is "Trailers-Only", which means that its first frame also ends
+// it. net/http presents such a response as headers without trailers.
+func TestGRPCErrorsAreSentAsTrailersOnlyResponses(t *testing.T) {
 	t.Parallel()
 	const (
 		find    = coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
@@ -57,7 +57,7 @@ func TestFailuresHaveNoHeader(t *testing.T) {
 	}}
 	message := func(m proto.Message) []byte { return frameOf(0, must(proto.Marshal(m))) }
 	policy := secretFile(t, "policy.yaml", "rules:\n  - callers: ['token:ci']\n    key-types: [GROUP]\n    prefixes: ['']\n")
-	r := start(t, svc, demandTokens(t), func(c *Config) {
+	r := start(t, svc, withTokenAuth(t), func(c *Config) {
 		c.Auth.PolicyFile, c.MaxMessageBytes, c.MaxKeys = policy, 4096, 10
 	})
 	hasty := start(t, svc, func(c *Config) { c.bodyTimeout = 300 * time.Millisecond })
@@ -67,7 +67,7 @@ func TestFailuresHaveNoHeader(t *testing.T) {
 
 	for _, c := range []struct {
 		name     string
-		server   *running
+		server   *runningServer
 		method   string
 		token    string
 		body     io.Reader
@@ -88,7 +88,7 @@ func TestFailuresHaveNoHeader(t *testing.T) {
 		{"overloaded", full, get, "", http.NoBody, "8", "1000"},
 		{"unknown method", r, "/coordsvc.v1.CoordinatorService/Nothing", ciToken, http.NoBody, "12", ""},
 		{"stream without a token", r, reflect, "", http.NoBody, "16", ""},
-		{"unknown name of a health check", r, healthv1.Health_Check_FullMethodName, "", bytes.NewReader(message(&healthv1.HealthCheckRequest{Service: "x"})), "5", ""},
+		{"health check of an unknown service", r, healthv1.Health_Check_FullMethodName, "", bytes.NewReader(message(&healthv1.HealthCheckRequest{Service: "x"})), "5", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			transport := &http.Transport{Protocols: new(http.Protocols)}
@@ -108,7 +108,7 @@ func TestFailuresHaveNoHeader(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, response.Body.Close())
 			require.Equal(t, c.status, response.Header.Get("Grpc-Status"), "%v", response)
-			require.Empty(t, response.Trailer, "the header must end the response")
+			require.Empty(t, response.Trailer, "the response must end with its first frame")
 			require.Empty(t, body)
 			require.Equal(t, c.pushback, response.Header.Get("Grpc-Retry-Pushback-Ms"))
 			if c.name != "unknown method" { // grpc-go answers it before the interceptors
@@ -118,14 +118,14 @@ func TestFailuresHaveNoHeader(t *testing.T) {
 	}
 }
 
-// neverEnding is a body that sends nothing until the end of the test.
+// neverEnding returns a request body that sends nothing and stays open until the test ends.
 func neverEnding(t *testing.T) io.Reader {
 	body, end := io.Pipe()
 	t.Cleanup(func() { _ = end.Close() })
 	return body
 }
 
-// failingTwice is a service whose first two lookups fail.
+// failingTwice returns a service whose first two lookups fail with a retriable error, and a counter of its calls.
 func failingTwice() (svc *fakeService, calls *atomic.Int32) {
 	calls = new(atomic.Int32)
 	return &fakeService{get: func(_ context.Context, request *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
@@ -145,6 +145,7 @@ func retryPolicy(t *testing.T) string {
 	return policy
 }
 
+// TestClientsRetry checks that Go and Python gRPC clients retry failed calls if they use the retry policy from docs/grpc.md.
 func TestClientsRetry(t *testing.T) {
 	t.Run("Go", func(t *testing.T) {
 		svc, calls := failingTwice()
@@ -152,16 +153,19 @@ func TestClientsRetry(t *testing.T) {
 		conn, err := grpc.NewClient(r.GRPCAddr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultServiceConfig(retryPolicy(t)))
 		require.NoError(t, err)
 		defer conn.Close()
+
 		// A new server reports NOT_SERVING for a moment. Without WaitForReady, that would use up an attempt.
 		_, err = coordsvcv1.NewCoordinatorServiceClient(conn).GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"}, grpc.WaitForReady(true))
 		require.NoError(t, err)
 		require.EqualValues(t, 3, calls.Load())
 	})
+
 	t.Run("Python", func(t *testing.T) {
 		python := os.Getenv("COORDSVC_TEST_PYTHON")
 		if python == "" {
 			t.Skip("needs a Python with grpcio: make test-grpc-python")
 		}
+
 		svc, calls := failingTwice()
 		r := start(t, svc)
 		out, err := exec.CommandContext(t.Context(), python, filepath.Join("testdata", "retry.py"), r.GRPCAddr().String(), retryPolicy(t)).CombinedOutput()

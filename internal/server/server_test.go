@@ -24,12 +24,12 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	_ = flag.Set("test.parallel", "10") // many tests wait for a timeout of the product; -parallel overrides this
+	_ = flag.Set("test.parallel", "10") // many tests mostly wait for a server timeout; -parallel overrides this
 	goleak.VerifyTestMain(m)
 }
 
-// fakeService answers with what was asked, so that a test sees what arrived. The
-// functions, where given, stand before that.
+// fakeService records the last request, and returns the same coordinator for every key. A test can set the find or get field
+// to handle FindCoordinators or GetCoordinator itself.
 type fakeService struct {
 	coordsvcv1.UnimplementedCoordinatorServiceServer
 
@@ -40,7 +40,7 @@ type fakeService struct {
 	last any // the last request
 }
 
-func (f *fakeService) saw(req any) {
+func (f *fakeService) setLastRequest(req any) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.last = req
@@ -53,7 +53,7 @@ func (f *fakeService) lastRequest() any {
 }
 
 func (f *fakeService) FindCoordinators(ctx context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
-	f.saw(req)
+	f.setLastRequest(req)
 	if f.find != nil {
 		return f.find(ctx, req)
 	}
@@ -65,7 +65,7 @@ func (f *fakeService) FindCoordinators(ctx context.Context, req *coordsvcv1.Find
 }
 
 func (f *fakeService) GetCoordinator(ctx context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
-	f.saw(req)
+	f.setLastRequest(req)
 	if f.get != nil {
 		return f.get(ctx, req)
 	}
@@ -73,7 +73,7 @@ func (f *fakeService) GetCoordinator(ctx context.Context, req *coordsvcv1.GetCoo
 }
 
 func (f *fakeService) ListBrokers(_ context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
-	f.saw(req)
+	f.setLastRequest(req)
 	return &coordsvcv1.ListBrokersResponse{Brokers: []*coordsvcv1.Broker{{
 		NodeId: -1, Host: "kafka-1.example", Port: 9092, Connections: &coordsvcv1.BrokerConnections{},
 	}}}, nil
@@ -88,8 +88,8 @@ func found(key string) *coordsvcv1.CoordinatorResult {
 	}
 }
 
-// running is a whole server on real listeners, and clients of it.
-type running struct {
+// A runningServer is a Server that listens on real ports, together with clients for it.
+type runningServer struct {
 	*Server
 	ready *atomic.Bool
 	log   *testenv.Buffer
@@ -102,8 +102,8 @@ type running struct {
 	stopped chan error
 }
 
-// start starts a server of svc that stops, and must stop well, at the end of the test.
-func start(t *testing.T, svc coordsvcv1.CoordinatorServiceServer, changes ...func(*Config)) *running {
+// start starts a server for svc. When the test ends, it stops the server, and fails the test unless the shutdown is clean.
+func start(t *testing.T, svc coordsvcv1.CoordinatorServiceServer, changes ...func(*Config)) *runningServer {
 	t.Helper()
 	cfg := DefaultConfig()
 	cfg.GRPCAddress, cfg.HTTPAddress, cfg.AdminAddress = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
@@ -111,7 +111,7 @@ func start(t *testing.T, svc coordsvcv1.CoordinatorServiceServer, changes ...fun
 	for _, change := range changes {
 		change(&cfg)
 	}
-	r := &running{ready: new(atomic.Bool), log: new(testenv.Buffer), level: new(slog.LevelVar), stopped: make(chan error, 1)}
+	r := &runningServer{ready: new(atomic.Bool), log: new(testenv.Buffer), level: new(slog.LevelVar), stopped: make(chan error, 1)}
 	r.ready.Store(true)
 	logger := slog.New(slog.NewJSONHandler(r.log, &slog.HandlerOptions{Level: r.level}))
 	var err error
@@ -142,8 +142,9 @@ func start(t *testing.T, svc coordsvcv1.CoordinatorServiceServer, changes ...fun
 	return r
 }
 
-// waitStopped waits for Run; the cleanup of start finds its result again.
-func (r *running) waitStopped(t *testing.T) {
+// waitStopped waits until Run has returned without an error. It puts the result back on the channel, because the cleanup
+// that start registers also waits for it.
+func (r *runningServer) waitStopped(t *testing.T) {
 	t.Helper()
 	select {
 	case err := <-r.stopped:
@@ -154,28 +155,28 @@ func (r *running) waitStopped(t *testing.T) {
 	}
 }
 
-// answer is an HTTP answer, read.
-type answer struct {
+// An httpResponse is an HTTP response whose body has been read.
+type httpResponse struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
-// json is the body as a JSON object.
-func (a answer) json(t *testing.T) map[string]any {
+// json parses the body as a JSON object.
+func (a httpResponse) json(t *testing.T) map[string]any {
 	t.Helper()
 	var v map[string]any
 	require.NoError(t, json.Unmarshal(a.body, &v), "body: %s", a.body)
 	return v
 }
 
-// do sends a request to the REST port. headers are name, value, name, value.
-func (r *running) do(t *testing.T, method, target, body string, headers ...string) answer {
+// do sends a request to the REST port. The headers are given as alternating names and values.
+func (r *runningServer) do(t *testing.T, method, target, body string, headers ...string) httpResponse {
 	t.Helper()
 	return r.doAt(t, r.HTTPAddr(), method, target, body, headers...)
 }
 
-func (r *running) doAt(t *testing.T, at net.Addr, method, target, body string, headers ...string) answer {
+func (r *runningServer) doAt(t *testing.T, at net.Addr, method, target, body string, headers ...string) httpResponse {
 	t.Helper()
 	var reader io.Reader
 	if body != "" {
@@ -191,10 +192,10 @@ func (r *running) doAt(t *testing.T, at net.Addr, method, target, body string, h
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	require.NoError(t, err)
-	return answer{resp.StatusCode, resp.Header, text}
+	return httpResponse{resp.StatusCode, resp.Header, text}
 }
 
-func TestConfigIsChecked(t *testing.T) {
+func TestNewRejectsAnInvalidConfig(t *testing.T) {
 	for name, spoil := range map[string]func(*Config){
 		"MaxTimeout":       func(c *Config) { c.MaxTimeout = 0 },
 		"MaxMessageBytes":  func(c *Config) { c.MaxMessageBytes = -1 },
@@ -212,15 +213,15 @@ func TestConfigIsChecked(t *testing.T) {
 	require.Error(t, err)
 }
 
-func TestDefaults(t *testing.T) {
+func TestDefaultConfigIsValidAndConsistent(t *testing.T) {
 	cfg := DefaultConfig()
 	require.NoError(t, cfg.validate())
 	require.Equal(t, 8*1024*1024, cfg.MaxMessageBytes)
-	require.GreaterOrEqual(t, cfg.DrainTimeout, cfg.MaxTimeout, "a call that was let in can end")
+	require.GreaterOrEqual(t, cfg.DrainTimeout, cfg.MaxTimeout, "an accepted call must have time to finish during shutdown")
 	require.Greater(t, maxHeaderBytes, 3*32767, "the longest key fits into a path")
 }
 
-func TestListenNamesTheSetting(t *testing.T) {
+func TestListenErrorNamesTheSettingOfThePortInUse(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer taken.Close()
@@ -234,11 +235,11 @@ func TestListenNamesTheSetting(t *testing.T) {
 	err = s.Listen()
 	require.ErrorContains(t, err, "http.address")
 	require.ErrorContains(t, err, taken.Addr().String())
-	require.Nil(t, s.GRPCAddr(), "the port that was open is closed again")
+	require.Nil(t, s.GRPCAddr(), "Listen must close the port that it had already opened")
 	require.ErrorContains(t, s.Run(t.Context()), "before Listen")
 }
 
-func TestFreePortsAreNamed(t *testing.T) {
+func TestAutomaticallyChosenPortsAreLogged(t *testing.T) {
 	r := start(t, &fakeService{})
 	for _, a := range []net.Addr{r.GRPCAddr(), r.HTTPAddr(), r.AdminAddr()} {
 		require.NotZero(t, a.(*net.TCPAddr).Port)

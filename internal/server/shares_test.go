@@ -13,25 +13,25 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// anyClusters has a cluster for every name.
+// anyClusters accepts every cluster name, and reports every cluster as ready.
 type anyClusters struct{}
 
 func (anyClusters) ChooseFor(_ context.Context, name string) (string, error) { return name, nil }
 func (anyClusters) Ready(string) bool                                        { return true }
 func (anyClusters) Several() bool                                            { return true }
 
-// stalling is a server whose calls to the cluster "stalled" last until the test opens the gate.
-type stalling struct {
-	*running
+// A stallingServer blocks every call to the cluster "stalled" until the test closes the gate channel.
+type stallingServer struct {
+	*runningServer
 
 	inside, gate chan struct{}
 	ended        chan error
 }
 
-func startStalling(t *testing.T, change func(*Config)) *stalling {
+func startStalling(t *testing.T, change func(*Config)) *stallingServer {
 	t.Helper()
-	s := &stalling{inside: make(chan struct{}, 1000), gate: make(chan struct{}), ended: make(chan error, 1000)}
-	s.running = start(t, &fakeService{find: func(ctx context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
+	s := &stallingServer{inside: make(chan struct{}, 1000), gate: make(chan struct{}), ended: make(chan error, 1000)}
+	s.runningServer = start(t, &fakeService{find: func(ctx context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 		if req.GetCluster() == "stalled" {
 			s.inside <- struct{}{}
 			select {
@@ -52,19 +52,20 @@ func request(cluster string, keys int, explain bool) *coordsvcv1.FindCoordinator
 	return req
 }
 
-func (s *stalling) begin(t *testing.T, req *coordsvcv1.FindCoordinatorsRequest) {
+func (s *stallingServer) begin(t *testing.T, req *coordsvcv1.FindCoordinatorsRequest) {
 	t.Helper()
 	go func() { s.ended <- s.call(t, req) }()
 }
 
-func (s *stalling) call(t *testing.T, req *coordsvcv1.FindCoordinatorsRequest) error {
+func (s *stallingServer) call(t *testing.T, req *coordsvcv1.FindCoordinatorsRequest) error {
 	t.Helper()
 	_, err := s.grpc.FindCoordinators(t.Context(), req)
 	return err
 }
 
-// fill repeats a call to the stalled cluster until one is refused.
-func (s *stalling) fill(t *testing.T, req *coordsvcv1.FindCoordinatorsRequest) (admitted int, refusal *status.Status) {
+// fill keeps starting calls that block, until the server refuses a call as overloaded. It returns the number of admitted
+// calls and the refusal.
+func (s *stallingServer) fill(t *testing.T, req *coordsvcv1.FindCoordinatorsRequest) (admitted int, refusal *status.Status) {
 	t.Helper()
 	for ; ; admitted++ {
 		s.begin(t, req)
@@ -77,7 +78,7 @@ func (s *stalling) fill(t *testing.T, req *coordsvcv1.FindCoordinatorsRequest) (
 	}
 }
 
-func (s *stalling) requireAllFree(t *testing.T, calls int) {
+func (s *stallingServer) requireAllFree(t *testing.T, calls int) {
 	t.Helper()
 	close(s.gate)
 	for range calls {
@@ -86,7 +87,7 @@ func (s *stalling) requireAllFree(t *testing.T, calls int) {
 	require.Eventually(t, func() bool { return s.memory.used.Load() == 0 }, 5*time.Second, time.Millisecond)
 }
 
-func TestAStalledClusterLeavesMemoryForOthers(t *testing.T) {
+func TestCallsToAStalledClusterLeaveMemoryForOtherClusters(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.Clusters = anyClusters{} })
 	large, refusal := s.fill(t, request("stalled", 10_000, false))
 	require.Equal(t, "CLUSTER_MEMORY", causeOf(refusal.Err()))
@@ -101,7 +102,7 @@ func TestAStalledClusterLeavesMemoryForOthers(t *testing.T) {
 	s.requireAllFree(t, large+small)
 }
 
-func TestInspectionsLeavePlacesForLookups(t *testing.T) {
+func TestExpensiveCallsCannotCrowdOutPlainLookups(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.MaxCallsInFlight, c.Clusters = 16, anyClusters{} })
 	admitted, refusal := s.fill(t, request("stalled", 1, true))
 	require.Equal(t, 2, admitted)
@@ -117,7 +118,7 @@ func TestInspectionsLeavePlacesForLookups(t *testing.T) {
 	s.requireAllFree(t, admitted)
 }
 
-func TestInspectionsWaitForTheirTurn(t *testing.T) {
+func TestExpensiveCallsWaitInAQueueUntilMemoryIsFree(t *testing.T) {
 	s := startStalling(t, func(*Config) {})
 	large := request("stalled", 10_000, true)
 	s.begin(t, large)
@@ -136,13 +137,13 @@ func TestInspectionsWaitForTheirTurn(t *testing.T) {
 	require.Eventually(t, func() bool {
 		waiting := s.memory.used.Load() - running
 		return waiting > 0 && waiting < 1<<20 && s.inFlight.count() == 2
-	}, 5*time.Second, time.Millisecond, "a call that waits has only the memory of its request")
+	}, 5*time.Second, time.Millisecond, "a queued call must hold only the memory of its request")
 	require.NoError(t, s.call(t, request("", 10_000, false)))
 	require.Empty(t, s.inside)
 	s.requireAllFree(t, 2)
 }
 
-func TestAnExplanationThatNeverFitsIsNotRetriable(t *testing.T) {
+func TestExplainCallThatCanNeverFitInMemoryIsRejectedAsTooLarge(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.MaxMemory, c.MaxMessageBytes = 20<<20, 1<<20 })
 	err := s.call(t, request("", 10_000, true))
 	require.Equal(t, "REQUEST_TOO_LARGE", reasonOf(err))
@@ -150,7 +151,7 @@ func TestAnExplanationThatNeverFitsIsNotRetriable(t *testing.T) {
 	s.requireAllFree(t, 0)
 }
 
-func TestKeptListsGetAQuarterOfTheMemory(t *testing.T) {
+func TestCachedListResultsMayUseAQuarterOfTheMemory(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.MaxMemory = 400
 	limits := newLimiter(cfg)

@@ -24,21 +24,23 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-// bothProtocols are the ways to look up one key.
-func bothProtocols(r *running) map[string]func(context.Context, string) error {
+// bothProtocols returns two functions that look up one key, under the names "gRPC" and "REST".
+func bothProtocols(r *runningServer) map[string]func(context.Context, string) error {
 	return map[string]func(context.Context, string) error{
 		"gRPC": func(ctx context.Context, key string) error {
 			resp, err := r.grpc.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: key})
 			if err == nil && resp.GetResult().GetKey() != key {
-				err = errors.New("the answer of another call")
+				err = errors.New("the response has the key of another call")
 			}
 			return err
 		},
+
 		"REST": func(ctx context.Context, key string) error {
 			req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.HTTPAddr().String()+"/v1/coordinator?key="+url.QueryEscape(key), nil)
 			if err != nil {
 				return err
 			}
+
 			resp, err := r.http.Do(req)
 			if err != nil {
 				return err
@@ -53,9 +55,7 @@ func bothProtocols(r *running) map[string]func(context.Context, string) error {
 	}
 }
 
-// TestStopLosesNoCall stops a server with calls in flight on both protocols: each
-// of them gets its answer.
-func TestStopLosesNoCall(t *testing.T) {
+func TestShutdownLetsGRPCAndRESTCallsInFlightFinish(t *testing.T) {
 	const each = 50
 	entered, proceed := make(chan struct{}, 2*each), make(chan struct{})
 	svc := &fakeService{get: func(_ context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
@@ -64,6 +64,7 @@ func TestStopLosesNoCall(t *testing.T) {
 		return &coordsvcv1.GetCoordinatorResponse{Result: found(req.GetKey())}, nil
 	}}
 	r := start(t, svc)
+
 	var calls sync.WaitGroup
 	failures := make(chan error, 2*each)
 	for name, call := range bothProtocols(r) {
@@ -78,10 +79,11 @@ func TestStopLosesNoCall(t *testing.T) {
 	for range 2 * each {
 		<-entered
 	}
+
 	r.stop()
 	require.Eventually(t, func() bool { return !canDial(r.HTTPAddr()) && !canDial(r.GRPCAddr()) }, 5*time.Second, 5*time.Millisecond,
-		"no new connection is taken")
-	require.True(t, canDial(r.AdminAddr()), "probes are answered to the end")
+		"the server must stop accepting connections")
+	require.True(t, canDial(r.AdminAddr()), "the admin port must stay open until the calls have finished")
 	require.Equal(t, 503, r.doAt(t, r.AdminAddr(), "GET", "/readyz", "").status)
 	require.Equal(t, 200, r.doAt(t, r.AdminAddr(), "GET", "/livez", "").status)
 	select {
@@ -89,6 +91,7 @@ func TestStopLosesNoCall(t *testing.T) {
 		t.Fatal("stopped with calls in flight", err)
 	default:
 	}
+
 	close(proceed)
 	calls.Wait()
 	close(failures)
@@ -108,9 +111,7 @@ func canDial(a net.Addr) bool {
 	return true
 }
 
-// TestDrainDelayServes: while the delay lasts the server says that it is not
-// ready, and serves whoever comes all the same.
-func TestDrainDelayServes(t *testing.T) {
+func TestServerIsNotReadyButStillServesDuringTheDrainDelay(t *testing.T) {
 	t.Parallel()
 	delay := make(chan time.Duration, 1)
 	over := make(chan time.Time)
@@ -136,7 +137,7 @@ func TestDrainDelayServes(t *testing.T) {
 	for name, call := range bothProtocols(r) {
 		require.NoError(t, call(t.Context(), "a"), name)
 	}
-	// New connections too. (The test's client hides the header from resp.Header.)
+	// The server also still accepts new connections.
 	raw := exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\n\r\n")
 	require.Equal(t, 200, raw.status)
 	endDelay()
@@ -150,40 +151,40 @@ func healthOf(t *testing.T, h healthv1.HealthClient) healthv1.HealthCheckRespons
 	return resp.GetStatus()
 }
 
-// TestDrainTimeoutCutsOff: a call that takes too long is cancelled, and Run returns
-// only when it has left the service.
-func TestDrainTimeoutCutsOff(t *testing.T) {
+func TestDrainTimeoutCancelsCallsAndWaitsForThemToReturn(t *testing.T) {
 	var inside atomic.Int32
 	entered := make(chan struct{}, 2)
 	svc := &fakeService{get: func(ctx context.Context, _ *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		inside.Add(1)
 		entered <- struct{}{}
 		<-ctx.Done()
-		time.Sleep(50 * time.Millisecond) // tidying up
+		time.Sleep(50 * time.Millisecond) // simulates cleanup work
 		inside.Add(-1)
 		return nil, ctx.Err()
 	}}
 	r := start(t, svc, func(c *Config) { c.DrainTimeout = 100 * time.Millisecond })
+
 	var calls sync.WaitGroup
 	for _, call := range bothProtocols(r) {
 		calls.Go(func() {
 			if call(context.Background(), "a") == nil {
-				t.Error("a call that was cut off has an answer")
+				t.Error("a call succeeded although the shutdown canceled it")
 			}
 		})
 	}
 	<-entered
 	<-entered
+
 	r.stop()
 	r.waitStopped(t)
+
 	require.Zero(t, inside.Load())
 	require.NotContains(t, r.log.String(), "did not return")
 	require.Contains(t, r.log.String(), "canceling")
 	calls.Wait()
 }
 
-// TestStopDoesNotWaitForever: not even for a call that ignores its cancellation.
-func TestStopDoesNotWaitForever(t *testing.T) {
+func TestShutdownDoesNotWaitForCallsThatIgnoreCancellation(t *testing.T) {
 	t.Parallel()
 	entered, release := make(chan struct{}, 2), make(chan struct{})
 	svc := &fakeService{get: func(context.Context, *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
@@ -205,8 +206,8 @@ func TestStopDoesNotWaitForever(t *testing.T) {
 	calls.Wait()
 }
 
-// Health is open to strangers: they must not fill the memory with watchers.
-func TestStreamsOfAConnection(t *testing.T) {
+// The health service needs no credentials, so without a limit anyone could fill the server's memory with Watch streams.
+func TestHealthWatchStreamsAreLimitedPerConnection(t *testing.T) {
 	r := start(t, &fakeService{})
 	health := healthv1.NewHealthClient(r.conn)
 	watch := func(ctx context.Context) error {
@@ -223,14 +224,14 @@ func TestStreamsOfAConnection(t *testing.T) {
 	require.Equal(t, codes.ResourceExhausted, status.Code(err))
 	require.Equal(t, "TOO_MANY_STREAMS", reasonOf(err))
 	_, err = health.Check(t.Context(), &healthv1.HealthCheckRequest{})
-	require.NoError(t, err, "a single question is no stream")
+	require.NoError(t, err, "a unary Check must not count as a stream")
 	end()
-	require.Eventually(t, func() bool { return watch(t.Context()) == nil }, 5*time.Second, 10*time.Millisecond, "those that ended count no more")
+	require.Eventually(t, func() bool { return watch(t.Context()) == nil }, 5*time.Second, 10*time.Millisecond, "closed streams must no longer count toward the limit")
 }
 
-// TestHealthWithoutAMessage: strangers who ask for health, and never send their question, hold up
-// neither the stop nor a place in memory for long.
-func TestHealthWithoutAMessage(t *testing.T) {
+// Anyone can open a health check and never send its request message. Such calls must not hold memory for long, or delay the
+// shutdown.
+func TestHealthChecksThatSendNoMessageAreLimitedAndTimeOut(t *testing.T) {
 	t.Parallel()
 	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout, c.DrainTimeout = 1500*time.Millisecond, 15*time.Second })
 	open := func() grpc.ClientStream {
@@ -253,13 +254,11 @@ func TestHealthWithoutAMessage(t *testing.T) {
 	require.NotContains(t, r.log.String(), "drain timeout")
 }
 
-// TestWatchersDoNotHoldUpTheStop: streams of health and reflection that their
-// clients keep open end by themselves.
-func TestWatchersDoNotHoldUpTheStop(t *testing.T) {
+func TestOpenHealthAndReflectionStreamsDoNotDelayShutdown(t *testing.T) {
 	r := start(t, &fakeService{}, func(c *Config) { c.DrainTimeout = 15 * time.Second })
 	watch, err := healthv1.NewHealthClient(r.conn).Watch(t.Context(), &healthv1.HealthCheckRequest{})
 	require.NoError(t, err)
-	for { // NOT_SERVING at the very start, then SERVING
+	for { // a new server may report NOT_SERVING before SERVING
 		resp, err := watch.Recv()
 		require.NoError(t, err)
 		if resp.GetStatus() == healthv1.HealthCheckResponse_SERVING {
@@ -283,7 +282,7 @@ func TestWatchersDoNotHoldUpTheStop(t *testing.T) {
 	require.NotContains(t, r.log.String(), "canceling")
 	_, err = reflect.Recv()
 	require.Equal(t, codes.Unavailable, status.Code(err))
-	for { // what health said last, then the end
+	for { // the stream may still deliver NOT_SERVING before it ends
 		resp, err := watch.Recv()
 		if err != nil {
 			break
@@ -300,13 +299,12 @@ func TestRunEndsWhenAListenerFails(t *testing.T) {
 		require.ErrorContains(t, err, "serving REST on "+r.HTTPAddr().String())
 		r.stopped <- nil
 	case <-time.After(10 * time.Second):
-		t.Fatal("Run goes on without its listener")
+		t.Fatal("Run did not return after its listener was closed")
 	}
 }
 
-// TestThousandCallersOnOneConnection: none of them is refused.
-func TestThousandCallersOnOneConnection(t *testing.T) {
-	const callers = 1500 // more than one connection may have streams
+func TestManyConcurrentCallsOnOneConnectionAllSucceed(t *testing.T) {
+	const callers = 1500 // exceeds the limit on concurrent streams per connection
 	svc := &fakeService{get: func(_ context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		time.Sleep(10 * time.Millisecond)
 		return &coordsvcv1.GetCoordinatorResponse{Result: found(req.GetKey())}, nil
@@ -316,6 +314,7 @@ func TestThousandCallersOnOneConnection(t *testing.T) {
 	require.NoError(t, err)
 	defer conn.Close()
 	client := coordsvcv1.NewCoordinatorServiceClient(conn)
+
 	var calls sync.WaitGroup
 	var failed atomic.Int32
 	for i := range callers {
@@ -326,5 +325,6 @@ func TestThousandCallersOnOneConnection(t *testing.T) {
 		})
 	}
 	calls.Wait()
+
 	require.Zero(t, failed.Load())
 }

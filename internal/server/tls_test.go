@@ -21,8 +21,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// shownSerial is the serial number of the certificate that a port shows.
-func shownSerial(t testing.TB, at net.Addr, ca *kafkatest.Authority, protocol string) string {
+// servedSerial returns the serial number of the certificate that the server presents at the given address.
+func servedSerial(t testing.TB, at net.Addr, ca *kafkatest.Authority, protocol string) string {
 	t.Helper()
 	c, err := tls.Dial("tcp", at.String(), &tls.Config{RootCAs: ca.Pool(), NextProtos: []string{protocol}, MinVersion: tls.VersionTLS12})
 	require.NoError(t, err)
@@ -31,24 +31,24 @@ func shownSerial(t testing.TB, at net.Addr, ca *kafkatest.Authority, protocol st
 	return c.ConnectionState().PeerCertificates[0].SerialNumber.String()
 }
 
-// eventually waits for what the next reading of the files brings.
+// eventually waits up to 10 seconds for the condition to become true, and fails the test otherwise.
 func eventually(t testing.TB, condition func() bool) {
 	t.Helper()
 	require.Eventually(t, condition, 10*time.Second, 5*time.Millisecond)
 }
 
-func TestTLSFollowsTheFilesOnBothPorts(t *testing.T) {
+func TestServerCertificateIsReloadedOnGRPCAndRESTPorts(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
 	first := issue(t, ca, "server", time.Hour)
-	folder := newTLSFolder(t, first)
-	r := start(t, &fakeService{}, folder.serve)
-	serial := func(i issued) string { return i.pair.Leaf.SerialNumber.String() }
-	shows := func(want issued) bool {
-		return shownSerial(t, r.GRPCAddr(), ca, "h2") == serial(want) &&
-			shownSerial(t, r.HTTPAddr(), ca, "http/1.1") == serial(want)
+	folder := newTLSDir(t, first)
+	r := start(t, &fakeService{}, folder.enableTLS)
+	serial := func(i issuedCert) string { return i.pair.Leaf.SerialNumber.String() }
+	shows := func(want issuedCert) bool {
+		return servedSerial(t, r.GRPCAddr(), ca, "h2") == serial(want) &&
+			servedSerial(t, r.HTTPAddr(), ca, "http/1.1") == serial(want)
 	}
 	require.True(t, shows(first))
-	old := r.connect(t, ca) // its connections live through all changes
+	old := r.connect(t, ca) // this client's connections must survive every reload
 	ask := func() {
 		t.Helper()
 		_, err := old.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
@@ -63,7 +63,7 @@ func TestTLSFollowsTheFilesOnBothPorts(t *testing.T) {
 	folder.swap(t, second.cert, second.key)
 	eventually(t, func() bool { return shows(second) })
 
-	folder.swap(t, []byte("no certificate"), second.key) // a broken one changes nothing
+	folder.swap(t, []byte("no certificate"), second.key) // the server must keep the last valid certificate
 	eventually(t, func() bool { return r.ReloadErrors()["tls.cert-file"] != nil })
 	require.True(t, shows(second))
 	var fault *reload.Error
@@ -79,11 +79,11 @@ func TestTLSFollowsTheFilesOnBothPorts(t *testing.T) {
 	require.True(t, ok)
 	require.WithinDuration(t, time.Now().Add(3*time.Hour), c.NotAfter, time.Minute)
 	require.NoError(t, r.ReloadErrors()["tls.cert-file"])
-	require.Equal(t, 1, strings.Count(r.log.String(), "changed files cannot be used"), "said once")
+	require.Equal(t, 1, strings.Count(r.log.String(), "changed files cannot be used"), "the invalid certificate must be logged only once")
 	require.Equal(t, 2, strings.Count(r.log.String(), "reloaded the changed files"))
 }
 
-func TestTLSThatCannotBeIsAnErrorBeforeAnythingListens(t *testing.T) {
+func TestNewRejectsInvalidTLSSettingsAndFiles(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
 	good, other := issue(t, ca, "server", time.Hour), issue(t, ca, "other", time.Hour)
 	dir := t.TempDir()
@@ -96,30 +96,32 @@ func TestTLSThatCannotBeIsAnErrorBeforeAnythingListens(t *testing.T) {
 	otherKey, empty, garbage := file("other-key", other.key), file("empty", nil), file("garbage", []byte("garbage"))
 	encrypted := file("encrypted", []byte("-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n"))
 	missing := filepath.Join(dir, "missing")
+
 	for name, c := range map[string]struct {
 		tls  TLS
 		says []string
 	}{
-		"no certificate named":  {TLS{KeyFile: key}, []string{"tls.cert-file", "must be set"}},
-		"no key named":          {TLS{CertFile: cert}, []string{"tls.key-file", "must be set"}},
-		"missing certificate":   {TLS{CertFile: missing, KeyFile: key}, []string{"tls.cert-file", missing, "no such file"}},
-		"missing key":           {TLS{CertFile: cert, KeyFile: missing}, []string{"tls.key-file", missing, "no such file"}},
-		"folder":                {TLS{CertFile: dir, KeyFile: key}, []string{"tls.cert-file", dir, "is not a file"}},
-		"empty certificate":     {TLS{CertFile: empty, KeyFile: key}, []string{"tls.cert-file", empty, "no certificate in PEM format"}},
-		"garbage":               {TLS{CertFile: garbage, KeyFile: key}, []string{"tls.cert-file", garbage, "no certificate in PEM format"}},
-		"garbage key":           {TLS{CertFile: cert, KeyFile: garbage}, []string{"tls.key-file", garbage, "no private key in PEM format"}},
-		"encrypted key":         {TLS{CertFile: cert, KeyFile: encrypted}, []string{"tls.key-file", encrypted, "is encrypted"}},
-		"key of another":        {TLS{CertFile: cert, KeyFile: otherKey}, []string{"tls.key-file", otherKey, cert, "does not match"}},
-		"swapped":               {TLS{CertFile: key, KeyFile: cert}, []string{"tls.cert-file", key}},
-		"missing client CA":     {TLS{CertFile: cert, KeyFile: key, ClientCAFile: missing}, []string{"tls.client-ca-file", missing}},
-		"empty client CA":       {TLS{CertFile: cert, KeyFile: key, ClientCAFile: empty}, []string{"tls.client-ca-file", empty, "no certificate"}},
-		"key in the client CA":  {TLS{CertFile: cert, KeyFile: key, ClientCAFile: key}, []string{"tls.client-ca-file", key, "no certificate"}},
-		"client CA without TLS": {TLS{ClientCAFile: cert}, []string{"tls.client-ca-file", "tls.enabled is false"}},
+		"no certificate named":        {TLS{KeyFile: key}, []string{"tls.cert-file", "must be set"}},
+		"no key named":                {TLS{CertFile: cert}, []string{"tls.key-file", "must be set"}},
+		"missing certificate":         {TLS{CertFile: missing, KeyFile: key}, []string{"tls.cert-file", missing, "no such file"}},
+		"missing key":                 {TLS{CertFile: cert, KeyFile: missing}, []string{"tls.key-file", missing, "no such file"}},
+		"directory instead of a file": {TLS{CertFile: dir, KeyFile: key}, []string{"tls.cert-file", dir, "is not a file"}},
+		"empty certificate":           {TLS{CertFile: empty, KeyFile: key}, []string{"tls.cert-file", empty, "no certificate in PEM format"}},
+		"garbage":                     {TLS{CertFile: garbage, KeyFile: key}, []string{"tls.cert-file", garbage, "no certificate in PEM format"}},
+		"garbage key":                 {TLS{CertFile: cert, KeyFile: garbage}, []string{"tls.key-file", garbage, "no private key in PEM format"}},
+		"encrypted key":               {TLS{CertFile: cert, KeyFile: encrypted}, []string{"tls.key-file", encrypted, "is encrypted"}},
+		"key of another certificate":  {TLS{CertFile: cert, KeyFile: otherKey}, []string{"tls.key-file", otherKey, cert, "does not match"}},
+		"swapped":                     {TLS{CertFile: key, KeyFile: cert}, []string{"tls.cert-file", key}},
+		"missing client CA":           {TLS{CertFile: cert, KeyFile: key, ClientCAFile: missing}, []string{"tls.client-ca-file", missing}},
+		"empty client CA":             {TLS{CertFile: cert, KeyFile: key, ClientCAFile: empty}, []string{"tls.client-ca-file", empty, "no certificate"}},
+		"key in the client CA":        {TLS{CertFile: cert, KeyFile: key, ClientCAFile: key}, []string{"tls.client-ca-file", key, "no certificate"}},
+		"client CA without TLS":       {TLS{ClientCAFile: cert}, []string{"tls.client-ca-file", "tls.enabled is false"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := DefaultConfig()
 			cfg.TLS = c.tls
 			cfg.TLS.Enabled = name != "client CA without TLS"
+
 			s, err := New(cfg, &fakeService{}, func() bool { return true }, nil)
 			require.Nil(t, s)
 			for _, text := range c.says {
@@ -129,9 +131,9 @@ func TestTLSThatCannotBeIsAnErrorBeforeAnythingListens(t *testing.T) {
 	}
 }
 
-func TestTLSIsNotGoneAround(t *testing.T) {
+func TestTLSPortsRejectPlaintextAndOldTLSVersions(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve)
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS)
 
 	t.Run("plaintext gRPC", func(t *testing.T) {
 		_, err := r.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
@@ -142,7 +144,7 @@ func TestTLSIsNotGoneAround(t *testing.T) {
 		require.Equal(t, 400, got.status)
 		require.Contains(t, string(got.body), "HTTPS")
 	})
-	t.Run("bytes that are neither", func(t *testing.T) {
+	t.Run("neither TLS nor HTTP", func(t *testing.T) {
 		c, err := net.Dial("tcp", r.HTTPAddr().String())
 		require.NoError(t, err)
 		defer c.Close()
@@ -158,32 +160,32 @@ func TestTLSIsNotGoneAround(t *testing.T) {
 			require.ErrorContains(t, err, "protocol version")
 		}
 	})
-	t.Run("the admin port is plain", func(t *testing.T) {
+	t.Run("the admin port stays plaintext", func(t *testing.T) {
 		require.Equal(t, 200, r.doAt(t, r.AdminAddr(), "GET", "/readyz", "").status)
 	})
 }
 
 func TestErrorsOverTLSAreJSON(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve)
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS)
 	for request, want := range map[string]int{
 		"GET / HTTP/1.1\r\nHost: x\r\nA: " + strings.Repeat("a", maxHeaderBytes+8<<10) + "\r\n\r\n":          431,
 		"GET /nothing HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n":                                      404,
 		"DELETE /v1/brokers HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n":                                405,
 		"POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}": 415,
 	} {
-		got := r.raw(t, ca, request)
+		got := r.sendRawTLS(t, ca, request)
 		require.Equal(t, want, got.status, "%.60q: %s", request, got.body)
 		require.Equal(t, "application/json", got.header.Get("Content-Type"), "%.60q", request)
 		require.NotNil(t, got.json(t)["details"])
 	}
 }
 
-// A client that connects and says nothing is not waited for longer than headers are.
-func TestSilentHandshakesEnd(t *testing.T) {
+// The timeout for reading headers also applies to the TLS handshake.
+func TestConnectionsThatNeverStartTheTLSHandshakeAreClosed(t *testing.T) {
 	t.Parallel()
 	ca := kafkatest.NewAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve, shortHeaderTimeout)
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS, shortHeaderTimeout)
 	for _, at := range []net.Addr{r.GRPCAddr(), r.HTTPAddr()} {
 		c, err := net.Dial("tcp", at.String())
 		require.NoError(t, err)
@@ -192,39 +194,41 @@ func TestSilentHandshakesEnd(t *testing.T) {
 		_, err = io.ReadAll(c)
 		var timeout net.Error
 		if err != nil {
-			require.NotErrorAs(t, err, &timeout, "the server ends the connection first")
+			require.NotErrorAs(t, err, &timeout, "the server must close the connection before the client's deadline")
 		}
 	}
 }
 
-func TestCertificateSubjects(t *testing.T) {
+func TestOnlyClientCertificatesWithAnAllowedSubjectAreAccepted(t *testing.T) {
 	ca, strangers := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "strangers")
-	folder := newTLSFolder(t, issue(t, ca, "server", time.Hour), ca)
-	r := start(t, &fakeService{}, folder.demandCertificates, func(c *Config) {
+	folder := newTLSDir(t, issue(t, ca, "server", time.Hour), ca)
+	r := start(t, &fakeService{}, folder.enableMutualTLS, func(c *Config) {
 		c.Auth.AllowedSubjects = []string{"orders", "Payments.example", "spiffe://prod.example/ns/*"}
 	})
+
 	for name, c := range map[string]struct {
 		shown  []tls.Certificate
-		caller string // "": refused by name
-		fails  bool   // in the handshake
+		caller string // empty if the subject is not allowed
+		fails  bool   // the TLS handshake fails
 	}{
-		"none":                   {fails: true},
-		"another authority":      {shown: []tls.Certificate{issue(t, strangers, "orders", time.Hour).pair}, fails: true},
-		"expired":                {shown: []tls.Certificate{issue(t, ca, "orders", -time.Minute).pair}, fails: true},
-		"common name":            {shown: []tls.Certificate{issue(t, ca, "orders", time.Hour).pair}, caller: "cert:orders"},
-		"DNS name":               {shown: []tls.Certificate{issue(t, ca, "x", time.Hour, "payments.EXAMPLE").pair}, caller: "cert:payments.example"},
-		"SPIFFE id":              {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "spiffe://prod.example/ns/a").pair}, caller: "cert:spiffe://prod.example/ns/a"},
-		"other SPIFFE id":        {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "spiffe://prod.example/no").pair}},
-		"other trust domain":     {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "spiffe://prod.example.evil/ns/a").pair}},
-		"SPIFFE id as a CN":      {shown: []tls.Certificate{issue(t, ca, "spiffe://prod.example/ns/a", time.Hour).pair}},
-		"the name, and further":  {shown: []tls.Certificate{issue(t, ca, "orders.evil", time.Hour).pair}},
-		"no name":                {shown: []tls.Certificate{issue(t, ca, "", time.Hour).pair}},
-		"a DNS name that is SAN": {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "orders").pair}, caller: "cert:orders"},
+		"no certificate":             {fails: true},
+		"another CA":                 {shown: []tls.Certificate{issue(t, strangers, "orders", time.Hour).pair}, fails: true},
+		"expired":                    {shown: []tls.Certificate{issue(t, ca, "orders", -time.Minute).pair}, fails: true},
+		"common name":                {shown: []tls.Certificate{issue(t, ca, "orders", time.Hour).pair}, caller: "cert:orders"},
+		"DNS name":                   {shown: []tls.Certificate{issue(t, ca, "x", time.Hour, "payments.EXAMPLE").pair}, caller: "cert:payments.example"},
+		"SPIFFE id":                  {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "spiffe://prod.example/ns/a").pair}, caller: "cert:spiffe://prod.example/ns/a"},
+		"other SPIFFE id":            {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "spiffe://prod.example/no").pair}},
+		"other trust domain":         {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "spiffe://prod.example.evil/ns/a").pair}},
+		"SPIFFE id as a CN":          {shown: []tls.Certificate{issue(t, ca, "spiffe://prod.example/ns/a", time.Hour).pair}},
+		"allowed name with a suffix": {shown: []tls.Certificate{issue(t, ca, "orders.evil", time.Hour).pair}},
+		"no name":                    {shown: []tls.Certificate{issue(t, ca, "", time.Hour).pair}},
+		"allowed name as a DNS SAN":  {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "orders").pair}, caller: "cert:orders"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			from := r.connect(t, ca, c.shown...)
 			_, overGRPC := from.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
 			got, overREST := from.get(t.Context(), "/v1/coordinators/GROUP/a")
+
 			switch {
 			case c.fails:
 				require.Equal(t, codes.Unavailable, status.Code(overGRPC))
@@ -241,17 +245,18 @@ func TestCertificateSubjects(t *testing.T) {
 				require.Equal(t, 200, got.status, "%s", got.body)
 				require.Equal(t, 2, strings.Count(r.log.String(), `"caller":"`+c.caller+`"`))
 			}
-			if c.caller == "cert:orders" { // another case has the same
+
+			if c.caller == "cert:orders" { // two cases log this caller, so don't count it twice
 				r.log.Reset()
 			}
 		})
 	}
 }
 
-// A certificate with two SPIFFE ids is not valid, whichever of them may call.
-func TestTwoSPIFFEIDsAreRefused(t *testing.T) {
+// A certificate with two SPIFFE ids is invalid, even if both ids would be allowed to call.
+func TestClientCertificateWithTwoSPIFFEIDsIsRefused(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour), ca).demandCertificates)
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour), ca).enableMutualTLS)
 	one, two := "spiffe://prod.example/a", "spiffe://prod.example/b"
 	got, err := r.connect(t, ca, issue(t, ca, "", time.Hour, one, "https://prod.example/a").pair).get(t.Context(), "/v1/coordinators/GROUP/a")
 	require.NoError(t, err)
@@ -266,13 +271,13 @@ func TestTwoSPIFFEIDsAreRefused(t *testing.T) {
 	require.Equal(t, codes.Unauthenticated, status.Code(err))
 }
 
-// What fails in the handshake is no request: the log and the metrics do not have a 400 that nobody was sent.
-func TestFailedHandshakesAreNoRequests(t *testing.T) {
+// The client never sent a request, so the log must not report a 400 response.
+func TestFailedTLSHandshakesAreNotLoggedAsRefusedRequests(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour), ca).demandCertificates)
+	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour), ca).enableMutualTLS)
 	for name, trusted := range map[string]*x509.CertPool{
-		"without a certificate":               ca.Pool(),
-		"who does not trust the server's one": kafkatest.NewAuthority(t, "another").Pool(),
+		"without a certificate":            ca.Pool(),
+		"client does not trust the server": kafkatest.NewAuthority(t, "another").Pool(),
 	} {
 		c, err := net.Dial("tcp", r.HTTPAddr().String())
 		require.NoError(t, err)
@@ -281,20 +286,20 @@ func TestFailedHandshakesAreNoRequests(t *testing.T) {
 		over := tls.Client(c, &tls.Config{RootCAs: trusted, ServerName: "127.0.0.1"})
 		_, err = io.ReadAll(over)
 		require.Error(t, err, name)
-		_, _ = io.ReadAll(c) // until the server is done with it
+		_, _ = io.ReadAll(c) // wait until the server closes the connection
 		require.NotContains(t, r.log.String(), "request refused", name)
 	}
 }
 
-// An authority that is taken away is refused, also on connections that were open.
-func TestClientAuthoritiesFollowTheFile(t *testing.T) {
+// After a CA is removed from the file, its clients are refused, even on connections that are already open.
+func TestClientCAFileIsReloadedWhenItChanges(t *testing.T) {
 	t.Parallel()
 	ca, second := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "second")
 	server := issue(t, ca, "server", time.Hour)
-	folder := newTLSFolder(t, server, ca)
-	r := start(t, &fakeService{}, folder.demandCertificates)
+	folder := newTLSDir(t, server, ca)
+	r := start(t, &fakeService{}, folder.enableMutualTLS)
 	old, fresh := r.connect(t, ca, issue(t, ca, "old", time.Hour).pair), r.connect(t, ca, issue(t, second, "fresh", time.Hour).pair)
-	ask := func(c *client) (overGRPC error, overREST answer, restErr error) {
+	ask := func(c *client) (overGRPC error, overREST httpResponse, restErr error) {
 		_, overGRPC = c.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
 		overREST, restErr = c.get(t.Context(), "/v1/coordinators/GROUP/a")
 		return overGRPC, overREST, restErr
@@ -309,28 +314,27 @@ func TestClientAuthoritiesFollowTheFile(t *testing.T) {
 	folder.swap(t, server.cert, server.key, ca, second)
 	eventually(t, func() bool { overGRPC, _, err := ask(fresh); return overGRPC == nil && err == nil })
 
-	folder.swap(t, []byte("no certificate"), server.key, second) // a mistake beside it does not keep it trusted
+	folder.swap(t, []byte("no certificate"), server.key, second) // removing the CA must work even if tls.crt is broken
 	eventually(t, func() bool { overGRPC, _, _ := ask(old); return status.Code(overGRPC) == codes.Unauthenticated })
 	_, overREST, err = ask(old)
 	require.NoError(t, err, "the connection is still open")
 	require.Equal(t, 401, overREST.status)
 	require.Equal(t, "CERTIFICATE_NO_LONGER_ACCEPTED", errorInfoOf(requireStatus(t, overREST, "UNAUTHENTICATED")).GetMetadata()["cause"])
 	_, _, err = ask(r.connect(t, ca, issue(t, ca, "old", time.Hour).pair))
-	require.Error(t, err, "a new connection is not let in")
+	require.Error(t, err, "a new connection must be refused")
 	overGRPC, overREST, err = ask(fresh)
 	require.NoError(t, overGRPC)
 	require.NoError(t, err)
 	require.Equal(t, 200, overREST.status)
 }
 
-// An authority that renews its own certificate, and keeps its key, is the same one:
-// connections that were open before go on.
-func TestRenewedClientAuthorityIsTheSame(t *testing.T) {
+// A CA that renews its certificate but keeps its key is still the same CA, so the server must keep trusting its clients.
+func TestOpenConnectionsSurviveTheRenewalOfAClientCA(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
 	renewed, server := ca.Renewed(), issue(t, ca, "server", time.Hour)
 	require.NotEqual(t, ca.PEM, renewed.PEM)
-	folder := newTLSFolder(t, server, ca)
-	r := start(t, &fakeService{}, folder.demandCertificates)
+	folder := newTLSDir(t, server, ca)
+	r := start(t, &fakeService{}, folder.enableMutualTLS)
 	open := r.connect(t, ca, issue(t, ca, "open", time.Hour).pair)
 	ask := func() {
 		t.Helper()

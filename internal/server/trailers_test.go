@@ -13,7 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// TestStatusesFitTrailers tries statuses of every size and script.
+// gRPC sends a status in HTTP/2 trailers, whose size is limited. This test checks that fitTrailers shortens random statuses
+// enough, including non-ASCII ones, without losing the code, the reason or a detail.
 func TestStatusesFitTrailers(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))

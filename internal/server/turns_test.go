@@ -25,7 +25,8 @@ func sharesWith(memory int64, clusters bool) *shares {
 	return newShares(cfg, newLimiter(cfg))
 }
 
-// inspect admits a call whose request has this memory. Unless it returns an error, the caller must release the call.
+// inspect reserves requestBytes of memory, and tries to admit an inspection, which is an expensive call such as OkToStop.
+// The call holds its share of the limits until the caller releases it, unless inspect returns an error.
 func inspect(t *testing.T, s *shares, cluster string, req any, requestBytes int64, timeout time.Duration) (*inspection, error) {
 	t.Helper()
 	call := &inspection{shares: s, memory: &reservation{of: s.limits.memory}}
@@ -40,8 +41,8 @@ func inspect(t *testing.T, s *shares, cluster string, req any, requestBytes int6
 	return call, err
 }
 
-func TestAQueuedCallNeverSeesTheMemoryOfTheOneBefore(t *testing.T) {
-	s := sharesWith(3*memoryPerInspection, false) // each call needs a third
+func TestQueuedCallIsNotRefusedForMemoryThatThePreviousCallHeld(t *testing.T) {
+	s := sharesWith(3*memoryPerInspection, false) // each call needs a third of the memory
 	var callers sync.WaitGroup
 	for range 20 {
 		callers.Go(func() {
@@ -59,7 +60,7 @@ func TestAQueuedCallNeverSeesTheMemoryOfTheOneBefore(t *testing.T) {
 	require.Zero(t, s.slots.used.Load())
 }
 
-func TestListsLeaveRoomForVerdicts(t *testing.T) {
+func TestListCallsLeaveMemoryForOkToStopAndExplain(t *testing.T) {
 	for _, list := range []any{&coordsvcv1.ListKeysRequest{PageSize: 10_000}, new(coordsvcv1.ListPartitionsRequest)} {
 		s := sharesWith(115<<20, true)
 		causes := map[string]bool{}
@@ -79,7 +80,7 @@ func TestListsLeaveRoomForVerdicts(t *testing.T) {
 	}
 }
 
-func TestListsLeavePlacesForVerdicts(t *testing.T) {
+func TestListCallsLeaveInFlightSlotsForOkToStop(t *testing.T) {
 	s := sharesWith(1<<30, false)
 	s.slots.max = 4
 	var err error
@@ -91,7 +92,7 @@ func TestListsLeavePlacesForVerdicts(t *testing.T) {
 	require.NoError(t, err)
 }
 
-func TestCausesOfMissingMemory(t *testing.T) {
+func TestOverloadedErrorSaysWhichLimitWasReached(t *testing.T) {
 	const memory = 4 * memoryPerInspection
 	s := sharesWith(memory, false)
 	verdict := new(coordsvcv1.OkToStopRequest)
@@ -105,8 +106,9 @@ func TestCausesOfMissingMemory(t *testing.T) {
 	require.Equal(t, "CALLS", causeOf(newInFlight(0).enter()))
 }
 
-// A cause in the log must lead to one row of the manual and to one place in the code.
-func TestEachCauseOfOverloadedHasOneRowAndOnePlace(t *testing.T) {
+// An operator who sees the cause of an OVERLOADED error must find exactly one row for it in docs/errors.md, and exactly one
+// place in the code.
+func TestEachOverloadedCauseIsDocumentedOnceAndRaisedInOnePlace(t *testing.T) {
 	page, err := os.ReadFile("../../docs/errors.md")
 	require.NoError(t, err)
 	_, section, _ := strings.Cut(string(page), "\n## OVERLOADED")
@@ -115,6 +117,7 @@ func TestEachCauseOfOverloadedHasOneRowAndOnePlace(t *testing.T) {
 	for _, row := range regexp.MustCompile(`(?m)^\| ([A-Z_]+) \|`).FindAllStringSubmatch(section, -1) {
 		rows = append(rows, row[1])
 	}
+
 	server, _ := filepath.Glob("*.go")
 	service, _ := filepath.Glob("../../service/*.go")
 	cause := regexp.MustCompile(`(?:overloaded\(|full\(|"cause": |\["cause"\] = )"([A-Z_]+)"`)
@@ -127,6 +130,7 @@ func TestEachCauseOfOverloadedHasOneRowAndOnePlace(t *testing.T) {
 			}
 		}
 	}
+
 	require.Len(t, rows, 11)
 	require.ElementsMatch(t, rows, places)
 }
