@@ -23,24 +23,23 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// modes are what a service may show of itself. "unseen" is the service without
-// metrics and tracing at all; "metrics" is what serve does unless told otherwise.
+// modes lists the telemetry configurations that the benchmarks compare. "off" has neither metrics nor tracing, and "metrics"
+// is the default of coordsvc serve.
 var modes = []struct {
 	name    string
 	unseen  bool
 	tracing bool
 	ratio   float64
 }{
-	{name: "unseen", unseen: true},
+	{name: "off", unseen: true},
 	{name: "metrics"},
 	{name: "metrics+tracing=0.01", tracing: true, ratio: 0.01},
 	{name: "metrics+tracing=1", tracing: true, ratio: 1},
 }
 
-// BenchmarkCall is one key by gRPC, over loopback, from 32 callers, to stub brokers in
-// the same process; BenchmarkBatch one call of 1,000 keys. cpu-µs/op is the processor
-// time of the whole process, callers and brokers too, which is steadier than the time
-// on a busy machine. Compare with benchstat -col /mode.
+// BenchmarkCall measures concurrent gRPC lookups of one key, against stub brokers in the same process. cpu-µs/op is the CPU
+// time of the whole process, including clients and brokers, which is steadier than wall time on a busy machine. Compare the
+// modes with benchstat -col /mode.
 func BenchmarkCall(b *testing.B) { benchmark(b, keysOf(1)) }
 
 // BenchmarkBatch is BenchmarkCall with 1,000 keys.
@@ -49,18 +48,19 @@ func BenchmarkBatch(b *testing.B) { benchmark(b, keysOf(1000)) }
 func benchmark(b *testing.B, keys []string) {
 	for _, mode := range modes {
 		b.Run("mode="+mode.name, func(b *testing.B) {
-			o := options{unseen: mode.unseen, logTo: io.Discard}
+			o := options{noMetrics: mode.unseen, logTo: io.Discard}
 			if mode.tracing {
-				tracing, err := telemetry.NewTracing(telemetry.TracingConfig{SampleRatio: mode.ratio, Exporter: noExporter{}})
+				tracing, err := telemetry.NewTracing(telemetry.TracingConfig{SampleRatio: mode.ratio, Exporter: discardExporter{}})
 				require.NoError(b, err)
 				defer func() { require.NoError(b, tracing.Close(context.Background())) }()
 				o.tracing = tracing
 			}
 			r := start(b, o)
 			req := &coordsvcv1.FindCoordinatorsRequest{Keys: keys}
+
 			b.SetParallelism(16)
 			b.ReportAllocs()
-			used := processorTime(b)
+			used := cpuTime(b)
 			b.ResetTimer()
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
@@ -71,7 +71,8 @@ func benchmark(b *testing.B, keys []string) {
 				}
 			})
 			b.StopTimer()
-			b.ReportMetric(float64((processorTime(b)-used).Microseconds())/float64(b.N), "cpu-µs/op")
+
+			b.ReportMetric(float64((cpuTime(b)-used).Microseconds())/float64(b.N), "cpu-µs/op")
 			for _, stub := range r.stubs {
 				stub.Forget()
 			}
@@ -79,34 +80,35 @@ func benchmark(b *testing.B, keys []string) {
 	}
 }
 
-// BenchmarkBeingSeen is the difference alone, in percent of the processor time of the
-// whole process for a call of one key: rounds of 100 calls with and without, turn about
-// in one process, so that what else the machine does strikes both. It prints the median
-// of the rounds and the standard error of their mean; b.N is the number of rounds.
-func BenchmarkBeingSeen(b *testing.B) {
+// BenchmarkTelemetryOverhead measures how much CPU time telemetry adds to a lookup of one key, in percent. It alternates
+// between rounds of 100 calls with and without telemetry, so that other load on the machine affects both equally. It reports
+// the median, the mean and the standard error over b.N pairs of rounds.
+func BenchmarkTelemetryOverhead(b *testing.B) {
 	const calls = 100
 	req := &coordsvcv1.FindCoordinatorsRequest{Keys: keysOf(1)}
 	round := func(b *testing.B, r *rig) float64 {
-		used := processorTime(b)
+		used := cpuTime(b)
 		for range calls {
 			if _, err := r.grpc.FindCoordinators(context.Background(), req); err != nil {
 				b.Fatal(err)
 			}
 		}
-		return float64(processorTime(b) - used)
+		return float64(cpuTime(b) - used)
 	}
+
 	for _, mode := range modes[1:] {
 		b.Run("mode="+mode.name, func(b *testing.B) {
 			o := options{logTo: io.Discard}
 			if mode.tracing {
-				tracing, err := telemetry.NewTracing(telemetry.TracingConfig{SampleRatio: mode.ratio, Exporter: noExporter{}})
+				tracing, err := telemetry.NewTracing(telemetry.TracingConfig{SampleRatio: mode.ratio, Exporter: discardExporter{}})
 				require.NoError(b, err)
 				defer func() { require.NoError(b, tracing.Close(context.Background())) }()
 				o.tracing = tracing
 			}
-			unseen, seen := start(b, options{unseen: true, logTo: io.Discard}), start(b, o)
+			unseen, seen := start(b, options{noMetrics: true, logTo: io.Discard}), start(b, o)
 			round(b, unseen)
 			round(b, seen)
+
 			var more []float64
 			b.ResetTimer()
 			for n := range b.N {
@@ -119,6 +121,7 @@ func BenchmarkBeingSeen(b *testing.B) {
 				more = append(more, 100*(with-without)/without)
 			}
 			b.StopTimer()
+
 			var sum, squares float64
 			for _, x := range more {
 				sum += x
@@ -131,6 +134,7 @@ func BenchmarkBeingSeen(b *testing.B) {
 			b.ReportMetric(more[len(more)/2], "%-median")
 			b.ReportMetric(mean, "%-mean")
 			b.ReportMetric(math.Sqrt(squares)/float64(len(more)), "%-error")
+
 			for _, r := range []*rig{unseen, seen} {
 				for _, stub := range r.stubs {
 					stub.Forget()
@@ -148,14 +152,14 @@ func keysOf(n int) []string {
 	return keys
 }
 
-// processorTime is what this process has used of the processors.
-func processorTime(b *testing.B) time.Duration {
+// cpuTime returns the CPU time that this process has used.
+func cpuTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkHooks is what being seen costs a call of one key, without the call.
+// BenchmarkHooks measures only the metrics and tracing code that runs during a lookup of one key, without the lookup itself.
 func BenchmarkHooks(b *testing.B) {
 	b.Run("metrics", func(b *testing.B) {
 		m := telemetry.NewMetrics(telemetry.Build{}, false)
@@ -171,12 +175,14 @@ func BenchmarkHooks(b *testing.B) {
 			calls.End(codes.OK, time.Since(start))
 		}
 	})
+
 	for _, ratio := range []float64{0, 0.01, 1} {
 		b.Run(fmt.Sprint("tracing=", ratio), func(b *testing.B) {
-			tracing, err := telemetry.NewTracing(telemetry.TracingConfig{SampleRatio: ratio, Exporter: noExporter{}})
+			tracing, err := telemetry.NewTracing(telemetry.TracingConfig{SampleRatio: ratio, Exporter: discardExporter{}})
 			require.NoError(b, err)
 			defer func() { require.NoError(b, tracing.Close(context.Background())) }()
 			caller := metadata.NewIncomingContext(b.Context(), metadata.Pairs("user-agent", "grpc-go/1.85.0", "x-request-id", "mine"))
+
 			b.ReportAllocs()
 			for b.Loop() {
 				ctx, span := tracing.Call(caller, "/"+getMethod, telemetry.GRPC, "mine")
@@ -192,8 +198,8 @@ func BenchmarkHooks(b *testing.B) {
 	}
 }
 
-// noExporter throws spans away.
-type noExporter struct{}
+// discardExporter is a span exporter that discards all spans.
+type discardExporter struct{}
 
-func (noExporter) ExportSpans(context.Context, []sdktrace.ReadOnlySpan) error { return nil }
-func (noExporter) Shutdown(context.Context) error                             { return nil }
+func (discardExporter) ExportSpans(context.Context, []sdktrace.ReadOnlySpan) error { return nil }
+func (discardExporter) Shutdown(context.Context) error                             { return nil }

@@ -19,8 +19,8 @@ import (
 
 var goVersion = runtime.Version()
 
-// page is what Prometheus reads of a cluster with those brokers.
-func page(t *testing.T, sources telemetry.Sources, certificates ...telemetry.Certificate) string {
+// metricsPage returns the text of /metrics for one cluster with the given data sources and certificates.
+func metricsPage(t *testing.T, sources telemetry.Sources, certificates ...telemetry.Certificate) string {
 	t.Helper()
 	m := telemetry.NewMetrics(telemetry.Build{}, false)
 	if sources.Pool == nil {
@@ -41,9 +41,9 @@ func page(t *testing.T, sources telemetry.Sources, certificates ...telemetry.Cer
 	return w.Body.String()
 }
 
-func TestBrokersBecomeABoundedNumberOfSeries(t *testing.T) {
+func TestNumberOfPerBrokerSeriesIsBounded(t *testing.T) {
 	series := func(all []pool.BrokerStatus) (lines []string) {
-		for line := range strings.Lines(page(t, telemetry.Sources{Brokers: func() []pool.BrokerStatus { return all }})) {
+		for line := range strings.Lines(metricsPage(t, telemetry.Sources{Brokers: func() []pool.BrokerStatus { return all }})) {
 			if strings.HasPrefix(line, "coordsvc_broker_connections{") || strings.HasPrefix(line, "coordsvc_broker_reachable{") {
 				lines = append(lines, strings.TrimSpace(strings.TrimPrefix(line, "coordsvc_broker_")))
 			}
@@ -54,7 +54,7 @@ func TestBrokersBecomeABoundedNumberOfSeries(t *testing.T) {
 	require.ElementsMatch(t, []string{
 		`connections{node="7",state="in_use"} 2`, `connections{node="7",state="idle"} 4`, `reachable{node="7"} 1`,
 		`connections{node="unknown",state="in_use"} 2`, `connections{node="unknown",state="idle"} 4`, `reachable{node="unknown"} 2`,
-	}, series(brokersOf(7, -1, 7, -1)), "a broker that moves is two endpoints for a while; a series twice would spoil the scrape")
+	}, series(brokersOf(7, -1, 7, -1)), "endpoints with the same node id must be merged, because a duplicate series fails the scrape")
 
 	nodes := make([]int32, 2000)
 	for i := range nodes {
@@ -67,7 +67,7 @@ func TestBrokersBecomeABoundedNumberOfSeries(t *testing.T) {
 	require.Contains(t, lines, `reachable{node="other"} 1900`)
 }
 
-func TestBrokersThatLeftAreGone(t *testing.T) {
+func TestSeriesOfARemovedBrokerDisappear(t *testing.T) {
 	all := brokersOf(1, 2)
 	m := telemetry.NewMetrics(telemetry.Build{}, false)
 	m.Cluster("").Collect(telemetry.Sources{
@@ -85,15 +85,16 @@ func TestBrokersThatLeftAreGone(t *testing.T) {
 	require.NotContains(t, scrape(), `node="2"`)
 }
 
-func TestCertificatesAreShownWhereThereAreSome(t *testing.T) {
-	require.NotContains(t, page(t, telemetry.Sources{}), "certificate")
+func TestCertificateExpiryIsExportedOnlyIfThereIsACertificate(t *testing.T) {
+	require.NotContains(t, metricsPage(t, telemetry.Sources{}), "certificate")
 	ends := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
-	got := page(t, telemetry.Sources{}, telemetry.Certificate{Name: "server", NotAfter: ends})
+	got := metricsPage(t, telemetry.Sources{}, telemetry.Certificate{Name: "server", NotAfter: ends})
 	require.Contains(t, got, `coordsvc_certificate_not_after_seconds{certificate="server"} 1.893553445e+09`)
 }
 
-// Prometheus refuses a scrape in which a metric has different labels.
-func TestEachClusterHasItsSeries(t *testing.T) {
+// All series of a metric must have the same label names, or the scrape fails. That is why the server's certificate has an
+// empty cluster label.
+func TestEachClusterHasItsOwnLabeledSeries(t *testing.T) {
 	m := telemetry.NewMetrics(telemetry.Build{}, true)
 	for _, name := range []string{"", "prod-eu", "staging"} {
 		cluster := m.Cluster(name)
@@ -107,8 +108,10 @@ func TestEachClusterHasItsSeries(t *testing.T) {
 	m.Certificates(func() []telemetry.Certificate {
 		return []telemetry.Certificate{{Name: "server", NotAfter: time.Unix(1, 0)}, {Name: "kafka", Cluster: "staging", NotAfter: time.Unix(2, 0)}}
 	})
+
 	w := httptest.NewRecorder()
 	m.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+
 	require.Equal(t, 200, w.Code)
 	for _, line := range []string{
 		`coordsvc_pool_connections{cluster="",state="idle"} 0`,
@@ -122,7 +125,7 @@ func TestEachClusterHasItsSeries(t *testing.T) {
 	}
 }
 
-// brokersOf are what a cluster may name.
+// brokersOf returns the status of a reachable broker for each node id.
 func brokersOf(nodes ...int32) []pool.BrokerStatus {
 	all := make([]pool.BrokerStatus, len(nodes))
 	for i, node := range nodes {

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// histogramSuffix matches the part of a series' name that follows the name of its histogram.
+// histogramSuffix matches the suffixes that Prometheus adds to a histogram's name for its series.
 var histogramSuffix = regexp.MustCompile(`_(bucket|sum|count)$`)
 
 // metricsIn returns the metrics that a PromQL expression reads.
@@ -23,7 +23,7 @@ func metricsIn(expr string) []string {
 	return names
 }
 
-// metricsByRow returns the metrics that the panels of each dashboard row query, from top to bottom.
+// metricsByRow returns, for each row of the Grafana dashboard from top to bottom, the metrics that its panels query.
 func metricsByRow(t *testing.T) [][]string {
 	t.Helper()
 	content, err := os.ReadFile("../../deploy/grafana/coordsvc.json")
@@ -33,10 +33,11 @@ func metricsByRow(t *testing.T) [][]string {
 			Type    string
 			GridPos struct{ Y int }
 			Targets []struct{ Expr string }
-			Panels  []struct{ Targets []struct{ Expr string } } // of a folded row
+			Panels  []struct{ Targets []struct{ Expr string } } // the panels inside a collapsed row
 		}
 	}
 	require.NoError(t, json.Unmarshal(content, &dashboard))
+
 	var rows [][]string
 	top := 0
 	for _, panel := range dashboard.Panels {
@@ -46,6 +47,7 @@ func metricsByRow(t *testing.T) [][]string {
 			rows = append(rows, nil)
 		}
 		require.NotEmpty(t, rows, "the dashboard must start with a row")
+
 		last := len(rows) - 1
 		for _, folded := range panel.Panels {
 			panel.Targets = append(panel.Targets, folded.Targets...)
@@ -54,18 +56,20 @@ func metricsByRow(t *testing.T) [][]string {
 			rows[last] = append(rows[last], metricsIn(target.Expr)...)
 		}
 	}
+
 	require.NotEmpty(t, rows)
 	return rows
 }
 
 // Somebody who gets paged opens the dashboard next, and must find the alert's metric there.
-func TestEveryMetricOfAnAlertHasAPanel(t *testing.T) {
+func TestEveryMetricUsedByAnAlertHasADashboardPanel(t *testing.T) {
 	shown := map[string]bool{}
 	for _, row := range metricsByRow(t) {
 		for _, name := range row {
 			shown[name] = true
 		}
 	}
+
 	content, err := os.ReadFile("../../deploy/prometheus/coordsvc.rules.yaml")
 	require.NoError(t, err)
 	var file struct {
@@ -75,6 +79,7 @@ func TestEveryMetricOfAnAlertHasAPanel(t *testing.T) {
 	}
 	require.NoError(t, yaml.Unmarshal(content, &file))
 	require.NotEmpty(t, file.Groups)
+
 	for _, group := range file.Groups {
 		require.NotEmpty(t, group.Rules)
 		for _, rule := range group.Rules {

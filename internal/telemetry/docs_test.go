@@ -25,13 +25,14 @@ import (
 
 var update = flag.Bool("update", false, "rewrite docs/metrics.md")
 
-// families returns all metrics by name.
+// families returns every metric family that coordsvc exports, by name.
 func families(t *testing.T) map[string]*dto.MetricFamily {
 	t.Helper()
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{"kafka-1.example:9092"}})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, cluster.Close(t.Context())) }()
-	text := page(t, telemetry.Sources{
+
+	text := metricsPage(t, telemetry.Sources{
 		Pool:     cluster.Stats,
 		Problems: cluster.AddressProblems,
 		Brokers:  func() []pool.BrokerStatus { return brokersOf(1) },
@@ -45,18 +46,19 @@ func families(t *testing.T) map[string]*dto.MetricFamily {
 			return all
 		},
 	}, telemetry.Certificate{Name: "server", NotAfter: time.Now()})
+
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	all, err := parser.TextToMetricFamilies(strings.NewReader(text))
 	require.NoError(t, err)
 	return all
 }
 
-// openLabels describes the labels whose values are not in a table.
+// openLabels has a description for each label whose possible values docs/metrics.md can't simply list.
 var openLabels = map[string]string{
 	"node": "node id of the broker", "go_version": "Go version", "version": "coordsvc version", "commit": "Git commit", "certificate": "`server` for tls.cert-file, `kafka` for kafka.tls.cert-file",
 }
 
-func TestDocs(t *testing.T) {
+func TestMetricsDocsAreUpToDate(t *testing.T) {
 	const path = "../../docs/metrics.md"
 	var b strings.Builder
 	b.WriteString(`# Metrics
@@ -77,7 +79,7 @@ already have a ` + "`cluster`" + ` label, set ` + "`honor_labels: true`" + ` for
 The admin port also serves the standard ` + "`go_*`" + ` and ` + "`process_*`" + ` metrics.
 `)
 	b.WriteString("\n| metric | type | labels | description |\n|---|---|---|---|\n")
-	labels := map[string]map[string][]string{} // the metrics with a label, by its values
+	labels := map[string]map[string][]string{} // label name -> its list of values -> the metrics that use this list
 	all := families(t)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if !strings.HasPrefix(name, "coordsvc_") {
@@ -110,7 +112,7 @@ The admin port also serves the standard ` + "`go_*`" + ` and ` + "`process_*`" +
 	}
 	have, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.Equal(t, b.String(), string(have), "docs/metrics.md is not what the registry says: run make generate")
+	require.Equal(t, b.String(), string(have), "docs/metrics.md is out of date: run make generate")
 }
 
 func labelsOf(family *dto.MetricFamily) []string {
@@ -138,9 +140,8 @@ func labelValues(family *dto.MetricFamily, name, label string) string {
 
 var metricName = regexp.MustCompile(`\bcoordsvc_[a-z_]*[a-z]\b`)
 
-// Every metric that the dashboard, the alerts and the documents name must exist: a panel
-// or an alert on a missing metric stays silent.
-func TestNamedMetricsExist(t *testing.T) {
+// A panel or an alert that queries a missing metric shows no error, so nobody would notice a wrong name.
+func TestMetricsNamedInDashboardAlertsAndManualExist(t *testing.T) {
 	exists := map[string]bool{}
 	for name, family := range families(t) {
 		exists[name] = true
@@ -150,6 +151,7 @@ func TestNamedMetricsExist(t *testing.T) {
 			}
 		}
 	}
+
 	var files []string
 	for _, pattern := range []string{"../../deploy/grafana/*.json", "../../deploy/prometheus/*.yaml", "../../docs/*.md", "../../README.md"} {
 		found, err := filepath.Glob(pattern)
@@ -157,6 +159,7 @@ func TestNamedMetricsExist(t *testing.T) {
 		require.NotEmpty(t, found, pattern)
 		files = append(files, found...)
 	}
+
 	named := map[string]bool{}
 	for _, file := range files {
 		text, err := os.ReadFile(file)

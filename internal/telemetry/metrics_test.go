@@ -30,8 +30,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// The Finder's limit is named and counted like those of the server.
-func TestTooManyWaitingKeysAreCounted(t *testing.T) {
+// The Finder enforces limits.max-waiting-keys, but its errors and metrics must look like those of the server's own limits.
+func TestFullLookupQueueIsReportedAndCountedAsALimit(t *testing.T) {
 	r := start(t, options{finder: service.FinderConfig{MaxWaitingKeys: 2}})
 	_, err := r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"a", "b"}})
 	require.NoError(t, err)
@@ -50,7 +50,7 @@ func TestTooManyWaitingKeysAreCounted(t *testing.T) {
 	require.EqualValues(t, 2, r.scrape(t)[`coordsvc_limits_met_total{setting="limits.max-waiting-keys"}`])
 }
 
-func TestWhatIsCounted(t *testing.T) {
+func TestMetricsCountCallsKeysAndKafkaRequests(t *testing.T) {
 	r := start(t, options{})
 	for _, stub := range r.stubs {
 		stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
@@ -64,6 +64,7 @@ func TestWhatIsCounted(t *testing.T) {
 			}
 		})
 	}
+
 	status, body := r.get(t, r.HTTPAddr(), "/v1/coordinators?keys=a&keys=forbidden&keys=odd&keys=b")
 	require.Equal(t, http.StatusOK, status, body)
 	_, err := r.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{KeyType: coordsvcv1.KeyType_TRANSACTION, Key: "t"})
@@ -114,7 +115,7 @@ func TestWhatIsCounted(t *testing.T) {
 	require.Greater(t, got["process_start_time_seconds"], 1.0)
 }
 
-func TestRetriesAndFailedExchangesAreCounted(t *testing.T) {
+func TestRetriesAndFailedKafkaRequestsAreCounted(t *testing.T) {
 	t.Parallel()
 	r := start(t, options{stubs: 2})
 	for _, stub := range r.stubs {
@@ -143,10 +144,10 @@ func TestRetriesAndFailedExchangesAreCounted(t *testing.T) {
 		require.Error(t, err)
 		return r.scrape(t)[`coordsvc_key_retries_total{key_type="GROUP"}`]
 	}
-	require.InDelta(t, retries(), retries(), 0, "where no broker can be asked none is asked again")
+	require.InDelta(t, retries(), retries(), 0, "no retries must be counted while all brokers are down")
 }
 
-func TestOldBrokersGetOneKeyARequest(t *testing.T) {
+func TestMetricsCountOneRequestPerKeyOnOldBrokers(t *testing.T) {
 	r := start(t, options{release: "2.8.2"})
 	keys := make([]string, 100)
 	for i := range keys {
@@ -160,8 +161,8 @@ func TestOldBrokersGetOneKeyARequest(t *testing.T) {
 	require.InDelta(t, 100, got[`coordsvc_kafka_requests_total{api="FindCoordinator",version="3"}`], 0)
 }
 
-// Nobody who calls, and no broker, makes a series: with 10,000 keys, paths, methods,
-// user agents, trace ids and error codes there are as many as before.
+// Neither clients nor brokers may be able to create new series. After thousands of calls with random keys, paths, methods,
+// headers and Kafka error codes, /metrics must have no series that it didn't have before.
 func TestNoLabelIsChosenFromOutside(t *testing.T) {
 	t.Parallel()
 	r := start(t, options{})
@@ -171,7 +172,7 @@ func TestNoLabelIsChosenFromOutside(t *testing.T) {
 		})
 	}
 	var before map[string]bool
-	settled := func() map[string]bool { // the process collector learns some numbers late
+	settled := func() map[string]bool { // returns the names of all series
 		all := map[string]bool{}
 		for name := range r.scrape(t) {
 			all[name] = true
@@ -187,7 +188,7 @@ func TestNoLabelIsChosenFromOutside(t *testing.T) {
 	for c := range callers {
 		wg.Go(func() {
 			for i := c; i < calls; i += callers {
-				r.strange(t, i)
+				r.sendRandomCall(t, i)
 			}
 		})
 	}
@@ -203,11 +204,12 @@ func TestNoLabelIsChosenFromOutside(t *testing.T) {
 	require.Positive(t, got[`coordsvc_calls_total{code="NOT_FOUND",method="other",protocol="gRPC"}`])
 }
 
-// strange makes a call like no other.
-func (r *rig) strange(t *testing.T, i int) {
+// sendRandomCall makes a call with random text in its key, path, method or headers. i selects the kind of call.
+func (r *rig) sendRandomCall(t *testing.T, i int) {
 	text := crand.Text()
 	headers := []string{"User-Agent", text, "Referer", text, "X-Request-Id", text, "X-Forwarded-For", text, "Traceparent", text, "X-" + text, text}
 	ctx := metadata.AppendToOutgoingContext(t.Context(), "user-agent", text, "x-request-id", text, "x-"+text, text)
+
 	switch i % 8 {
 	case 0, 1:
 		_, err := r.grpc.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: text})
@@ -235,7 +237,7 @@ func (r *rig) strange(t *testing.T, i int) {
 	}
 }
 
-func TestBrokersThatAreDownAreShown(t *testing.T) {
+func TestMetricsReportUnreachableBrokers(t *testing.T) {
 	t.Parallel()
 	r := start(t, options{})
 	for _, stub := range r.stubs {

@@ -24,9 +24,9 @@ import (
 
 const credential = "s3cr3t"
 
-// deliver sends one span to the endpoint. It returns the log, whose lines must be JSON, and the
-// error. Neither may contain the credential.
-func deliver(t *testing.T, endpoint string) (log string, err error) {
+// exportSpan exports one span to the endpoint, and returns the log and the export error. It checks that every log line is
+// JSON, and that neither the log nor the error contains the credential.
+func exportSpan(t *testing.T, endpoint string) (log string, err error) {
 	t.Helper()
 	buffer := new(testenv.Buffer)
 	tracing, err := telemetry.NewTracing(telemetry.TracingConfig{
@@ -45,7 +45,7 @@ func deliver(t *testing.T, endpoint string) (log string, err error) {
 	return log, err
 }
 
-func TestCredentialIsNeverLogged(t *testing.T) {
+func TestCollectorCredentialIsNeverLogged(t *testing.T) {
 	echo := func(status int) string {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			text := "not welcome: " + r.Header.Get("Authorization")
@@ -64,6 +64,7 @@ func TestCredentialIsNeverLogged(t *testing.T) {
 		t.Cleanup(server.Close)
 		return server.URL
 	}
+
 	raw, err := net.Listen("tcp", "127.0.0.1:0") // a server that does not speak HTTP
 	require.NoError(t, err)
 	defer raw.Close()
@@ -77,6 +78,7 @@ func TestCredentialIsNeverLogged(t *testing.T) {
 			conn.Close()
 		}
 	}()
+
 	for endpoint, says := range map[string]string{
 		echo(http.StatusUnauthorized):          "the collector responded with 401 Unauthorized; check OTEL_EXPORTER_OTLP_HEADERS",
 		echo(http.StatusBadRequest):            "the collector responded with 400 Bad Request",
@@ -86,31 +88,32 @@ func TestCredentialIsNeverLogged(t *testing.T) {
 		"http://" + raw.Addr().String() + "/a": "the server closed the connection, or it is not a collector",
 	} {
 		t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "Authorization=Bearer%20"+credential)
-		_, err := deliver(t, endpoint)
+		_, err := exportSpan(t, endpoint)
 		require.ErrorContains(t, err, says)
 	}
 }
 
-func TestProxyToTheCollector(t *testing.T) {
+func TestExportErrorNamesTheVariableOfTheFailingProxy(t *testing.T) {
 	for _, scheme := range []string{"http", "https"} {
 		kafkatest.RefusingProxy(t, scheme+"_proxy", http.StatusForbidden)
-		_, err := deliver(t, kafkatest.BehindProxy(t, scheme))
+		_, err := exportSpan(t, kafkatest.BehindProxy(t, scheme))
 		require.ErrorContains(t, err, " in "+scheme+"_proxy)")
 	}
 	kafkatest.SetProxy(t, "HTTP_PROXY", "ada:"+credential+"@"+kafkatest.ReserveAddr(t))
-	_, err := deliver(t, kafkatest.BehindProxy(t, "http"))
+	_, err := exportSpan(t, kafkatest.BehindProxy(t, "http"))
 	require.ErrorContains(t, err, "in HTTP_PROXY cannot be used")
 }
 
-// People write headers for the collector as in HTTP. OpenTelemetry alone would drop them, and
-// quote them in the log.
-func TestHeadersForTheCollector(t *testing.T) {
+// People often write OTEL_EXPORTER_OTLP_HEADERS as "Name: value" instead of "Name=value". The OpenTelemetry SDK would drop
+// such a header, and log it together with its secret.
+func TestOTLPHeadersVariableAlsoAcceptsHTTPHeaderSyntax(t *testing.T) {
 	var got http.Header
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		got = r.Header
 	}))
 	defer server.Close()
+
 	for variable, want := range map[string]string{
 		"Authorization=Bearer%20s3cr3t":         "Bearer s3cr3t",
 		"Authorization=Bearer s3cr3t,":          "Bearer s3cr3t",
@@ -122,22 +125,23 @@ func TestHeadersForTheCollector(t *testing.T) {
 	} {
 		t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", variable)
 		got = nil
-		log, err := deliver(t, server.URL)
+		log, err := exportSpan(t, server.URL)
 		require.NoError(t, err)
+
 		require.Equal(t, want, got.Get("Authorization"), variable)
 		require.Equal(t, want == "", strings.Contains(log, `"level":"WARN"`), log)
 		require.Equal(t, want == "", strings.Contains(log, "OTEL_EXPORTER_OTLP_HEADERS"), log)
 	}
 }
 
-// A stray comma costs neither the service nor the other attributes.
-func TestResourceAttributes(t *testing.T) {
+// A mistake in OTEL_RESOURCE_ATTRIBUTES, such as a stray comma, must not prevent startup or discard the valid attributes.
+func TestMalformedResourceAttributeIsLoggedAndOthersAreKept(t *testing.T) {
 	for variable, warns := range map[string]bool{
 		"service.namespace=kafka": false, "service.namespace=kafka,": true, "service.namespace=kafka,nonsense": true, "service.namespace=kafka,a=%zz": true,
 	} {
 		t.Setenv("OTEL_RESOURCE_ATTRIBUTES", variable)
 		c := newCollector(t)
-		log, err := deliver(t, c.URL)
+		log, err := exportSpan(t, c.URL)
 		require.NoError(t, err)
 		require.Equal(t, "kafka", c.about["service.namespace"], variable)
 		require.Equal(t, warns, strings.Contains(log, "OTEL_RESOURCE_ATTRIBUTES"), log)
@@ -145,10 +149,10 @@ func TestResourceAttributes(t *testing.T) {
 	}
 }
 
-// OpenTelemetry's own messages name the file that it cannot read.
-func TestMessagesOfOpenTelemetry(t *testing.T) {
+// If the SDK can't read a certificate file, its message must reach our log with the file's name.
+func TestOpenTelemetrySDKErrorsAppearInTheLog(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_CERTIFICATE", "/nowhere/ca.pem")
-	log, err := deliver(t, newCollector(t).URL)
+	log, err := exportSpan(t, newCollector(t).URL)
 	require.NoError(t, err)
 	require.Contains(t, log, `"msg":"OpenTelemetry: read tls ca cert file","error":"open /nowhere/ca.pem: no such file or directory"`)
 }

@@ -31,7 +31,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// rig is a whole service on real listeners, in front of stub brokers.
+// A rig is a complete service that listens on real ports and talks to stub brokers.
 type rig struct {
 	*server.Server
 	stubs   []*kafkatest.Stub
@@ -43,15 +43,15 @@ type rig struct {
 	http    *http.Client
 }
 
-// options say how a rig differs from a plain one.
+// options configures a rig. The zero value gives two stub brokers, with metrics and without tracing.
 type options struct {
-	stubs    int // 2 if 0
-	release  string
-	unseen   bool // no metrics
-	tracing  *telemetry.Tracing
-	finder   service.FinderConfig
-	logLevel slog.Level
-	logTo    io.Writer
+	stubs     int // the number of stub brokers; at least 2 are started
+	release   string
+	noMetrics bool // disables metrics
+	tracing   *telemetry.Tracing
+	finder    service.FinderConfig
+	logLevel  slog.Level
+	logTo     io.Writer
 }
 
 func start(t testing.TB, o options) *rig {
@@ -76,14 +76,14 @@ func start(t testing.TB, o options) *rig {
 		o.finder.Tracer = o.tracing
 	}
 	var cluster *telemetry.ClusterMetrics
-	if !o.unseen {
+	if !o.noMetrics {
 		r.metrics = telemetry.NewMetrics(telemetry.Build{Version: "v1.2.3", Commit: "abc"}, false)
 		cfg.Metrics, cfg.OnLimit = r.metrics, r.metrics.LimitMet
 		cluster = r.metrics.Cluster("")
 		o.finder.Observer = cluster
 	}
 	finder := service.NewFinder(r.cluster, o.finder)
-	if !o.unseen {
+	if !o.noMetrics {
 		cluster.Collect(telemetry.Sources{Pool: r.cluster.Stats, Brokers: r.cluster.Brokers, Finder: finder.Stats})
 	}
 	r.Server, err = server.New(cfg, service.NewCoordinatorService(finder, r.cluster, service.Limits{}), r.cluster.Ready, logger)
@@ -110,16 +110,16 @@ func start(t testing.TB, o options) *rig {
 	})
 	require.Eventually(t, func() bool {
 		return len(r.cluster.Brokers()) == len(r.stubs) && !undiscovered(r.cluster.Brokers())
-	}, 10*time.Second, time.Millisecond, "the brokers are discovered")
+	}, 10*time.Second, time.Millisecond, "the pool must discover all brokers")
 	return r
 }
 
-// undiscovered reports whether a broker is not connected, or not known by its id.
+// undiscovered reports whether any broker is unreachable or has no node id yet.
 func undiscovered(all []pool.BrokerStatus) bool {
 	return slices.ContainsFunc(all, func(b pool.BrokerStatus) bool { return b.NodeID < 0 || !b.Reachable })
 }
 
-// get asks over HTTP. headers are name, value, name, value.
+// get sends a GET request, and returns the status and the body. The headers are given as alternating names and values.
 func (r *rig) get(t testing.TB, at net.Addr, target string, headers ...string) (int, string) {
 	t.Helper()
 	return r.do(t, http.MethodGet, at, target, headers...)
@@ -140,11 +140,11 @@ func (r *rig) do(t testing.TB, method string, at net.Addr, target string, header
 	return resp.StatusCode, string(text)
 }
 
-// scraped are the values of one scrape, by series as Prometheus writes it:
+// scraped holds the values of one scrape. Its keys are series in Prometheus's text format, such as
 // coordsvc_calls_total{code="OK",method="GetCoordinator",protocol="REST"}.
 type scraped map[string]float64
 
-// scrape reads /metrics as Prometheus does. A histogram's series is its _count.
+// scrape fetches and parses /metrics. For a histogram, it returns the _count, _sum and _bucket series.
 func (r *rig) scrape(t testing.TB) scraped {
 	t.Helper()
 	status, text := r.get(t, r.AdminAddr(), "/metrics")
@@ -152,6 +152,7 @@ func (r *rig) scrape(t testing.TB) scraped {
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(strings.NewReader(text))
 	require.NoError(t, err)
+
 	values := scraped{}
 	for name, family := range families {
 		for _, m := range family.GetMetric() {

@@ -35,15 +35,15 @@ const (
 	someCaller = "00f067aa0ba902b7"
 )
 
-// kept is an exporter that keeps spans until they are asked for.
-type kept struct {
+// A spanRecorder is an exporter that stores spans in memory for the test to check.
+type spanRecorder struct {
 	*tracetest.InMemoryExporter
 	tracing *telemetry.Tracing
 }
 
-func newKept(t testing.TB, ratio float64) *kept {
+func newSpanRecorder(t testing.TB, ratio float64) *spanRecorder {
 	t.Helper()
-	k := &kept{InMemoryExporter: tracetest.NewInMemoryExporter()}
+	k := &spanRecorder{InMemoryExporter: tracetest.NewInMemoryExporter()}
 	var err error
 	k.tracing, err = telemetry.NewTracing(telemetry.TracingConfig{SampleRatio: ratio, Version: "v1.2.3", Exporter: k})
 	require.NoError(t, err)
@@ -51,11 +51,11 @@ func newKept(t testing.TB, ratio float64) *kept {
 	return k
 }
 
-// Shutdown keeps the spans, unlike the exporter's own.
-func (k *kept) Shutdown(context.Context) error { return nil }
+// Shutdown does nothing. It overrides InMemoryExporter.Shutdown, which would discard the spans.
+func (k *spanRecorder) Shutdown(context.Context) error { return nil }
 
-// spans waits for so many spans of a name.
-func (k *kept) spans(t *testing.T, name string, n int) []tracetest.SpanStub {
+// spans waits until at least n spans with the given name have been exported, and returns them.
+func (k *spanRecorder) spans(t *testing.T, name string, n int) []tracetest.SpanStub {
 	t.Helper()
 	var found []tracetest.SpanStub
 	require.Eventually(t, func() bool {
@@ -84,10 +84,10 @@ const (
 	findMethod = "coordsvc.v1.CoordinatorService/FindCoordinators"
 )
 
-func TestSpansOfACall(t *testing.T) {
+func TestTracedCallHasSpansForTheCallTheBatchAndTheKafkaRequest(t *testing.T) {
 	for _, protocol := range []string{telemetry.GRPC, telemetry.REST} {
 		t.Run(protocol, func(t *testing.T) {
-			k := newKept(t, 0) // nothing is traced that the caller does not want traced
+			k := newSpanRecorder(t, 0) // with a ratio of 0, only calls with a sampled traceparent are traced
 			r := start(t, options{tracing: k.tracing})
 			traceparent := "00-" + someTrace + "-" + someCaller + "-01"
 			if protocol == telemetry.GRPC {
@@ -111,7 +111,7 @@ func TestSpansOfACall(t *testing.T) {
 			require.Equal(t, "coordsvc.v1.CoordinatorService/GetCoordinator", about["rpc.method"])
 			require.Equal(t, "grpc", about["rpc.system.name"])
 			require.Equal(t, "OK", about["rpc.response.status_code"])
-			// What dashboards of before search for.
+			// Existing dashboards still query the rpc.* attributes of OpenTelemetry's older conventions.
 			require.Equal(t, "grpc", about["rpc.system"])
 			require.Equal(t, "coordsvc.v1.CoordinatorService", about["rpc.service"])
 			require.Equal(t, "1", about["coordsvc.keys"])
@@ -141,8 +141,8 @@ func TestSpansOfACall(t *testing.T) {
 	}
 }
 
-func TestABatchIsLinkedToEveryCallInIt(t *testing.T) {
-	k := newKept(t, 1)
+func TestBatchSpanIsLinkedToTheSpanOfEveryCallInTheBatch(t *testing.T) {
+	k := newSpanRecorder(t, 1)
 	r := start(t, options{tracing: k.tracing})
 	gate := kafkatest.NewGate()
 	for _, stub := range r.stubs {
@@ -169,26 +169,26 @@ func TestABatchIsLinkedToEveryCallInIt(t *testing.T) {
 	k.spans(t, "FindCoordinator", 1)
 	linked, shared := map[trace.SpanID]bool{}, false
 	for _, batch := range k.spans(t, "batch", 1) {
-		require.Contains(t, byID, batch.Parent.SpanID(), "it stands in the trace of a call in it")
+		require.Contains(t, byID, batch.Parent.SpanID(), "the parent of a batch span must be a call span")
 		seen := map[trace.SpanID]bool{}
 		for _, link := range batch.Links {
 			id := link.SpanContext.SpanID()
-			require.False(t, seen[id], "a call is linked once")
+			require.False(t, seen[id], "a batch must link to each call only once")
 			seen[id], linked[id] = true, true
 			back := false
 			for _, l := range byID[id].Links {
 				back = back || l.SpanContext.SpanID() == batch.SpanContext.SpanID()
 			}
-			require.True(t, back, "and the call to the batch")
+			require.True(t, back, "the call must link back to the batch")
 		}
 		shared = shared || len(seen) > 1
 	}
 	require.Len(t, linked, calls)
-	require.True(t, shared, "calls shared a batch")
+	require.True(t, shared, "at least one batch must contain several calls")
 }
 
-func TestFailuresInSpans(t *testing.T) {
-	k := newKept(t, 1)
+func TestSpansRecordTheErrorTypeOfFailures(t *testing.T) {
+	k := newSpanRecorder(t, 1)
 	r := start(t, options{tracing: k.tracing, logLevel: slog.LevelDebug})
 	for _, stub := range r.stubs {
 		stub.On(kafkawire.APIKeyFindCoordinator, kafkatest.First(1, kafkatest.Hangup))
@@ -204,11 +204,11 @@ func TestFailuresInSpans(t *testing.T) {
 	calls := k.spans(t, getMethod, 2)
 	refused := calls[len(calls)-1]
 	require.Equal(t, "INVALID_ARGUMENT", attributes(refused)["error.type"])
-	require.Equal(t, "Unset", refused.Status.Code.String(), "the caller's fault")
+	require.Equal(t, "Unset", refused.Status.Code.String(), "a client error must not mark the span as failed")
 }
 
-func TestSampling(t *testing.T) {
-	k := newKept(t, 0)
+func TestUnsampledOrInvalidTraceparentCreatesNoSpans(t *testing.T) {
+	k := newSpanRecorder(t, 0)
 	r := start(t, options{tracing: k.tracing})
 	for _, traceparent := range []string{"", "00-" + someTrace + "-" + someCaller + "-00", "00-0-0-01", strings.Repeat("9", 10_000), "ff-" + someTrace + "-" + someCaller + "-01"} {
 		status, _ := r.get(t, r.HTTPAddr(), "/v1/coordinators/GROUP/a", "Traceparent", traceparent)
@@ -216,11 +216,11 @@ func TestSampling(t *testing.T) {
 	}
 	require.NoError(t, k.tracing.Flush(t.Context()))
 	require.Empty(t, k.GetSpans())
-	require.Equal(t, 1, strings.Count(r.log.String(), someTrace), "the log knows the trace of a caller that is not traced here")
+	require.Equal(t, 1, strings.Count(r.log.String(), someTrace), "the log must have the caller's trace id even if the call is not sampled")
 }
 
-func TestSampleRatio(t *testing.T) {
-	k := newKept(t, 0.25)
+func TestSampleRatioSetsTheFractionOfTracedCalls(t *testing.T) {
+	k := newSpanRecorder(t, 0.25)
 	r := start(t, options{tracing: k.tracing, logTo: io.Discard})
 	const calls = 2000
 	for range calls {
@@ -228,10 +228,10 @@ func TestSampleRatio(t *testing.T) {
 		require.NoError(t, err)
 	}
 	require.NoError(t, k.tracing.Flush(t.Context()))
-	require.InDelta(t, calls/4, len(k.GetSpans()), 5*20, "five standard deviations")
+	require.InDelta(t, calls/4, len(k.GetSpans()), 5*20, "the tolerance is five standard deviations")
 }
 
-// collector is an OTLP collector over HTTP.
+// A collector is a fake OTLP/HTTP collector that stores the spans and resource attributes that it receives.
 type collector struct {
 	*httptest.Server
 	mu    sync.Mutex
@@ -248,6 +248,7 @@ func newCollector(t *testing.T) *collector {
 			w.WriteHeader(http.StatusBadRequest)
 			return
 		}
+
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		for _, rs := range got.GetResourceSpans() {
@@ -260,11 +261,12 @@ func newCollector(t *testing.T) *collector {
 		}
 		w.Header().Set("Content-Type", "application/x-protobuf")
 	}))
+
 	t.Cleanup(c.Close)
 	return c
 }
 
-func TestSpansArriveAtACollector(t *testing.T) {
+func TestSpansAreExportedToAnOTLPCollector(t *testing.T) {
 	c := newCollector(t)
 	tracing, err := telemetry.NewTracing(telemetry.TracingConfig{Endpoint: c.URL, SampleRatio: 1, Version: "v1.2.3"})
 	require.NoError(t, err)
@@ -285,16 +287,16 @@ func TestSpansArriveAtACollector(t *testing.T) {
 	require.Equal(t, "v1.2.3", c.about["service.version"])
 }
 
-// A collector that takes connections and says nothing delays neither calls nor the end.
-func TestASilentCollectorDelaysNobody(t *testing.T) {
-	t.Cleanup(func() { // after all others
-		// The SDK gives up the remaining spans in the background, which takes long on a busy machine.
+func TestUnresponsiveCollectorBlocksNeitherCallsNorShutdown(t *testing.T) {
+	t.Cleanup(func() { // registered first, so it runs after all other cleanups
+		// The SDK discards the remaining spans in a background goroutine, which can take a while on a busy machine.
 		err := goleak.Find() // waits for about a second
 		for tries := 0; err != nil && tries < 20; tries++ {
 			err = goleak.Find()
 		}
 		require.NoError(t, err)
 	})
+
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer silent.Close()
@@ -304,10 +306,12 @@ func TestASilentCollectorDelaysNobody(t *testing.T) {
 	})
 	require.NoError(t, err)
 	r := start(t, options{tracing: tracing})
+
 	for range 3000 { // more than the queue holds
 		_, err := r.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
 		require.NoError(t, err)
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	began := time.Now()
@@ -315,7 +319,7 @@ func TestASilentCollectorDelaysNobody(t *testing.T) {
 	require.Less(t, time.Since(began), 3*time.Second)
 }
 
-func TestEndpointsThatAreNone(t *testing.T) {
+func TestNewTracingRejectsInvalidEndpoints(t *testing.T) {
 	for _, endpoint := range []string{"", "otel:4318", "grpc://otel:4317", "http://", "http://a b"} {
 		_, err := telemetry.NewTracing(telemetry.TracingConfig{Endpoint: endpoint})
 		require.ErrorContains(t, err, "tracing.endpoint", "%q", endpoint)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestIgnoredVariablesAreLoggedWithoutValues(t *testing.T) {
+func TestIgnoredOTELVariablesAreLoggedWithoutTheirValues(t *testing.T) {
 	var log strings.Builder
 	logger := slog.New(slog.NewTextHandler(&log, nil))
 	for _, variable := range ignoredVariables {
