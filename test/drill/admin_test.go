@@ -19,7 +19,7 @@ const changeTimeout = 30 * time.Second
 // administer sends a request to the controller. It retries until check accepts the response.
 func administer[Response kmsg.Response](c *cluster, request kmsg.Request, check func(Response) error) error {
 	return eventually(changeTimeout, func() error {
-		l, err := layoutAt(c.informed())
+		l, err := metadataAt(c.upToDateBroker())
 		if err != nil {
 			return err
 		}
@@ -37,7 +37,8 @@ func administer[Response kmsg.Response](c *cluster, request kmsg.Request, check 
 	})
 }
 
-// errorUnless returns the error of a code, except the one that a retry gets after a success.
+// errorUnless converts a Kafka error code to an error, but treats done as success. A retried request gets that code if an
+// earlier attempt has already succeeded.
 func errorUnless(done *kerr.Error, code int16) error {
 	if code == done.Code {
 		return nil
@@ -45,10 +46,12 @@ func errorUnless(done *kerr.Error, code int16) error {
 	return kerr.ErrorForCode(code)
 }
 
-// createTopic creates a topic with its first three partitions on the first disks.
+// createTopic creates a topic. Partitions 0 to 2 go into each broker's first log directory, and partitions 3 to 5 into
+// the second.
 func (c *cluster) createTopic(t topic, cleanupPolicy string) error {
 	for _, b := range c.Brokers() {
-		// A broker refuses to move a partition that does not exist, but remembers the directory.
+		// The broker rejects this move because the topic doesn't exist yet, but later creates the partitions in these
+		// directories.
 		request := kmsg.NewPtrAlterReplicaLogDirsRequest()
 		for index, onDisk := range [][]int32{{0, 1, 2}, {3, 4, 5}} {
 			topics := []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: t.name, Partitions: onDisk}}
@@ -62,6 +65,7 @@ func (c *cluster) createTopic(t topic, cleanupPolicy string) error {
 			return err
 		}
 	}
+
 	wanted := kmsg.CreateTopicsRequestTopic{Topic: t.name, NumPartitions: -1, ReplicationFactor: -1}
 	wanted.Configs = []kmsg.CreateTopicsRequestTopicConfig{
 		{Name: "min.insync.replicas", Value: new(strconv.Itoa(t.min))},
@@ -101,8 +105,8 @@ func alterConfig(of kmsg.ConfigResourceType, name, setting, value string) kmsg.R
 	return request
 }
 
-// set changes a setting of a topic.
-func (c *cluster) set(name, setting, value string) error {
+// setTopicConfig changes one config of a topic.
+func (c *cluster) setTopicConfig(name, setting, value string) error {
 	request := alterConfig(kmsg.ConfigResourceTypeTopic, name, setting, value)
 	return administer(c, request, func(r *kmsg.IncrementalAlterConfigsResponse) error {
 		return kerr.ErrorForCode(r.Resources[0].ErrorCode)
@@ -122,7 +126,7 @@ func setThrottle(b *kafkatest.Broker, rate int) error {
 }
 
 // reassign starts to move a partition to other replicas.
-func (c *cluster) reassign(p place, replicas []int32) error {
+func (c *cluster) reassign(p topicPartition, replicas []int32) error {
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{
 		Topic:      p.topic,
@@ -133,12 +137,12 @@ func (c *cluster) reassign(p place, replicas []int32) error {
 	})
 }
 
-// reorder gives a partition its replicas in another order, and so another leader.
-func (c *cluster) reorder(p place, replicas []int32) error {
+// reorder changes the order of a partition's replicas, and waits until the new first replica is the leader.
+func (c *cluster) reorder(p topicPartition, replicas []int32) error {
 	if err := c.reassign(p, replicas); err != nil {
 		return err
 	}
-	return c.await(func(l layout) error {
+	return c.await(func(l metadataView) error {
 		if l.partitions[p].Leader == replicas[0] {
 			return nil
 		}
@@ -146,15 +150,15 @@ func (c *cluster) reorder(p place, replicas []int32) error {
 	})
 }
 
-// expireRecords empties a compacted topic, and waits for all replicas of one partition. It
-// uses retention, because Kafka refuses DeleteRecords for an internal topic.
-func (c *cluster) expireRecords(leader *kafkatest.Broker, p place) error {
+// expireRecords deletes all records of a compacted topic, and waits until they are gone from every replica of partition
+// p. It uses retention, because Kafka refuses DeleteRecords for an internal topic.
+func (c *cluster) expireRecords(leader *kafkatest.Broker, p topicPartition) error {
 	const latest, earliest = -1, -2
 	end, err := listOffset(leader, p, latest)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(c.set(p.topic, "cleanup.policy", "delete"), c.set(p.topic, "retention.ms", "1")); err != nil {
+	if err := errors.Join(c.setTopicConfig(p.topic, "cleanup.policy", "delete"), c.setTopicConfig(p.topic, "retention.ms", "1")); err != nil {
 		return err
 	}
 	err = eventually(2*changeTimeout, func() error {
@@ -165,7 +169,7 @@ func (c *cluster) expireRecords(leader *kafkatest.Broker, p place) error {
 		}
 		return nil
 	})
-	return errors.Join(err, c.set(p.topic, "cleanup.policy", "compact"))
+	return errors.Join(err, c.setTopicConfig(p.topic, "cleanup.policy", "compact"))
 }
 
 func (c *cluster) electPreferred() error {
@@ -174,10 +178,10 @@ func (c *cluster) electPreferred() error {
 	})
 }
 
-// await waits until check accepts the Metadata.
-func (c *cluster) await(check func(layout) error) error {
+// await polls Metadata until check returns nil.
+func (c *cluster) await(check func(metadataView) error) error {
 	return eventually(changeTimeout, func() error {
-		l, err := layoutAt(c.informed())
+		l, err := metadataAt(c.upToDateBroker())
 		if err != nil {
 			return err
 		}
@@ -189,7 +193,7 @@ func (c *cluster) await(check func(layout) error) error {
 func (c *cluster) restoreLeaders() error {
 	return eventually(changeTimeout, func() error {
 		for _, b := range c.Brokers() {
-			l, err := layoutAt(b)
+			l, err := metadataAt(b)
 			if err != nil {
 				return err
 			}
@@ -200,7 +204,7 @@ func (c *cluster) restoreLeaders() error {
 			}
 			for name, p := range l.partitions {
 				if slices.Index(p.Replicas, p.Leader) != 0 {
-					return errors.Join(fmt.Errorf("%v lacks its preferred leader", name), c.electPreferred())
+					return errors.Join(fmt.Errorf("%v is not led by its preferred leader", name), c.electPreferred())
 				}
 			}
 		}
@@ -210,7 +214,7 @@ func (c *cluster) restoreLeaders() error {
 
 func (c *cluster) activeController(usesZooKeeper bool) (id int32, err error) {
 	if usesZooKeeper {
-		l, err := layoutAt(c.informed())
+		l, err := metadataAt(c.upToDateBroker())
 		return l.controller, err
 	}
 	quorum, err := c.describeQuorum()
@@ -234,11 +238,11 @@ func quorumRequest() kmsg.Request {
 	return request
 }
 
-// awaitNoQuorum waits until no leader describes the quorum. A leader that has lost its majority needs some seconds to
-// notice that, and until then, nobody else can know it either.
+// awaitNoQuorum waits until DescribeQuorum fails. A quorum leader takes a few seconds to notice that it has lost its
+// majority, and coordsvc can't know it any earlier.
 func (c *cluster) awaitNoQuorum() error {
 	return eventually(changeTimeout, func() error {
-		response, err := send[*kmsg.DescribeQuorumResponse](c.informed(), quorumRequest())
+		response, err := send[*kmsg.DescribeQuorumResponse](c.upToDateBroker(), quorumRequest())
 		hasLeader := err == nil && response.ErrorCode == 0 && response.Topics[0].Partitions[0].ErrorCode == 0
 		if hasLeader {
 			return errors.New("the quorum still has a leader")

@@ -11,13 +11,13 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// This file judges the first step of the advice, because that is the one that an operator takes.
+// This file checks the advice that coordsvc gives. It checks only the first step, because an operator does that first.
 
-// A remedy is a kind of step.
+// A remedy is the kind of action that a step of coordsvc's advice asks for.
 type remedy int
 
 const (
-	otherRemedy remedy = iota // it starts and stops no node, such as a change of a topic config
+	otherRemedy remedy = iota // any step that neither starts nor stops a node, such as changing a topic config
 	startBrokers
 	awaitStart
 	restartBrokers
@@ -39,7 +39,7 @@ var remedyPatterns = map[remedy]*regexp.Regexp{
 
 var namedBrokers = regexp.MustCompile(brokerList)
 
-// A step is the first sentence of a piece of advice.
+// A step is the first sentence of coordsvc's advice, with the action and the brokers that it names.
 type step struct {
 	text    string
 	remedy  remedy
@@ -57,21 +57,22 @@ func firstStepOf(advice string) step {
 	return s
 }
 
-// compareFirstStep checks that the first step does no harm, and that it can help as far as coordsvc can know.
-func (r *round) compareFirstStep(b blame) {
+// compareFirstStep checks that the first step of the advice is harmless, and is plausible given what coordsvc can
+// observe.
+func (r *round) compareFirstStep(b diagnosis) {
 	if r.kafkaIsHealthy() {
-		return // such answers must name the trouble of coordsvc instead
+		return // if Kafka is healthy, isJustified checks the answer instead
 	}
 	if objection := r.objectionTo(firstStepOf(b.action), b); objection != "" {
 		r.disagree(b.question+" gives bad advice", "%q, but %s", b.action, objection)
 	}
 }
 
-// objectionTo returns "" if an operator may take a step first.
-func (r *round) objectionTo(s step, b blame) string {
+// objectionTo returns why s is a bad first step for an operator, or "" if the step is fine.
+func (r *round) objectionTo(s step, b diagnosis) string {
 	switch s.remedy {
 	case startBrokers:
-		return r.whyNoBrokerCanStart(b) // compareBlame checks that they are down
+		return r.whyNoBrokerCanStart(b) // compareDiagnosis checks that the brokers are really down
 	case restartBrokers:
 		return r.objectionToRestart(s.brokers, b)
 	case awaitStart:
@@ -79,7 +80,8 @@ func (r *round) objectionTo(s step, b blame) string {
 			return fmt.Sprintf("broker %d is not starting", s.brokers[i])
 		}
 	case checkControllers:
-		// A broker that is cut off can't reach the quorum, and the others may still wait for a frozen controller.
+		// The quorum can look lost although it is up: a broker that is cut off can't reach it, and other brokers may
+		// still be waiting for a frozen controller.
 		looksLost := r.quorumIsLost() || len(r.cutOff())+len(r.frozen) > 0
 		if r.usesZooKeeper() || !looksLost {
 			return "no controller quorum is down"
@@ -93,9 +95,10 @@ func (r *round) objectionTo(s step, b blame) string {
 	return ""
 }
 
-// whyNoBrokerCanStart returns "" unless a broker would fail to start, for a reason that coordsvc knows.
-func (r *round) whyNoBrokerCanStart(b blame) string {
-	// Not every question sends a request that needs ZooKeeper.
+// whyNoBrokerCanStart returns why starting a broker would fail now. It returns "" if the start would work, or if coordsvc
+// can't know that it would fail.
+func (r *round) whyNoBrokerCanStart(b diagnosis) string {
+	// Only some commands can notice that ZooKeeper is down, so check whether this answer mentions it.
 	suspectsZooKeeper := strings.Contains(b.cause+b.details+b.action, "ZooKeeper")
 	switch {
 	case r.controllerIsDown:
@@ -107,7 +110,7 @@ func (r *round) whyNoBrokerCanStart(b blame) string {
 	}
 }
 
-func (r *round) objectionToRestart(ids []int32, b blame) string {
+func (r *round) objectionToRestart(ids []int32, b diagnosis) string {
 	if objection := r.whyNoBrokerCanStart(b); objection != "" {
 		return objection
 	}
@@ -124,16 +127,17 @@ func (r *round) objectionToRestart(ids []int32, b blame) string {
 	return ""
 }
 
-// hasOneRemedy reports whether the state has a fault for which the drill knows the step that must come first.
+// hasOneRemedy reports whether the state has a fault for which only one first step of advice is right.
 func (s state) hasOneRemedy() bool {
 	return s.has(killController, startSlowly, suspendHandlers, slowBroker)
 }
 
 // requireRemedy checks that the advice of is-whole begins with a step that helps, and not just with a harmless one.
-func (r *round) requireRemedy(b blame) {
+func (r *round) requireRemedy(b diagnosis) {
 	if !r.faulty || !r.hasOneRemedy() {
 		return
 	}
+
 	first := firstStepOf(b.action).remedy
 	var helps bool
 	var need string
@@ -156,12 +160,13 @@ func (r *round) requireRemedy(b blame) {
 		helps = first == askLonger
 		need = "try again with a longer timeout"
 	}
+
 	if !helps {
 		r.disagree(b.question+" gives advice that doesn't help", "%q, but the first step is to %s", b.action, need)
 	}
 }
 
-func TestFirstStepOf(t *testing.T) {
+func TestFirstStepOfParsesActionAndBrokersFromAdvice(t *testing.T) {
 	for _, test := range []struct {
 		advice  string
 		remedy  remedy

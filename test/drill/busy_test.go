@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// startBusyDay keeps creating topics and moving their replicas, until the caller calls end.
-// Each topic always has two replicas in sync and needs one, so it changes no verdict.
-func (r *run) startBusyDay() (end func() error) {
+// startTopicChurn keeps creating topics and reassigning their replicas until end is called. Each topic always has two
+// in-sync replicas and needs only one, so the answers of ok-to-stop and is-whole must not change.
+func (r *run) startTopicChurn() (end func() error) {
 	var ended atomic.Bool
 	var work errgroup.Group
 	var names []string
@@ -20,7 +20,7 @@ func (r *run) startBusyDay() (end func() error) {
 			name := fmt.Sprintf("drill-%d-busy-%d", r.seed, len(names))
 			names = append(names, name)
 			if err := r.createAndMove(name); err != nil {
-				return fmt.Errorf("%v: %w", busyDay, err)
+				return fmt.Errorf("%v: %w", topicChurn, err)
 			}
 		}
 		return nil
@@ -33,7 +33,7 @@ func (r *run) startBusyDay() (end func() error) {
 	}
 }
 
-// createAndMove creates a topic, and reassigns its partition once around the cluster.
+// createAndMove creates a topic with one partition, and reassigns the partition to each broker in turn.
 func (c *cluster) createAndMove(name string) error {
 	const replicas = 2
 	wanted := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1}
@@ -41,13 +41,14 @@ func (c *cluster) createAndMove(name string) error {
 	if err := c.create(wanted); err != nil {
 		return err
 	}
-	p := place{name, 0}
+
+	p := topicPartition{name, 0}
 	for step := range int32(brokers) {
 		target := replicasOf(step+1, replicas)
 		if err := c.reassign(p, target); err != nil {
 			return err
 		}
-		err := c.await(func(l layout) error {
+		err := c.await(func(l metadataView) error {
 			if !slices.Equal(l.partitions[p].Replicas, target) {
 				return fmt.Errorf("%v has not moved to brokers %v", p, target)
 			}

@@ -21,7 +21,7 @@ const (
 	// Every topic has 6 partitions, so each broker leads one on each of its two disks.
 	partitions = 2 * brokers
 
-	dedicatedController = 9 // its node id
+	dedicatedController = 9 // the node id of the dedicated controller
 
 	offsetsTopic      = "__consumer_offsets"
 	transactionsTopic = "__transaction_state"
@@ -35,23 +35,24 @@ var shortTimeouts = map[string]string{
 	"log.retention.check.interval.ms":               "500",
 	"offsets.commit.timeout.ms":                     strconv.Itoa(writeMillis),
 	"replica.fetch.backoff.ms":                      "200",
-	"replica.high.watermark.checkpoint.interval.ms": "500", // this write finds a failed disk
+	"replica.high.watermark.checkpoint.interval.ms": "500", // a broker notices a failed disk when it writes this checkpoint
 	"replica.lag.time.max.ms":                       "3000",
 	"replica.socket.timeout.ms":                     "3000",
 	"request.timeout.ms":                            "5000",
 }
 
-// A cluster has three brokers, and serves many states in turn. With KRaft, either all are voters, or the
-// cluster has one dedicated controller.
+// A cluster is a real Kafka cluster with three brokers, which the drill reuses for many states. With KRaft, either every
+// broker is also a controller, or there is one dedicated controller.
 type cluster struct {
 	*kafkatest.Cluster
 	ctx       context.Context
 	network   *network
 	login     login
 	dedicated bool // no broker is a controller
-	// outdated has the brokers that are down, starting, frozen or cut off. The witness takes no Metadata from them.
+	// outdated holds the brokers that are down, starting, frozen or cut off. Their Metadata may be stale, so the drill
+	// ignores it.
 	outdated map[int32]bool
-	// stuck has the brokers whose request handlers are suspended, each with the function that resumes them.
+	// stuck maps each broker whose request handlers are suspended to the function that resumes the handlers.
 	stuck map[int32]func() error
 }
 
@@ -75,10 +76,12 @@ func launch(t *testing.T, s state, dir string) (*cluster, error) {
 		options.Controllers = kafkatest.NoBrokers
 		options.ControllerOnly = []int32{dedicatedController}
 	}
+
 	var err error
 	if c.Cluster, err = kafkatest.Launch(c.ctx, options); err != nil {
 		return nil, err
 	}
+
 	if err := c.createLogin(t); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -96,8 +99,8 @@ func (c *cluster) configure(b *kafkatest.Broker, p map[string]string) {
 	if b.ID == dedicatedController {
 		return
 	}
-	p["log.dirs"] = disk(b, 0) + "," + disk(b, 1) // the first has the metadata log
-	p["log.dir.failure.timeout.ms"] = "600000"    // a broker that ends by itself would change the state
+	p["log.dirs"] = disk(b, 0) + "," + disk(b, 1) // the first directory also holds the metadata log
+	p["log.dir.failure.timeout.ms"] = "600000"    // keeps a broker with a failed disk from shutting down
 	p["auto.create.topics.enable"] = "false"
 	p["replica.fetch.max.bytes"] = strconv.Itoa(fillerBytes)
 	p["inter.broker.listener.name"] = "INTERNAL"
@@ -105,7 +108,8 @@ func (c *cluster) configure(b *kafkatest.Broker, p map[string]string) {
 	c.relayNodes(b, p)
 }
 
-// relayNodes leads all traffic between nodes through the network. Clients connect directly.
+// relayNodes routes all traffic between Kafka's nodes through the relays of c.network, so that the drill can block it.
+// Clients connect directly.
 func (c *cluster) relayNodes(b *kafkatest.Broker, p map[string]string) {
 	internal := c.network.via(route{traffic: toBroker, to: b.ID}, b.AddrOf("INTERNAL"))
 	p["advertised.listeners"] = "PLAINTEXT://" + b.Addr() + ",INTERNAL://" + internal + "," + loginListener + "://" + b.AddrOf(loginListener)
@@ -140,8 +144,8 @@ func replicasOf(partition int32, count int) (ids []int32) {
 	return ids
 }
 
-// informed returns a broker whose Metadata is up to date, if there is one.
-func (c *cluster) informed() *kafkatest.Broker {
+// upToDateBroker returns a broker whose Metadata is up to date. If there is none, it returns the first broker.
+func (c *cluster) upToDateBroker() *kafkatest.Broker {
 	index := slices.IndexFunc(c.Brokers(), func(b *kafkatest.Broker) bool { return !c.outdated[b.ID] && !c.isStuck(b.ID) })
 	return c.Brokers()[max(0, index)]
 }
@@ -160,7 +164,7 @@ func eventually(timeout time.Duration, try func() error) error {
 	}
 }
 
-// every repeats a step in the background. The function stop waits for the last step.
+// every calls step at an interval in the background. The returned function ends the calls, and waits for a running call.
 func every(interval time.Duration, step func()) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {

@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// awaitGoodAnswers notes a disagreement if an answer about the healthy cluster stays bad.
-// It returns an error if the cluster is not healthy.
+// awaitGoodAnswers waits until all of coordsvc's answers say that the cluster works, and records those that still don't
+// after the timeout as wrong. It returns an error if the cluster really is unhealthy.
 func (r *run) awaitGoodAnswers(when string, timeout time.Duration) error {
 	var last *round
 	err := eventually(timeout, func() error {
@@ -34,7 +34,8 @@ func (r *run) awaitGoodAnswers(when string, timeout time.Duration) error {
 	return nil
 }
 
-// compare asks in the steady state, and notes every disagreement. It returns the last round.
+// compare waits until the cluster is stable, queries coordsvc for one or more rounds, and records every wrong answer. It
+// returns the last round.
 func (r *run) compare() (last *round, err error) {
 	last = r.newRound(nil)
 	for range r.rounds() {
@@ -45,7 +46,8 @@ func (r *run) compare() (last *round, err error) {
 	return last, nil
 }
 
-// askAgain asks one more round. That round inherits the earlier SAFE answers, unless the state has changed.
+// askAgain runs one more round of queries. If the cluster hasn't changed, the new round keeps the previous round's SAFE
+// answers.
 func (r *run) askAgain(previous *round) (*round, error) {
 	next, err := r.askSteadily(previous.found, r.askInState)
 	if err == nil && next.found.equal(previous.found) {
@@ -54,46 +56,48 @@ func (r *run) askAgain(previous *round) (*round, error) {
 	return next, err
 }
 
-// rounds returns how often the drill asks all questions.
+// rounds returns how many times the drill repeats its queries to coordsvc.
 func (r *run) rounds() int {
 	if r.has(stopZooKeeper, freezeZooKeeper) {
-		return 3 // each request may hold one more thread
+		return 3 // without ZooKeeper, each round may block more of a broker's request handlers
 	}
-	if r.has(busyDay) {
-		return 5 // few calls meet the end of a reassignment
+	if r.has(topicChurn) {
+		return 5 // a call only rarely coincides with the end of a reassignment
 	}
 	if r.has(loseResponse, cutConnection) {
-		return 2 // the second round meets what the first has left behind
+		return 2 // the second round checks for aftereffects of the first round's failures
 	}
 	return 1
 }
 
-// steady waits for a steady state. If the drill has not touched Kafka, that state must be a healthy one.
+// steady waits until the cluster stops changing, and returns which writes work. If no fault affects Kafka, it also waits
+// until the cluster is healthy.
 func (r *run) steady() (found survey, err error) {
 	err = eventually(changeTimeout, func() error {
 		if found, err = r.witness.steady(); err != nil {
 			return err
 		}
-		if err := r.lateBroker(found); err != nil || !r.kafkaIsHealthy() {
+		if err := r.checkBrokersAgreeOnLeaders(found); err != nil || !r.kafkaIsHealthy() {
 			return err
 		}
-		return r.flaw(found)
+		return r.checkHealthy(found)
 	})
 	r.steadySince = time.Now()
 	return found, err
 }
 
-// lateBroker returns an error if a working broker has yet to learn of a leader change. The witness asks only one broker,
-// and on a busy machine another one can be half a second behind. No client can notice that, so the state isn't steady yet.
-func (r *run) lateBroker(found survey) error {
-	if r.quorumIsLost() { // the last change may never arrive
+// checkBrokersAgreeOnLeaders returns an error if a working broker has not yet learned of a leader change. The survey
+// reads Metadata from only one broker, and on a busy machine another broker can be half a second behind. coordsvc can't
+// detect that lag, so the drill waits until it is over.
+func (r *run) checkBrokersAgreeOnLeaders(found survey) error {
+	if r.quorumIsLost() { // without a controller, some brokers may never learn of the last change
 		return nil
 	}
 	for _, b := range r.Brokers() {
 		if r.outdated[b.ID] || r.isStuck(b.ID) {
 			continue
 		}
-		l, err := layoutAt(b)
+		l, err := metadataAt(b)
 		if err != nil {
 			return err
 		}
@@ -106,8 +110,8 @@ func (r *run) lateBroker(found survey) error {
 	return nil
 }
 
-// askSteadily asks until the witness finds the same before and after a round, and notes the
-// disagreements of that round. found is the last survey, or nil.
+// askSteadily runs a round of queries and records its wrong answers. If the cluster changes during the round, the round
+// doesn't count and is repeated. found is the latest survey of the cluster, or nil to make a new survey.
 func (r *run) askSteadily(found survey, ask func(survey) *round) (_ *round, err error) {
 	const attempts = 4
 	for range attempts {
@@ -129,27 +133,27 @@ func (r *run) askSteadily(found survey, ask func(survey) *round) (_ *round, err 
 	return nil, errors.New("the state keeps changing during the questions")
 }
 
-// askInState asks one round. If Kafka itself is healthy, every answer must be good or
-// name the real trouble of coordsvc.
+// askInState runs one round of queries while the faults are active. If Kafka itself is healthy, every answer must either
+// say so, or name the connection problem that coordsvc really has.
 func (r *run) askInState(found survey) *round {
-	if r.has(forget) {
-		if r.forgotten {
-			r.ask(found) // opens connections in place of the forgotten ones
+	if r.has(dropConnections) {
+		if r.droppedOnce {
+			r.ask(found) // makes coordsvc replace the connections that were dropped last time
 		}
-		r.network.forget(func(way route) bool { return way.traffic == fromCoordsvc })
-		r.forgotten = true
+		r.network.dropData(func(way route) bool { return way.traffic == fromCoordsvc })
+		r.droppedOnce = true
 	}
 	round := r.ask(found)
 	for question, answer := range round.complaints {
-		if r.kafkaIsHealthy() && !r.excuses(answer) {
+		if r.kafkaIsHealthy() && !r.isJustified(answer) {
 			round.disagreements[question] = answer + ", but Kafka is healthy"
 		}
 	}
 	return round
 }
 
-// unchangedSince reports whether the witness finds the same as before the questions. If
-// writes have stopped for good, it notes a disagreement.
+// unchangedSince reports whether the same writes work as before the queries, with the same leaders and ISR sizes. If
+// writes that worked before keep failing, it records a failure, because coordsvc's requests may have harmed Kafka.
 func (r *run) unchangedSince(before survey) bool {
 	if r.witness.survey().equal(before) {
 		return true
@@ -160,8 +164,9 @@ func (r *run) unchangedSince(before survey) bool {
 	return false
 }
 
-// tryStop stops one running broker that coordsvc called safe. It prefers a broker without a
-// fault, because the cluster depends most on it. One SAFE is enough: an operator asks only once.
+// tryStop stops one running broker that coordsvc called safe to stop, and checks that no harm follows. It prefers a
+// broker without a fault, because the cluster depends on such a broker most. A single SAFE answer counts, even if other
+// answers differed, because an operator asks only once.
 func (r *run) tryStop(before survey, safe map[int32]string) {
 	var sound, faulty []*kafkatest.Broker
 	for _, role := range r.order {
@@ -179,6 +184,7 @@ func (r *run) tryStop(before survey, safe map[int32]string) {
 	if len(candidates) == 0 {
 		return
 	}
+
 	b := candidates[0]
 	r.stopped = b.ID
 	r.stop(b)

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// A caller is one of the two ways to run coordsvc.
+// A caller says how the drill runs coordsvc: as a service that it calls over REST, or as a command at the terminal.
 type caller int
 
 const (
@@ -16,7 +16,7 @@ const (
 	terminal
 )
 
-// bootstrap returns all brokers in the order of the state.
+// bootstrap returns all brokers, in the order that the seed has chosen.
 func (r *run) bootstrap() (list []*kafkatest.Broker) {
 	for _, role := range r.order {
 		list = append(list, r.broker(role))
@@ -24,7 +24,7 @@ func (r *run) bootstrap() (list []*kafkatest.Broker) {
 	return list
 }
 
-// listenerOf returns the address at which a broker serves coordsvc.
+// listenerOf returns the address of the broker's listener that coordsvc uses.
 func (r *run) listenerOf(b *kafkatest.Broker) string {
 	if r.secure {
 		return b.AddrOf(loginListener)
@@ -35,7 +35,7 @@ func (r *run) listenerOf(b *kafkatest.Broker) string {
 // proxied returns the brokers that coordsvc reaches through a proxy. A proxy would accept connections for a dead
 // broker, so the drill uses one only where it must.
 func (r *run) proxied() []*kafkatest.Broker {
-	if r.onlyTroublesCoordsvc() || r.has(forget) || r.secure || r.isTransient() {
+	if r.onlyTroublesCoordsvc() || r.has(dropConnections) || r.secure || r.isTransient() {
 		return r.Brokers()
 	}
 	for _, f := range r.faults {
@@ -46,7 +46,8 @@ func (r *run) proxied() []*kafkatest.Broker {
 	return nil
 }
 
-// startProxies gives each caller its own proxy, so that each gets its share of the trouble. The caller calls closeProxies.
+// startProxies starts one proxy for the service and one for the commands, so that neither uses up the faults that are
+// meant for the other. Call closeProxies afterward.
 func (r *run) startProxies() error {
 	r.proxies = map[caller]*proxy{}
 	if r.proxied() == nil {
@@ -73,7 +74,8 @@ func (r *run) closeProxies() {
 	}
 }
 
-// connectionFlags tell coordsvc how to reach Kafka. The network comes before the proxy, so a slow link delays TLS too.
+// connectionFlags returns the flags with which coordsvc reaches Kafka. Traffic passes the network's relay before the
+// proxy that terminates TLS, so a slow link also delays the TLS handshake.
 func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []string {
 	var addresses, relays []string
 	for _, b := range bootstrap {
@@ -96,25 +98,26 @@ func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []strin
 	return append(flags, "--kafka-address-map", strings.Join(relays, ","))
 }
 
-// terminalBootstrap returns a broker that is cut off, if there is one, because it misleads a command most.
+// terminalBootstrap returns the bootstrap broker for commands. It prefers a broker that is cut off, because that broker's
+// stale Metadata is most likely to mislead a command.
 func (r *run) terminalBootstrap() *kafkatest.Broker {
 	if ids := r.cutOff(); len(ids) > 0 {
 		return r.Broker(ids[0])
 	}
-	return r.informed()
+	return r.upToDateBroker()
 }
 
-// terminalFlags name one bootstrap broker.
+// terminalFlags returns the connection and timeout flags for a command, with a single bootstrap broker.
 func (r *run) terminalFlags() []string {
 	return slices.Concat(r.connectionFlags(terminal, r.terminalBootstrap()), []string{"--timeout", r.timeout(terminal)})
 }
 
-// timeout is the timeout of a question.
+// timeout returns the timeout to pass to coordsvc with a call or a command.
 func (r *run) timeout(by caller) string {
 	switch {
-	case r.patient:
+	case r.usesLongTimeout:
 		return "30s"
-	case by == service && r.has(forget):
+	case by == service && r.has(dropConnections):
 		return "10s" // coordsvc must replace its connections first
 	case by == terminal && r.has(slowLink):
 		return "15s" // a command must connect and log in first

@@ -20,7 +20,7 @@ var (
 	lostClause  = regexp.MustCompile(brokerList + ` (?:is|are) permanently lost`)
 )
 
-// brokersIn returns the ids in all matches of a pattern, in order.
+// brokersIn returns the sorted, distinct broker ids in all matches of pattern in text.
 func brokersIn(pattern *regexp.Regexp, text string) (ids []int32) {
 	for _, match := range pattern.FindAllStringSubmatch(text, -1) {
 		for _, number := range firstNumber.FindAllString(match[1], -1) {
@@ -32,19 +32,20 @@ func brokersIn(pattern *regexp.Regexp, text string) (ids []int32) {
 	return slices.Compact(ids)
 }
 
-// A blame is the part of an answer that may call brokers down.
-type blame struct {
+// A diagnosis is the part of coordsvc's answer that says what is wrong and what to do, such as which brokers are down.
+type diagnosis struct {
 	question   string
 	by         caller
 	cause      string
 	action     string
 	details    string // the rest of the text, which shows what coordsvc knew
-	lastResort string // its condition
+	lastResort string // the condition under which coordsvc advises its last resort
 	partial    bool   // the question told coordsvc to ignore some brokers
 }
 
-// compareBlame checks each broker that an answer calls down or advises starting, and the first step of the advice.
-func (r *round) compareBlame(b blame) {
+// compareDiagnosis checks that each broker that the answer reports as down, or advises starting, really is down. It also
+// checks the first step of the advice.
+func (r *round) compareDiagnosis(b diagnosis) {
 	text := fmt.Sprintf("%q %q", b.cause, b.action)
 	toStart := brokersIn(startAdvice, b.action)
 	named := map[string][]int32{"calls down": brokersIn(downClause, b.cause), "advises starting": toStart}
@@ -57,40 +58,43 @@ func (r *round) compareBlame(b blame) {
 		}
 		if len(ids) > 0 && !b.partial {
 			r.mu.Lock()
-			r.blamed[fmt.Sprint(ids)] = fmt.Sprintf("%s %s %v: %s", b.question, verb, ids, text)
+			r.reportedDown[fmt.Sprint(ids)] = fmt.Sprintf("%s %s %v: %s", b.question, verb, ids, text)
 			r.mu.Unlock()
 		}
 	}
+
 	r.compareStarting(b, toStart)
 	r.compareFirstStep(b)
+
 	startsFrozen := slices.ContainsFunc(toStart, func(id int32) bool { return r.frozen[id] && !r.addressIsHidden(id, b.by) })
 	if startsFrozen && !strings.Contains(b.action, "is hung") && !strings.Contains(b.action, "are hung") {
-		r.disagree(b.question+" advises starting a frozen broker", "%s, without a word about a process that hangs", text)
+		r.disagree(b.question+" advises starting a frozen broker", "%s, without mentioning that the process may be hung", text)
 	}
 }
 
 // compareStarting checks that an answer doesn't lead an operator to interrupt or replace a broker that is starting.
-func (r *round) compareStarting(b blame, toStart []int32) {
+func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	if slices.ContainsFunc(brokersIn(lostClause, b.lastResort), r.isKnownToBeStarting) {
 		r.disagree(b.question+" advises replacing a starting broker", "%q, but the broker is loading its logs", b.lastResort)
 	}
 	if slices.ContainsFunc(toStart, r.isStarting) && !strings.Contains(b.action, "already running") {
-		r.disagree(b.question+" advises starting a starting broker", "%q, without a word about a process that is already running", b.action)
+		r.disagree(b.question+" advises starting a starting broker", "%q, without mentioning that the process may already be running", b.action)
 	}
 }
 
-// looksDown reports whether a command has no way to find a broker that is cut off. Before
-// Kafka 4, the other brokers don't report its address.
+// looksDown reports whether a broker that is only cut off must look down to a command. Before Kafka 4, the other brokers
+// don't report the address of such a broker, so the command can't contact it.
 func (r *round) looksDown(id int32, by caller) bool {
 	return r.isCutOff(id) && r.addressIsHidden(id, by)
 }
 
-// addressIsHidden reports whether a caller cannot learn the address of a broker that Kafka has dropped.
+// addressIsHidden reports whether coordsvc has no way to learn the address of a broker that Kafka has dropped from
+// Metadata.
 func (r *round) addressIsHidden(id int32, by caller) bool {
 	return by == terminal && !strings.HasPrefix(r.release, "4.") && id != r.terminalBootstrap().ID
 }
 
-// whyNotDown returns "" if a broker may be called down.
+// whyNotDown returns why it is wrong to report the broker as down, or "" if coordsvc may report that.
 func (r *round) whyNotDown(id int32) string {
 	switch {
 	case r.down[id]:
@@ -110,14 +114,14 @@ func (r *round) whyNotDown(id int32) string {
 	}
 }
 
-// compareBlames checks that all answers that name brokers name the same ones.
-func (r *round) compareBlames() {
-	if len(r.blamed) > 1 {
-		r.disagree("the commands name different brokers", "%s", strings.Join(slices.Sorted(maps.Values(r.blamed)), "; "))
+// compareDownBrokers checks that all answers of the round agree on which brokers are down.
+func (r *round) compareDownBrokers() {
+	if len(r.reportedDown) > 1 {
+		r.disagree("the commands name different brokers", "%s", strings.Join(slices.Sorted(maps.Values(r.reportedDown)), "; "))
 	}
 }
 
-// requireAllDown checks that a text names every broker whose process has ended.
+// requireAllDown checks that text reports every broker whose process has exited as down.
 func (r *round) requireAllDown(question, text string) {
 	named := brokersIn(downClause, text)
 	for id := range r.down {
@@ -127,7 +131,7 @@ func (r *round) requireAllDown(question, text string) {
 	}
 }
 
-func TestBrokersIn(t *testing.T) {
+func TestBrokersInExtractsBrokerIDsFromMessages(t *testing.T) {
 	assert.Equal(t, []int32{3}, brokersIn(downClause, "It is not safe to stop broker 1, because broker 3 is down."))
 	assert.Equal(t, []int32{1, 2, 3}, brokersIn(downClause, "Brokers 1, 2 and 3 are down."))
 	assert.Empty(t, brokersIn(downClause, "Broker 3 is cut off."))

@@ -14,10 +14,10 @@ import (
 
 func oneOf[T any](random *rand.Rand, values ...T) T { return values[random.IntN(len(values))] }
 
-func draw(seed uint64) state {
+func stateFromSeed(seed uint64) state {
 	random := rand.New(rand.NewPCG(seed, 0))
 	s := state{seed: seed, release: releases[seed%uint64(len(releases))]}
-	// Most states leave room for a stop. Otherwise the drill would rarely see SAFE.
+	// In most states, min.insync.replicas allows one broker to stop. Otherwise ok-to-stop would rarely answer SAFE.
 	s.internalMin = oneOf(random, 1, 1, 1, 1, 2, 2, 2, 2, 2, 3)
 	for i, replicas := range []int{oneOf(random, 2, 3, 3, 3), oneOf(random, 1, 2, 2, 3, 3, 3, 3, 3)} {
 		minimum := max(1, replicas-oneOf(random, 0, 1, 1, 1, 1, 2, 2, 2, 2, 2))
@@ -27,38 +27,39 @@ func draw(seed uint64) state {
 		s.order = append(s.order, role(r))
 	}
 
-	// Two families have two seeds in ten each, so they can give up some to the transient faults.
+	// Half of the seeds that end in 4 or 8 get a transient fault. The switch below still picks their usual scenarios for
+	// the seeds that end in 1 or 9.
 	transient := map[uint64]kind{4: quickRestart, 8: briefPause}
 	if how, ok := transient[seed%10]; ok && !s.inSecondHalf() {
-		s.drawTransient(random, how)
+		s.pickTransient(random, how)
 		return s
 	}
 
-	// Any ten seeds in a row have each of these families, so that a short run misses none of them.
+	// The last digit of the seed selects the scenario, so that any ten consecutive seeds cover all of these cases.
 	switch seed % 10 {
 	case 0, 3:
-		s.drawTrouble(random)
+		s.pickTrouble(random)
 	case 1, 4:
-		s.drawSpareBroker(random)
+		s.pickFaultThatAllowsStop(random)
 	case 2:
-		s.drawLostController(random)
+		s.pickLostController(random)
 	case 5:
-		s.drawStuckHandlers(random)
+		s.pickStuckHandlers(random)
 	case 6:
-		s.drawSlowBroker(random)
+		s.pickSlowBroker(random)
 	case 7:
-		s.drawSlowStart(random)
+		s.pickSlowStart(random)
 	default:
-		s.drawOutage(random)
+		s.pickOutage(random)
 	}
 	slices.SortStableFunc(s.faults, func(a, b fault) int { return cmp.Compare(a.kind, b.kind) })
 	return s
 }
 
-// drawOutage draws up to two faults of Kafka. One of them may be that coordsvc's connections are forgotten.
-func (s *state) drawOutage(random *rand.Rand) {
+// pickOutage picks up to two faults in Kafka. One of the faults may instead silently drop coordsvc's connections.
+func (s *state) pickOutage(random *rand.Rand) {
 	possibleKinds := []kind{
-		damage, throttle, cutReplication, failDisk, stop, kill, freeze, cutFromControllers, cut, stopZooKeeper, freezeZooKeeper, forget,
+		damage, throttle, cutReplication, failDisk, stop, kill, freeze, cutFromControllers, cut, stopZooKeeper, freezeZooKeeper, dropConnections,
 	}
 	count := oneOf(random, 1, 2, 2)
 	if random.IntN(20) == 0 {
@@ -73,9 +74,9 @@ func (s *state) drawOutage(random *rand.Rand) {
 	}
 }
 
-// drawSpareBroker draws a fault after which the cluster can usually spare a broker, because that is
-// where a false SAFE would hide. Some of these states have one minimum that forbids the stop.
-func (s *state) drawSpareBroker(random *rand.Rand) {
+// pickFaultThatAllowsStop picks a fault after which it is usually still safe to stop a broker, because a wrong SAFE is
+// most likely in such a state. Sometimes it raises one min.insync.replicas so that the stop is not safe.
+func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 	possible := []kind{throttle, failDisk}
 	if s.usesZooKeeper() { // with KRaft, the quorum cannot lose a second node
 		possible = append(possible, stop, stop, kill, kill, freeze)
@@ -94,14 +95,15 @@ func (s *state) drawSpareBroker(random *rand.Rand) {
 	}
 }
 
-// drawTrouble draws trouble between coordsvc and a healthy Kafka.
-func (s *state) drawTrouble(random *rand.Rand) {
-	// None of these requests can hold a broker's thread, so coordsvc has no reason to pause after losing one.
+// pickTrouble picks a fault that leaves Kafka healthy: a network problem between coordsvc and Kafka, or topic churn.
+func (s *state) pickTrouble(random *rand.Rand) {
+	// None of these requests can block a broker's request handler, so coordsvc has no reason to back off if a response is
+	// lost.
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
 	if !s.usesZooKeeper() {
 		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
 	}
-	f := fault{kind: oneOf(random, forget, slowLink, slowLink, loseResponse, loseResponse, delayResponse, cutConnection, busyDay)}
+	f := fault{kind: oneOf(random, dropConnections, slowLink, slowLink, loseResponse, loseResponse, delayResponse, cutConnection, topicChurn)}
 	if f.kind.hitsResponse() {
 		f.api = oneOf(random, apis...)
 		f.count = oneOf(random, 1, 3)
@@ -114,12 +116,13 @@ func (s *state) drawTrouble(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// inSecondHalf divides any 60 seeds in a row so that each family meets each release once in each half.
+// inSecondHalf reports whether the seed is in the second half of its block of 60 seeds. Each half combines every last
+// digit (the scenario) with every Kafka version once, so the halves can run two variants of a scenario.
 func (s *state) inSecondHalf() bool { return s.seed/30%2 == 1 }
 
-// drawLostController draws the loss of the only dedicated controller, alone or together with a broker.
-func (s *state) drawLostController(random *rand.Rand) {
-	s.release = releases[s.seed/10%2] // these use KRaft
+// pickLostController kills the only dedicated controller in this state, either alone or together with a broker.
+func (s *state) pickLostController(random *rand.Rand) {
+	s.release = releases[s.seed/10%2] // the first two versions use KRaft
 	s.faults = []fault{{kind: killController}}
 	if s.seed/20%2 == 0 {
 		s.faults = append(s.faults, fault{kind: kill, broker: role(random.IntN(brokers))})
@@ -127,23 +130,25 @@ func (s *state) drawLostController(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// drawStuckHandlers draws a broker whose request handlers are stuck. Its network threads still answer a login.
-func (s *state) drawStuckHandlers(random *rand.Rand) {
+// pickStuckHandlers picks a broker whose request handlers get stuck. The broker's network threads still handle SASL
+// logins.
+func (s *state) pickStuckHandlers(random *rand.Rand) {
 	roles := random.Perm(brokers)
 	s.faults = []fault{{kind: suspendHandlers, broker: role(roles[0])}}
 	s.secure = s.inSecondHalf()
-	// TLS needs a proxy for every broker, and a proxy would accept connections for a dead one.
+	// Kill a second broker only without TLS. TLS puts a proxy in front of every broker, and the proxy would still accept
+	// connections for the dead broker.
 	if !s.secure && random.IntN(3) == 0 {
 		s.faults = append(s.faults, fault{kind: kill, broker: role(roles[1])})
 	}
 	s.leaveRoomForStop()
 }
 
-// drawSlowBroker draws a broker whose coordinator answers late. If another broker is dead, restarting the slow one
-// would lose the quorum.
-func (s *state) drawSlowBroker(random *rand.Rand) {
+// pickSlowBroker picks a broker that answers OffsetFetch late. In half of the states another broker is dead, so that
+// advice to restart the slow broker would break the controller quorum.
+func (s *state) pickSlowBroker(random *rand.Rand) {
 	roles := random.Perm(brokers)
-	delay := oneOf(random, 2500*time.Millisecond, lateness)
+	delay := oneOf(random, 2500*time.Millisecond, responseDelay)
 	s.faults = []fault{{kind: slowBroker, broker: role(roles[0]), api: kmsg.OffsetFetch, delay: delay}}
 	if s.inSecondHalf() {
 		s.faults = append(s.faults, fault{kind: kill, broker: role(roles[1])})
@@ -151,20 +156,21 @@ func (s *state) drawSlowBroker(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// drawSlowStart draws a broker that was restarted, and is still loading its logs.
-func (s *state) drawSlowStart(random *rand.Rand) {
+// pickSlowStart picks a broker that is restarted, and then keeps loading its logs.
+func (s *state) pickSlowStart(random *rand.Rand) {
 	s.faults = []fault{{kind: startSlowly, broker: role(random.IntN(brokers))}}
 }
 
-// drawTransient draws a quick restart or a brief pause. It spares the active controller, because an election would
-// give coordsvc another reason to refuse, and so hide an outdated ISR.
-func (s *state) drawTransient(random *rand.Rand, how kind) {
+// pickTransient picks a broker for a quick restart or a brief pause. It never picks the active controller, because an
+// election would give coordsvc another reason to refuse a stop, and would hide that coordsvc used an outdated ISR.
+func (s *state) pickTransient(random *rand.Rand, how kind) {
 	s.faults = []fault{{kind: how, broker: oneOf[role](random, 1, 2)}}
 	s.topics[0].replicas = 2 // the fault leaves a single in-sync replica
 	s.leaveRoomForStop()
 }
 
-// leaveRoomForStop lets the healthy cluster spare a broker. NOT_SAFE outranks UNKNOWN, so it would hide the fault.
+// leaveRoomForStop adjusts the topics so that it is safe to stop one broker of the healthy cluster. Otherwise ok-to-stop
+// would always answer NOT_SAFE, which would hide an UNKNOWN that the fault causes.
 func (s *state) leaveRoomForStop() {
 	s.internalMin = min(s.internalMin, brokers-1)
 	for i, t := range s.topics {
@@ -173,17 +179,17 @@ func (s *state) leaveRoomForStop() {
 	}
 }
 
-func TestSeedDeterminesState(t *testing.T) {
+func TestSameSeedGivesSameClusterAndFaults(t *testing.T) {
 	for seed := range uint64(100) {
-		require.Equal(t, draw(seed), draw(seed))
+		require.Equal(t, stateFromSeed(seed), stateFromSeed(seed))
 	}
 }
 
-func TestSeedsDrawAllFaults(t *testing.T) {
+func TestSeedsCoverEveryKindOfFault(t *testing.T) {
 	seenKinds := map[kind]bool{}
 	seenCounts := map[int]bool{}
 	for seed := range uint64(300) {
-		s := draw(seed)
+		s := stateFromSeed(seed)
 		seenCounts[len(s.faults)] = true
 		for _, f := range s.faults {
 			seenKinds[f.kind] = true
@@ -193,11 +199,13 @@ func TestSeedsDrawAllFaults(t *testing.T) {
 	require.Equal(t, map[int]bool{0: true, 1: true, 2: true}, seenCounts)
 }
 
-func TestAnySixtySeedsDrawEachBrokerConditionOnEachRelease(t *testing.T) {
+// Each of these faults must come up on each Kafka version. A dead dedicated controller must come up on both KRaft
+// versions.
+func TestSixtyConsecutiveSeedsCoverHungSlowAndRestartingBrokers(t *testing.T) {
 	for first := range uint64(60) {
 		seen := map[string]bool{}
 		for seed := first; seed < first+60; seed++ {
-			s := draw(seed)
+			s := stateFromSeed(seed)
 			switch {
 			case s.has(suspendHandlers):
 				seen[fmt.Sprint(suspendHandlers, s.release, s.secure)] = true

@@ -19,14 +19,14 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 0, "first seed")
-	states    = flag.Uint64("states", 0, "number of seeds; 0 plays the fixed seeds")
-	seedList  = flag.String("seeds", "", "seeds to play, separated by commas, in place of -seed and -states")
-	minutes   = flag.Float64("minutes", 60, "time after which no state starts; each release gets an equal part")
+	states    = flag.Uint64("states", 0, "number of seeds; 0 runs the fixed seeds")
+	seedList  = flag.String("seeds", "", "seeds to run, separated by commas, instead of -seed and -states")
+	minutes   = flag.Float64("minutes", 60, "minutes after which no new state starts; each Kafka version gets an equal share")
 	clusters  = flag.Int("clusters", 1, "number of clusters that run side by side")
 	repeats   = flag.Int("repeats", 1, "number of faults in each state with a quick restart or a brief pause")
 )
 
-// fixedSeeds are the states that CI plays.
+// fixedSeeds are the seeds that run in CI. Each seed selects a cluster configuration and its faults.
 var fixedSeeds = []uint64{
 	30,  // 4.4.0: connections that are cut during DescribeQuorum, with TLS and SCRAM
 	48,  // 4.4.0: a damaged partition, and a broker that is cut off
@@ -40,6 +40,8 @@ var fixedSeeds = []uint64{
 	119, // 2.8.2: a throttled replica and a frozen ZooKeeper
 }
 
+// TestKafkaDrill injects faults into real Kafka clusters, and checks that coordsvc's answers match what an ordinary Kafka
+// client can do. The package comment has the details.
 func TestKafkaDrill(t *testing.T) {
 	kafkatest.RequireReal(t)
 	require.Positive(t, *repeats, "-repeats")
@@ -47,6 +49,7 @@ func TestKafkaDrill(t *testing.T) {
 	dir, err := os.MkdirTemp("", "coordsvc-drill-") //nolint:usetesting // the logs of a failed drill stay
 	require.NoError(t, err)
 	d := &drill{path: buildProgram(t), dir: dir, report: report{counts: map[string]int{}}}
+
 	start := time.Now()
 	for i, release := range releases {
 		queue := queueOf(release, seeds)
@@ -65,6 +68,7 @@ func TestKafkaDrill(t *testing.T) {
 			workers.Wait()
 		})
 	}
+
 	d.report.printSummary()
 	if len(d.report.failed) > 0 {
 		t.Fatalf("%d states did not pass; the logs are in %s", len(d.report.failed), dir)
@@ -91,15 +95,16 @@ func chooseSeeds(t *testing.T) (seeds []uint64) {
 	return seeds
 }
 
-// queueOf returns the states of one release. Those with a dedicated controller come together, which saves launches.
+// queueOf returns the states that the seeds select for one Kafka version. States with a dedicated controller are grouped
+// together, so that fewer clusters have to be started.
 func queueOf(release string, seeds []uint64) <-chan state {
-	const batchSize = 100 // a run that ends after some minutes must have met both kinds of cluster
+	const batchSize = 100 // small enough that even a short drill tests both kinds of cluster
 	queue := make(chan state, len(seeds))
 	defer close(queue)
 	for batch := range slices.Chunk(seeds, batchSize) {
 		for _, dedicated := range []bool{false, true} {
 			for _, seed := range batch {
-				if s := draw(seed); s.release == release && s.hasDedicatedController() == dedicated {
+				if s := stateFromSeed(seed); s.release == release && s.hasDedicatedController() == dedicated {
 					queue <- s
 				}
 			}
@@ -109,13 +114,13 @@ func queueOf(release string, seeds []uint64) <-chan state {
 }
 
 type drill struct {
-	path   string // of coordsvc
-	dir    string // for the data and the logs
+	path   string // the coordsvc binary
+	dir    string // the directory for Kafka's data and all logs
 	report report
 }
 
-// work plays states of one release on one cluster. It replaces the cluster only after an error, or if a state
-// needs the other kind of cluster.
+// work runs the queued states one after another on the same Kafka cluster. It starts a new cluster only after an error,
+// or if the next state needs a different controller setup (dedicated or combined).
 func (d *drill) work(t *testing.T, p *program, queue <-chan state, deadline time.Time) {
 	var c *cluster
 	discard := func() {
@@ -125,6 +130,7 @@ func (d *drill) work(t *testing.T, p *program, queue <-chan state, deadline time
 		c = nil
 	}
 	defer discard()
+
 	for s := range queue {
 		result := newResult()
 		if c != nil && c.dedicated != s.hasDedicatedController() {
@@ -134,10 +140,12 @@ func (d *drill) work(t *testing.T, p *program, queue <-chan state, deadline time
 			c, result.err = launch(t, s, fmt.Sprintf("%s/from-seed-%d", d.dir, s.seed))
 			result.lap("launch")
 		}
+
 		if result.err == nil {
 			result.err = play(s, c, p, result)
 		}
 		d.report.add(s, result)
+
 		if result.err != nil {
 			discard()
 		}

@@ -13,10 +13,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// fillerBytes is the size of a record that fills one fetch of a follower.
+// fillerBytes is both replica.fetch.max.bytes and the size of a backlog record, so a follower gets one record per fetch.
 const fillerBytes = 32 << 10
 
-// apply builds a fault, notes its repair, and waits until Kafka has reacted.
+// apply injects a fault, remembers how to repair it, and waits until Kafka has reacted.
 func (r *run) apply(f fault) error {
 	b := r.broker(f.broker)
 	switch f.kind {
@@ -48,19 +48,19 @@ func (r *run) apply(f fault) error {
 		return nil
 	case stopZooKeeper:
 		r.KillZooKeeper()
-		r.revivals = append(r.revivals, func() error { return r.RestartZooKeeper(r.ctx) })
+		r.repairsBeforeStart = append(r.repairsBeforeStart, func() error { return r.RestartZooKeeper(r.ctx) })
 		return nil
 	case freezeZooKeeper:
-		r.revivals = append(r.revivals, r.ResumeZooKeeper)
+		r.repairsBeforeStart = append(r.repairsBeforeStart, r.ResumeZooKeeper)
 		return r.PauseZooKeeper()
-	case forget:
-		return nil // it happens before each round of questions
+	case dropConnections:
+		return nil // askInState drops the connections before each round of queries
 	default:
 		return r.remove(f.kind, b)
 	}
 }
 
-// remove takes a broker out of the cluster.
+// remove stops, kills, freezes or cuts off a broker, and waits until Kafka has noticed.
 func (r *run) remove(how kind, b *kafkatest.Broker) error {
 	switch how {
 	case stop:
@@ -81,10 +81,11 @@ func (r *run) remove(how kind, b *kafkatest.Broker) error {
 		r.network.block(func(way route) bool { return way.crosses(b.ID) && way.traffic != fromCoordsvc })
 	}
 	r.outdated[b.ID] = true
+
 	if !r.usesZooKeeper() && r.quorumIsLost() {
-		return r.awaitNoQuorum() // Metadata no longer changes
+		return r.awaitNoQuorum() // without a quorum, the broker is never dropped from Metadata
 	}
-	return r.await(func(l layout) error {
+	return r.await(func(l metadataView) error {
 		if slices.Contains(l.brokers, b.ID) {
 			return fmt.Errorf("broker %d is still in Metadata", b.ID)
 		}
@@ -92,17 +93,17 @@ func (r *run) remove(how kind, b *kafkatest.Broker) error {
 	})
 }
 
-// stop stops a broker as a service manager does, which kills it if the handover hangs.
+// stop stops a broker as systemd would: it asks for a controlled shutdown, and kills the broker if that takes too long.
 func (r *run) stop(b *kafkatest.Broker) {
 	grace := 15 * time.Second
 	if r.outdated[b.ID] {
-		grace = time.Second // a broker that is cut off cannot hand anything over
+		grace = time.Second // a broker that is cut off can't complete a controlled shutdown
 	}
 	if r.isStuck(b.ID) {
-		grace = 3 * time.Second // it hands over its partitions, and then waits for its request handlers forever
+		grace = 3 * time.Second // the broker gives up its partitions, but then waits forever for its handlers
 	}
 	_ = b.StopWithin(grace)
-	_ = r.resumeHandlers(b.ID) // only closes the debugger's connection
+	_ = r.resumeHandlers(b.ID) // the broker has exited, so this only closes the debugger's connection
 	r.outdated[b.ID] = true
 	r.down[b.ID] = true
 }
@@ -131,17 +132,18 @@ func (r *run) suspendHandlers(b *kafkatest.Broker) error {
 	return nil
 }
 
-// damage makes the broker load a partition of __consumer_offsets with an unreadable record.
-// Kafka 4 then refuses its groups. Older releases serve them without their offsets.
+// damage writes a corrupt record to a partition of __consumer_offsets, and makes the broker load that partition as its
+// new leader. Kafka 4 then refuses requests for the partition's groups. Older versions serve the groups without their
+// offsets.
 func (r *run) damage(b *kafkatest.Broker) error {
-	p := place{offsetsTopic, (b.ID + 1) % brokers} // the broker is its second replica
+	p := topicPartition{offsetsTopic, (b.ID + 1) % brokers} // a partition whose second replica is on b
 	original := replicasOf(p.partition, brokers)
 	truncatedKey := []byte{0, 1, 0, 100, 'g'} // announces a group name of 100 bytes
 	// Only this client id may write to an internal topic.
 	if err := produce(r.Broker(original[0]), p, truncatedKey, []byte{0, 0}, kgo.ClientID("__admin_client")); err != nil {
 		return err
 	}
-	r.cleanups = append(r.cleanups, func() error {
+	r.repairsAfterStart = append(r.repairsAfterStart, func() error {
 		if err := r.expireRecords(b, p); err != nil {
 			return err
 		}
@@ -154,8 +156,8 @@ func replicationOf(b *kafkatest.Broker) func(route) bool {
 	return func(way route) bool { return way.crosses(b.ID) && strings.Contains(way.clientID, "fetcher") }
 }
 
-// throttle keeps one replica on the broker out of sync. Kafka throttles only a replica that
-// lags, so the broker misses some writes first.
+// throttle keeps one of the broker's replicas out of sync. Kafka throttles a replica only when it lags, so throttle first
+// makes the broker miss some writes.
 func (r *run) throttle(b *kafkatest.Broker) error {
 	p, leader := r.followedBy(b)
 	if err := r.slowCatchUp(b, p); err != nil {
@@ -166,7 +168,7 @@ func (r *run) throttle(b *kafkatest.Broker) error {
 	if err := writeBacklog(leader, p, 30); err != nil {
 		return err
 	}
-	return r.await(func(l layout) error {
+	return r.await(func(l metadataView) error {
 		if slices.Contains(l.partitions[p].ISR, b.ID) {
 			return fmt.Errorf("broker %d is still in sync for %v", b.ID, p)
 		}
@@ -175,22 +177,23 @@ func (r *run) throttle(b *kafkatest.Broker) error {
 }
 
 // followedBy returns a partition whose second replica is on the broker, and its preferred leader.
-func (r *run) followedBy(b *kafkatest.Broker) (p place, leader *kafkatest.Broker) {
-	p = place{r.topics[0].name, (b.ID + 1) % brokers}
+func (r *run) followedBy(b *kafkatest.Broker) (p topicPartition, leader *kafkatest.Broker) {
+	p = topicPartition{r.topics[0].name, (b.ID + 1) % brokers}
 	return p, r.Broker(replicasOf(p.partition, 1)[0])
 }
 
-// slowCatchUp throttles a follower whenever it lags, until the repair.
-func (r *run) slowCatchUp(b *kafkatest.Broker, p place) error {
+// slowCatchUp throttles the broker's replica of p, so that the replica stays out of sync once it lags. repair lifts the
+// throttle.
+func (r *run) slowCatchUp(b *kafkatest.Broker, p topicPartition) error {
 	r.throttled = b
 	return errors.Join(
 		setThrottle(b, 1),
-		r.set(p.topic, "follower.replication.throttled.replicas", fmt.Sprintf("%d:%d", p.partition, b.ID)),
+		r.setTopicConfig(p.topic, "follower.replication.throttled.replicas", fmt.Sprintf("%d:%d", p.partition, b.ID)),
 	)
 }
 
-// writeBacklog writes large records. A throttled follower copies one in about 10 seconds.
-func writeBacklog(leader *kafkatest.Broker, p place, records int) error {
+// writeBacklog writes large records. A throttled follower needs about 10 seconds to copy each record.
+func writeBacklog(leader *kafkatest.Broker, p topicPartition, records int) error {
 	for range records {
 		if err := produce(leader, p, nil, make([]byte, fillerBytes), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()); err != nil {
 			return err
@@ -199,12 +202,12 @@ func writeBacklog(leader *kafkatest.Broker, p place, records int) error {
 	return nil
 }
 
-// cutReplication cuts the fetches from and to a broker. The controller still reaches it.
+// cutReplication blocks all replica fetches from and to a broker. The broker stays connected to the controller.
 func (r *run) cutReplication(b *kafkatest.Broker) error {
 	r.network.block(replicationOf(b))
-	return r.await(func(l layout) error {
+	return r.await(func(l metadataView) error {
 		for partition := range int32(partitions) {
-			inSync := l.partitions[place{transactionsTopic, partition}].ISR
+			inSync := l.partitions[topicPartition{transactionsTopic, partition}].ISR
 			if len(inSync) > 1 && slices.Contains(inSync, b.ID) {
 				r.witness.survey() // a follower lags only after a write
 				return fmt.Errorf("broker %d is still in sync with others", b.ID)
@@ -214,21 +217,21 @@ func (r *run) cutReplication(b *kafkatest.Broker) error {
 	})
 }
 
-// failDisk puts a file in the place of the broker's second log directory.
+// failDisk simulates a disk failure by replacing the broker's second log directory with a plain file.
 func (r *run) failDisk(b *kafkatest.Broker) error {
 	dir := disk(b, 1)
 	if err := errors.Join(os.Rename(dir, dir+".failed"), os.WriteFile(dir, nil, 0o644)); err != nil {
 		return err
 	}
-	r.revivals = append(r.revivals, func() error {
+	r.repairsBeforeStart = append(r.repairsBeforeStart, func() error {
 		b.Kill()
 		r.down[b.ID] = true
 		delete(r.frozen, b.ID)
 		return errors.Join(os.Remove(dir), os.Rename(dir+".failed", dir))
 	})
-	return r.await(func(l layout) error {
+	return r.await(func(l metadataView) error {
 		for partition := int32(brokers); partition < partitions; partition++ {
-			if l.partitions[place{transactionsTopic, partition}].Leader == b.ID {
+			if l.partitions[topicPartition{transactionsTopic, partition}].Leader == b.ID {
 				return fmt.Errorf("broker %d still leads a partition on its failed disk", b.ID)
 			}
 		}

@@ -9,10 +9,10 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// This file carries out advice on the cluster. The report says which step the drill followed.
+// This file carries out coordsvc's advice on the cluster, to check that the advice works.
 
-// canFollow reports whether the drill has a way to carry out a step by itself. With other faults than these, the repair
-// must undo several things at once.
+// canFollow reports whether the drill can carry out a step of the advice. It can do so only for the simple faults below,
+// because the other faults take more than one step to repair.
 func (r *run) canFollow(s step) bool {
 	simple := []kind{killController, stop, kill, startSlowly, suspendHandlers, slowBroker}
 	hasOtherFault := slices.ContainsFunc(r.faults, func(f fault) bool { return !slices.Contains(simple, f.kind) })
@@ -20,13 +20,14 @@ func (r *run) canFollow(s step) bool {
 	return changesCluster && !hasOtherFault
 }
 
-// follow carries out the first step of the advice of is-whole, and notes a disagreement if the step fails or does
-// harm. After an earlier disagreement it does nothing, because the step may be the very one that can't work.
+// follow carries out the first step of is-whole's advice, and records the advice as wrong if the step fails or does harm.
+// If an answer was already found wrong, follow does nothing, because that answer may be this very advice.
 func (r *run) follow(s step) error {
 	if len(r.wrong) > 0 || !r.canFollow(s) {
 		return nil
 	}
-	if r.stopped != 0 { // the advice is older than this stop
+
+	if r.stopped != 0 { // the drill stopped this broker after it got the advice, so undo that stop first
 		if err := r.start(r.stopped); err != nil {
 			return err
 		}
@@ -35,6 +36,7 @@ func (r *run) follow(s step) error {
 	if err != nil {
 		return err
 	}
+
 	r.followed = s.text
 	if err := r.carryOut(s); err != nil {
 		r.wrong = append(r.wrong, fmt.Sprintf("is-whole advises %q, but that fails: %v", s.text, err))
@@ -46,7 +48,7 @@ func (r *run) follow(s step) error {
 	return nil
 }
 
-// carryOut returns once the nodes that the step is about are serving.
+// carryOut starts or restarts the nodes that the step names, and waits until they are up.
 func (r *run) carryOut(s step) error {
 	switch s.remedy {
 	case startControllers, checkControllers:
@@ -93,7 +95,8 @@ func (r *run) start(ids ...int32) error {
 	return err
 }
 
-// tryLongerTimeout follows the advice for a slow broker. With enough time, coordsvc must find that the broker serves.
+// tryLongerTimeout retries with a longer timeout, as coordsvc advises for a slow broker. coordsvc must then report the
+// broker as up.
 func (r *run) tryLongerTimeout(last *round) error {
 	if last.firstStep.remedy == askLonger {
 		r.followed = last.firstStep.text
@@ -105,8 +108,8 @@ func (r *run) tryLongerTimeout(last *round) error {
 }
 
 func (r *run) askWithLongerTimeout(found survey) *round {
-	r.patient = true
-	defer func() { r.patient = false }()
+	r.usesLongTimeout = true
+	defer func() { r.usesLongTimeout = false }()
 	round := r.newRound(found)
 	var questions sync.WaitGroup
 	for question, ask := range map[string]func(string) error{
@@ -114,7 +117,7 @@ func (r *run) askWithLongerTimeout(found survey) *round {
 		"is-whole at the terminal with a longer timeout": round.isWholeAtTerminal,
 	} {
 		questions.Go(func() {
-			if err := ask(question); err != nil && r.flaw(found) == nil {
+			if err := ask(question); err != nil && r.checkHealthy(found) == nil {
 				round.disagree(question, "%v, but the cluster is healthy", err)
 			}
 		})

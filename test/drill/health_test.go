@@ -9,7 +9,8 @@ import (
 
 // This file checks what coordsvc says about brokers that are running, but stuck, starting or slow.
 
-// hangNoticeTime is how long a service may need to report stuck request handlers. It aims at about half of this.
+// hangNoticeTime is how long the service may take to report stuck request handlers. It is designed to need about half as
+// long.
 const hangNoticeTime = time.Minute
 
 var hang = regexp.MustCompile(`\bh[au]ngs?\b`)
@@ -22,10 +23,11 @@ type brokerHealth struct {
 	Advice   string
 }
 
-// knowsHang reports whether a caller has watched the stuck request handlers for long enough. A command never has.
+// knowsHang reports whether coordsvc has watched the stuck request handlers long enough to be sure of the hang. Only the
+// service can be sure, because a command exits too soon.
 func (r *run) knowsHang(by caller) bool { return by == service && r.mustKnowHang }
 
-// compareBrokerHealth checks the list of brokers that are not up.
+// compareBrokerHealth checks the health that coordsvc reports for each broker. A broker that is not in list counts as UP.
 func (r *round) compareBrokerHealth(question string, by caller, list []brokerHealth) {
 	for _, b := range r.Brokers() {
 		health := brokerHealth{State: "UP"}
@@ -39,7 +41,7 @@ func (r *round) compareBrokerHealth(question string, by caller, list []brokerHea
 	}
 }
 
-// objectionToHealth returns "" if a caller may report a health for a broker.
+// objectionToHealth returns why the health that coordsvc reported for a broker is wrong, or "" if it is acceptable.
 func (r *round) objectionToHealth(id int32, by caller, health brokerHealth) string {
 	suspectsHang := health.State == "NOT_CHECKED" && hang.MatchString(health.Cause+" "+health.Advice)
 	reportsHang := health.State == "SILENT" || suspectsHang && !r.knowsHang(by)
@@ -51,7 +53,7 @@ func (r *round) objectionToHealth(id int32, by caller, health brokerHealth) stri
 		return "is loading its logs"
 	case health.Starting && !r.isStarting(id):
 		return "is not starting"
-	case r.isSlow(id) && r.patient && health.State != "UP":
+	case r.isSlow(id) && r.usesLongTimeout && health.State != "UP":
 		return "answers well within the timeout"
 	default:
 		return ""

@@ -8,14 +8,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A hold keeps one broker's ListGroups responses in a proxy. A verdict waits for that response after it has read
-// the ISRs. The zero value holds nothing.
+// A hold makes a proxy hold back one broker's ListGroups responses. ok-to-stop and is-whole wait for that response after
+// they have read the ISRs, so the drill can change an ISR in the middle of a call. The zero value holds nothing back.
 type hold struct {
 	mu           sync.Mutex
 	target       string
 	released     <-chan struct{}
 	held         int
-	lastResponse time.Time // of any broker and API
+	lastResponse time.Time // when the proxy last got a response, from any broker and for any API
 }
 
 // begin holds the responses from target until released is closed.
@@ -28,7 +28,7 @@ func (h *hold) begin(target string, released <-chan struct{}) {
 	h.held = 0
 }
 
-// pass returns once the proxy may forward a response.
+// pass blocks until the proxy may forward a response from target.
 func (h *hold) pass(target string, api kmsg.Key) {
 	h.mu.Lock()
 	h.lastResponse = time.Now()
@@ -44,7 +44,7 @@ func (h *hold) pass(target string, api kmsg.Key) {
 	}
 }
 
-// checkWaiting returns an error until the calls seem to have all responses but the held ones.
+// checkWaiting returns nil once coordsvc seems to be waiting only for the responses that are held back.
 func (h *hold) checkWaiting() error {
 	const silence = 500 * time.Millisecond
 

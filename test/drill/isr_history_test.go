@@ -8,21 +8,22 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// finishTime allows for the second look of a call and for the delivery of its answer, which the drill cannot time.
+// finishTime is how outdated an answer may be. coordsvc needs some time between its last read of the ISRs and the
+// delivery of its answer, and the drill can't measure that time.
 const finishTime = time.Second
 
-// An isrSample is what the brokers without a fault said about one partition.
+// An isrSample is one reading of a partition's ISR from the two brokers that have no fault.
 type isrSample struct {
 	sent     time.Time
 	received time.Time
-	shrunk   bool // all of them answered, and had only the leader in the ISR
+	shrunk   bool // both brokers answered, and reported only the leader as in sync
 }
 
-// An isrHistory has samples in the order of time.
+// An isrHistory is a list of samples, oldest first.
 type isrHistory []isrSample
 
-// shrunkFor returns for how long the ISR had certainly been shrunk at a given time. It returns 0 unless the next sample
-// confirms that it still was.
+// shrunkFor returns how long the ISR is known to have contained only the leader at the given time. It returns 0 unless
+// the first sample after that time also shows only the leader.
 func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
 	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(at) })
 	for i := next; i >= 0 && h[i].shrunk; i-- {
@@ -31,21 +32,22 @@ func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
 	return age
 }
 
-// forbidsGoodAnswer reports whether a call must have noticed that the ISR has shrunk.
+// forbidsGoodAnswer reports whether a call that ended at the given time must have noticed the shrunken ISR, so that SAFE
+// or "healthy" would be a wrong answer.
 func (h isrHistory) forbidsGoodAnswer(ended time.Time) bool {
 	return h.shrunkFor(ended) > finishTime
 }
 
-func TestOnlyOutdatedAnswersAreForbidden(t *testing.T) {
+func TestSafeCountsAsWrongOnlyAfterISRHasBeenShrunkForASecond(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		endedMillis int64
 		forbidden   bool
 	}{
 		{"before the ISR shrinks", 4000, false},
-		{"within the bound", 5900, false},
-		{"beyond the bound", 6100, true},
-		{"when the replica may be back", 10500, false},
+		{"less than a second after the ISR shrinks", 5900, false},
+		{"more than a second after the ISR shrinks", 6100, true},
+		{"when the replica may be in sync again", 10500, false},
 		{"after the last sample", 20000, false},
 	} {
 		var history isrHistory

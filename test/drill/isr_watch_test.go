@@ -16,17 +16,17 @@ const sampleInterval = 100 * time.Millisecond
 
 // An isrWatch is a Kafka client that keeps reading the ISR of one partition.
 type isrWatch struct {
-	client *kgo.Client
-	place  place
-	leader int32
-	stop   func()
+	client    *kgo.Client
+	partition topicPartition
+	leader    int32
+	stop      func()
 
 	mu      sync.Mutex
 	samples isrHistory
 }
 
-// watchISR watches a partition that the broker follows. It asks both other brokers, so that the time that Kafka takes
-// to spread a change doesn't count against coordsvc. The caller calls stop.
+// watchISR starts to watch the ISR of a partition that has a replica on follower. It asks both of the other brokers, so
+// that coordsvc isn't blamed for the time that Kafka takes to propagate a change. The caller must call stop.
 func (r *run) watchISR(follower *kafkatest.Broker) (*isrWatch, error) {
 	others := slices.DeleteFunc(r.Bootstrap(), func(addr string) bool { return addr == follower.Addr() })
 	client, err := kgo.NewClient(kgo.SeedBrokers(others...), kgo.DisableClientMetrics())
@@ -35,7 +35,7 @@ func (r *run) watchISR(follower *kafkatest.Broker) (*isrWatch, error) {
 	}
 
 	p, leader := r.followedBy(follower)
-	w := &isrWatch{client: client, place: p, leader: leader.ID}
+	w := &isrWatch{client: client, partition: p, leader: leader.ID}
 	stopSampling := every(sampleInterval, func() { w.sample(r.ctx) })
 	w.stop = func() {
 		stopSampling()
@@ -63,14 +63,14 @@ func (w *isrWatch) read(ctx context.Context, b *kgo.Broker) []int32 {
 	defer cancel()
 
 	request := kmsg.NewPtrMetadataRequest()
-	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &w.place.topic}}
+	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &w.partition.topic}}
 	response, err := request.RequestWith(ctx, b)
 	if err != nil || len(response.Topics) == 0 {
 		return nil
 	}
 
 	for _, p := range response.Topics[0].Partitions {
-		if p.Partition == w.place.partition {
+		if p.Partition == w.partition.partition {
 			return p.ISR
 		}
 	}

@@ -17,7 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// The brokers check the login on a listener of its own. The proxy adds TLS, which costs less than in a JVM.
+// The brokers have a separate listener for SCRAM logins. The drill's proxy terminates TLS, because that takes less CPU
+// than in the broker's JVM.
 const (
 	loginListener = "LOGIN"
 	mechanism     = "SCRAM-SHA-256"
@@ -36,7 +37,7 @@ func configureLogin(p map[string]string) {
 	p["listener.name.login.scram-sha-256.sasl.jaas.config"] = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
 }
 
-// createLogin creates the user of coordsvc, and a certificate for the proxy.
+// createLogin creates the SCRAM user that coordsvc logs in as, and a TLS certificate for the proxy.
 func (c *cluster) createLogin(t *testing.T) error {
 	authority := kafkatest.NewAuthority(t, "drill")
 	lastsADay := func(c *x509.Certificate) { c.NotAfter = time.Now().Add(24 * time.Hour) } // a drill can take hours

@@ -17,8 +17,8 @@ type lookups struct {
 	}
 }
 
-// noticeTime is how long a service may need to notice that the other brokers have dropped one. A lookup sends no
-// request for that, so the service learns it from its pings, which are 5 seconds apart.
+// noticeTime is how long the service may take to notice that Kafka has dropped a broker from Metadata. A lookup doesn't
+// check this, so the service learns it only from its pings, which are 5 seconds apart.
 const noticeTime = 6 * time.Second
 
 func (r *round) lookup(question, keyType string) error {
@@ -33,7 +33,8 @@ func (r *round) lookup(question, keyType string) error {
 	return r.compareLookups(question, service, internalTopics[keyType], answer)
 }
 
-// lookupAtTerminal names all brokers, because a lookup with one address cannot know that its broker is cut off.
+// lookupAtTerminal runs "coordsvc lookup" with all brokers as the bootstrap list. With a single address, the command
+// couldn't detect that this broker is cut off from the cluster.
 func (r *round) lookupAtTerminal(question string) error {
 	args := slices.Concat([]string{"lookup", "--timeout", r.timeout(terminal)}, keys[:], r.connectionFlags(terminal, r.bootstrap()...))
 	var answer lookups
@@ -47,11 +48,12 @@ func (r *round) compareLookups(question string, by caller, topic string, answer 
 	if len(answer.Results) != len(keys) {
 		return fmt.Errorf("%d results for %d keys", len(answer.Results), len(keys))
 	}
+
 	// Without a quorum, nobody can tell which of two brokers has the newer Metadata.
 	undecidable := r.quorumIsLost() && len(r.cutOff()) > 0
 	for i, result := range answer.Results {
 		about := question + ", " + result.Key
-		p := place{topic, int32(i)}
+		p := topicPartition{topic, int32(i)}
 		warning := answer.Warning + result.Warning
 		switch {
 		case result.Coordinator == nil:

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// metricDelay is how long the metrics may show the time before a fault.
+// metricDelay is how long the metrics may take to reflect a fault.
 const metricDelay = 15 * time.Second
 
 const (
@@ -24,10 +24,10 @@ const (
 	diskMetric       = "coordsvc_broker_disk_failed"
 )
 
-// failingStates are the states of partitionsMetric that fire an alert.
+// failingStates are the values of partitionsMetric's "state" label that fire an alert.
 var failingStates = []string{"no_coordinator", "commits_fail", "not_served"}
 
-// A scrape is the text of the service's metrics.
+// A scrape is the text of one response from the service's /metrics endpoint.
 type scrape string
 
 func (p *program) scrape() (scrape, error) {
@@ -35,7 +35,7 @@ func (p *program) scrape() (scrape, error) {
 	return scrape(page), err
 }
 
-// value returns the value of the series with some labels, which must be in alphabetical order.
+// value returns the value of the metric's series that has the given labels. Pass the labels in alphabetical order.
 func (s scrape) value(metric string, labels ...string) (value int, present bool) {
 	series := regexp.MustCompile(`(?im)^` + metric + `\b.*` + strings.Join(labels, ".*") + `.* (\d+)$`)
 	match := series.FindStringSubmatch(string(s))
@@ -56,7 +56,7 @@ func (s scrape) alertsOnQuorum() bool {
 	return present && up == 0
 }
 
-// falseAlerts returns the values that fire an alert about a fault that Kafka doesn't have, by metric.
+// falseAlerts describes each metric that would fire an alert about a fault that Kafka doesn't have.
 func (r *run) falseAlerts(s scrape, found survey) map[string]string {
 	wrong := map[string]string{}
 	for keyType, topic := range internalTopics {
@@ -70,9 +70,11 @@ func (r *run) falseAlerts(s scrape, found survey) map[string]string {
 			wrong["alert on "+keyType] = fmt.Sprintf("%v, but commits work in %d of %d partitions", counts, working, partitions)
 		}
 	}
+
 	if s.alertsOnQuorum() && !r.quorumIsLost() && !r.zooKeeperLooksDown() {
 		wrong[quorumMetric] = "0, but the quorum is up"
 	}
+
 	for _, b := range r.Brokers() {
 		failed, _ := s.value(diskMetric, fmt.Sprintf(`node="%d"`, b.ID))
 		if failed > 0 && !r.diskHasFailed(b.ID) {
@@ -82,7 +84,7 @@ func (r *run) falseAlerts(s scrape, found survey) map[string]string {
 	return wrong
 }
 
-// hiddenFaults returns the values that look better than Kafka is, by metric.
+// hiddenFaults describes each metric that reports Kafka as healthier than it is.
 func (r *run) hiddenFaults(s scrape, found survey) map[string]string {
 	wrong := map[string]string{}
 	for keyType, topic := range internalTopics {
@@ -97,7 +99,8 @@ func (r *run) hiddenFaults(s scrape, found survey) map[string]string {
 	return wrong
 }
 
-// compareMetrics gives the service metricDelay to notice the state, unless the state changes.
+// compareMetrics checks that the metrics match the cluster's real condition. It retries for up to metricDelay, but stops
+// early if the cluster changes.
 func (r *round) compareMetrics() {
 	for {
 		s, err := r.program.scrape()
@@ -105,6 +108,7 @@ func (r *round) compareMetrics() {
 			r.disagree("metrics", "%v", err)
 			return
 		}
+
 		wrong := r.falseAlerts(s, r.found)
 		maps.Copy(wrong, r.hiddenFaults(s, r.found))
 		mayBeOld := len(wrong) > 0 && time.Since(r.steadySince) < metricDelay
@@ -112,6 +116,7 @@ func (r *round) compareMetrics() {
 			time.Sleep(250 * time.Millisecond)
 			continue
 		}
+
 		maps.Copy(r.disagreements, wrong)
 		for keyType := range internalTopics {
 			if healthy := s.partitions(keyType, "healthy"); healthy < partitions {
@@ -123,7 +128,7 @@ func (r *round) compareMetrics() {
 	}
 }
 
-func TestDrillKnowsAlertsAboutKafka(t *testing.T) {
+func TestDrillChecksTheSameMetricsAsTheAlertRules(t *testing.T) {
 	rules, err := os.ReadFile("../../deploy/prometheus/coordsvc.rules.yaml")
 	require.NoError(t, err)
 	var states []string

@@ -23,7 +23,7 @@ const (
 	fromCoordsvc
 )
 
-// A route says who talks to whom. ZooKeeper and coordsvc have the id 0.
+// A route describes the two ends of a connection by their node ids. ZooKeeper and coordsvc have the id 0.
 type route struct {
 	traffic  traffic
 	from     int32
@@ -31,7 +31,7 @@ type route struct {
 	clientID string
 }
 
-// crosses reports whether the route leads from the node to another one, or back.
+// crosses reports whether the route connects node with a different node, in either direction.
 func (r route) crosses(node int32) bool { return (r.from == node) != (r.to == node) }
 
 // A link is one relayed connection.
@@ -39,7 +39,7 @@ type link struct {
 	route
 	client net.Conn
 	server net.Conn
-	lost   bool // it silently drops all data; guarded by network.mu
+	lost   bool // the link silently drops all data; guarded by network.mu
 }
 
 // A network relays connections, so that faults can drop their data without a firewall.
@@ -50,7 +50,7 @@ type network struct {
 	relays    map[relay]net.Listener
 	links     map[*link]bool
 	blocks    []func(route) bool
-	roundTrip time.Duration // of the links of coordsvc
+	roundTrip time.Duration // the round-trip time that is added to coordsvc's connections
 }
 
 type relay struct {
@@ -96,6 +96,7 @@ func (n *network) serve(client net.Conn, r relay) {
 		return
 	}
 	defer server.Close()
+
 	l := &link{route: r.route, client: client, server: server}
 	requests := bufio.NewReader(client)
 	if r.traffic == toBroker || r.traffic == toController {
@@ -105,6 +106,7 @@ func (n *network) serve(client net.Conn, r relay) {
 	n.links[l] = true
 	l.lost = slices.ContainsFunc(n.blocks, func(blocks func(route) bool) bool { return blocks(l.route) })
 	n.mu.Unlock()
+
 	go func() {
 		n.forward(l, client, bufio.NewReader(server))
 		if !n.isLost(l) {
@@ -112,6 +114,7 @@ func (n *network) serve(client net.Conn, r relay) {
 		}
 	}()
 	n.forward(l, server, requests)
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.links, l)
@@ -119,8 +122,8 @@ func (n *network) serve(client net.Conn, r relay) {
 
 var firstNumber = regexp.MustCompile(`\d+`)
 
-// sender returns the client id of the first request, and the node that sent it. Nodes put
-// their id first, as in "raft-client-2" and "broker-2-fetcher-0".
+// sender returns the client id in a connection's first request, and the id of the node that sent the request. The node id
+// is the first number in the client id, as in "raft-client-2" and "broker-2-fetcher-0".
 func sender(requests *bufio.Reader) (clientID string, node int32) {
 	const start = 14 // after the size, API key, version, correlation id and length of the client id
 	header, err := requests.Peek(start)
@@ -148,12 +151,13 @@ func (n *network) forward(l *link, to net.Conn, from *bufio.Reader) {
 			return
 		}
 		if !n.isLost(l) {
-			to.Write(buffer[:size]) // if this fails, the other direction ends the link
+			to.Write(buffer[:size]) // if the write fails, the read in the other direction fails too and closes the link
 		}
 	}
 }
 
-// forwardSlowly delays data by half a round trip. It keeps reading meanwhile, so the delays don't add up.
+// forwardSlowly forwards data after a delay of half the round-trip time. It keeps reading while it waits, so that the
+// delays of consecutive packets don't add up.
 func (n *network) forwardSlowly(l *link, to net.Conn, from *bufio.Reader) {
 	type packet struct {
 		data []byte
@@ -174,6 +178,7 @@ func (n *network) forwardSlowly(l *link, to net.Conn, from *bufio.Reader) {
 			packets <- packet{slices.Clone(buffer[:size]), due}
 		}
 	}()
+
 	for p := range packets {
 		time.Sleep(time.Until(p.due))
 		if !n.isLost(l) {
@@ -182,7 +187,7 @@ func (n *network) forwardSlowly(l *link, to net.Conn, from *bufio.Reader) {
 	}
 }
 
-// slowDown gives the open and new links of coordsvc a round trip time, until heal.
+// slowDown adds a round-trip time to all of coordsvc's connections, including future connections, until heal is called.
 func (n *network) slowDown(roundTrip time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -195,8 +200,8 @@ func (n *network) isLost(l *link) bool {
 	return l.lost
 }
 
-// forget drops the data of the open links that match. New links work.
-func (n *network) forget(matches func(route) bool) {
+// dropData makes the open connections that match silently drop all data. New connections are not affected.
+func (n *network) dropData(matches func(route) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for l := range n.links {
@@ -204,16 +209,16 @@ func (n *network) forget(matches func(route) bool) {
 	}
 }
 
-// block drops the data of the open and new links that match, until heal.
+// block makes all connections that match silently drop their data, including future connections, until heal is called.
 func (n *network) block(matches func(route) bool) {
 	n.mu.Lock()
 	n.blocks = append(n.blocks, matches)
 	n.mu.Unlock()
-	n.forget(matches)
+	n.dropData(matches)
 }
 
-// heal ends all blocks and delays, and closes the links between nodes that have lost data. coordsvc
-// must replace its lost connections without help.
+// heal ends all blocks and delays, and closes the connections between Kafka's nodes that have lost data. It leaves
+// coordsvc's dead connections open, because coordsvc must detect and replace them by itself.
 func (n *network) heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -20,7 +20,7 @@ func (r *round) okToStopIgnoringQuorum(question string, b *kafkatest.Broker) err
 
 func (r *round) okToStopIgnoringQuorumAtTerminal(question string) error {
 	var answer verdict
-	args := slices.Concat([]string{"ok-to-stop", fmt.Sprint(r.informed().ID), "--ignore-quorum"}, r.terminalFlags())
+	args := slices.Concat([]string{"ok-to-stop", fmt.Sprint(r.upToDateBroker().ID), "--ignore-quorum"}, r.terminalFlags())
 	if err := r.program.run(r.ctx, &answer, args...); err != nil {
 		return err
 	}
@@ -34,32 +34,32 @@ func (r *round) requireRefusal(question string, answer verdict) {
 	}
 }
 
-// compareFatesWithoutQuorum checks the partitions that have the broker as a follower in their ISR. After the stop,
-// their leaders would wait for it forever.
+// compareFatesWithoutQuorum checks that ok-to-stop predicts COMMITS_FAIL for each working partition in which b is an
+// in-sync follower. Without a quorum the ISR can't shrink, so the leader would wait forever for the stopped broker.
 func (r *round) compareFatesWithoutQuorum(question string, b *kafkatest.Broker, answer verdict) {
-	var doomed []place
+	var predicted []topicPartition
 	for _, listed := range answer.Partitions {
-		p := place{listed.Topic, listed.Partition}
+		p := topicPartition{listed.Topic, listed.Partition}
 		found, surveyed := r.found[p]
 		works := surveyed && found.err == nil
 		follows := found.leader != b.ID && slices.Contains(listed.InSync, b.ID)
 		switch {
 		case listed.Fate == "COMMITS_FAIL":
-			doomed = append(doomed, p)
+			predicted = append(predicted, p)
 		case works && follows:
 			r.disagree(fmt.Sprint(question, " on ", p), "the fate is %s, but without a quorum, the broker can't leave the ISR", listed.Fate)
 		}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.doomed[b.ID] = doomed
+	r.predictedFailures[b.ID] = predicted
 }
 
-// tryStopWithoutQuorum kills a broker, and checks that commits fail where ok-to-stop said so. Until then, only the
-// dedicated controller was down.
+// tryStopWithoutQuorum kills a broker while the dedicated controller is down, and checks that commits fail in the
+// partitions for which ok-to-stop predicted it.
 func (r *run) tryStopWithoutQuorum(last *round) {
 	b := r.bootstrap()[0]
-	if len(last.doomed[b.ID]) == 0 {
+	if len(last.predictedFailures[b.ID]) == 0 {
 		r.wrong = append(r.wrong, fmt.Sprintf("ok-to-stop %d has no partition with the fate COMMITS_FAIL, but the quorum is down", b.ID))
 		return
 	}
@@ -67,7 +67,7 @@ func (r *run) tryStopWithoutQuorum(last *round) {
 	r.down[b.ID] = true
 	r.outdated[b.ID] = true
 	after := r.witness.survey()
-	for _, p := range last.doomed[b.ID] {
+	for _, p := range last.predictedFailures[b.ID] {
 		if after[p].err == nil {
 			r.wrong = append(r.wrong, fmt.Sprintf("ok-to-stop %d predicts COMMITS_FAIL for %v, but after the stop a commit %v", b.ID, p, after[p]))
 		}

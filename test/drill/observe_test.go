@@ -12,10 +12,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// observeBrokers notes how each broker with a fault looks from outside. These are the facts from which coordsvc must
-// tell the conditions of a broker apart, so they help to explain a disagreement.
+// observeBrokers adds to the report how each faulty broker looks to a Kafka client. coordsvc has only these facts to tell
+// whether a broker is down, hung or starting, so they help to explain a wrong answer.
 func (r *run) observeBrokers() {
-	for _, id := range r.hitBrokers() {
+	for _, id := range r.faultyBrokers() {
 		facts := []string{observePort(r.Broker(id)), "is not listed"}
 		if r.isListed(id) {
 			facts[1] = "is listed"
@@ -33,13 +33,14 @@ func observePort(b *kafkatest.Broker) string {
 		return "refuses connections"
 	}
 	conn.Close()
-	if _, err := layoutAt(b); err != nil {
+	if _, err := metadataAt(b); err != nil {
 		return "accepts connections, but doesn't answer"
 	}
 	return "answers"
 }
 
-// observeFetches says when the leader of the quorum last heard from a node. All nodes share the drill's clock.
+// observeFetches describes when a node last fetched metadata from the quorum leader. All nodes run on this machine, so
+// their timestamps are comparable with the drill's clock.
 func (c *cluster) observeFetches(id int32) string {
 	quorum, err := c.describeQuorum()
 	if err != nil {

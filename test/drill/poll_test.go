@@ -15,13 +15,13 @@ const (
 	longTimeout    = 30 * time.Second
 )
 
-// A gate is a question that a restart script asks before it goes on.
+// A gate is a check that a rolling-restart script runs before it continues: ok-to-stop or is-whole.
 type gate struct {
 	name string
 	ask  func(timeout time.Duration) (verdict, error)
 }
 
-// gates returns is-whole and ok-to-stop for a broker, each over REST and at the terminal.
+// gates returns four checks: is-whole and ok-to-stop for b, each as a REST call and as a command.
 func (r *run) gates(b *kafkatest.Broker) []gate {
 	overREST := func(command, path string) gate {
 		return gate{command + " over REST", func(timeout time.Duration) (answer verdict, err error) {
@@ -47,7 +47,7 @@ func (r *run) gates(b *kafkatest.Broker) []gate {
 	}
 }
 
-// A call is one answer of a gate.
+// A call records one run of ok-to-stop or is-whole, with its times and its answer.
 type call struct {
 	gate   string
 	began  time.Time
@@ -56,7 +56,7 @@ type call struct {
 	answer string
 }
 
-// A poller calls gates, and records their answers.
+// A poller runs ok-to-stop and is-whole in the background, and records their answers.
 type poller struct {
 	gates   []gate
 	running sync.WaitGroup
@@ -83,8 +83,9 @@ func (p *poller) start(g gate, timeout time.Duration) {
 	})
 }
 
-// poll calls the gates in turn, with both timeouts. The calls overlap, because one that waits for a broker must not
-// make the drill miss the moment at which Kafka drops it. The function stop waits for all answers.
+// poll keeps starting each check in turn, alternating between the default and the long timeout. The calls overlap, so
+// that a call that is stuck on a broker doesn't make the drill miss the moment when Kafka drops that broker. The returned
+// function stops the polling and waits for all answers.
 func (p *poller) poll() (stop func()) {
 	timeouts := []time.Duration{defaultTimeout, longTimeout}
 	count := 0
@@ -106,7 +107,7 @@ func (p *poller) calls() []call {
 	return slices.Clone(p.ended)
 }
 
-// awaitNew waits until every gate has answered a call that begins from now on, with an answer that matches.
+// awaitNew waits until each check has completed a call that began after now, and for which matches returns true.
 func (p *poller) awaitNew(matches func(call) bool) error {
 	now := time.Now()
 	return eventually(recoveryTimeout, func() error {
@@ -114,7 +115,7 @@ func (p *poller) awaitNew(matches func(call) bool) error {
 	})
 }
 
-// checkEachGate returns an error unless every gate has a call that matches.
+// checkEachGate returns an error unless each check has at least one completed call for which matches returns true.
 func (p *poller) checkEachGate(matches func(call) bool) error {
 	for _, g := range p.gates {
 		calls := slices.DeleteFunc(p.calls(), func(c call) bool { return c.gate != g.name })

@@ -22,7 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// buildProgram returns the path of DRILL_PROGRAM, or else of a new build.
+// buildProgram builds coordsvc and returns the path of the binary. If DRILL_PROGRAM is set, it returns that path instead.
 func buildProgram(t *testing.T) string {
 	if path := os.Getenv("DRILL_PROGRAM"); path != "" {
 		require.True(t, filepath.IsAbs(path), "DRILL_PROGRAM must be an absolute path")
@@ -34,7 +34,7 @@ func buildProgram(t *testing.T) string {
 	return path
 }
 
-// A program is coordsvc, as a command and as a service.
+// A program runs the coordsvc binary, both for single commands and as a service.
 type program struct {
 	path    string
 	rest    string
@@ -46,14 +46,14 @@ func newProgram(t *testing.T, path string) *program {
 	return &program{path: path, rest: kafkatest.ReserveAddr(t), admin: kafkatest.ReserveAddr(t)}
 }
 
-// command runs the program without the settings of this environment.
+// command returns a coordsvc command that ignores the user's environment variables and config file.
 func (p *program) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, p.path, args...)
 	cmd.Env = []string{"XDG_CONFIG_HOME=/none"}
 	return cmd
 }
 
-// serve starts the service. The caller calls stop.
+// serve starts "coordsvc serve". The caller must call stop.
 func (p *program) serve(ctx context.Context, logFile string, flags ...string) error {
 	log, err := os.Create(logFile)
 	if err != nil {
@@ -74,7 +74,7 @@ func (p *program) stop() {
 	p.service.Wait()
 }
 
-// run runs a command, and decodes its JSON.
+// run runs a coordsvc command, and decodes its JSON output into answer.
 func (p *program) run(ctx context.Context, answer any, args ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -88,7 +88,7 @@ func (p *program) run(ctx context.Context, answer any, args ...string) error {
 	return nil
 }
 
-// call calls the REST API, and decodes its JSON. With a request, it uses POST.
+// call calls the REST API, and decodes the JSON response into answer. It uses GET if request is nil, and otherwise POST.
 func (p *program) call(path string, request, answer any) error {
 	method := http.MethodGet
 	var body []byte
@@ -109,7 +109,7 @@ func download(method, url string, body []byte) ([]byte, error) {
 		return nil, err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	request.Close = true // each state has a new service on the same port
+	request.Close = true // don't reuse connections, because the service is restarted on the same port
 	client := http.Client{Timeout: time.Minute}
 	response, err := client.Do(request)
 	if err != nil {

@@ -13,13 +13,14 @@ import (
 )
 
 const (
-	// lateness is how long the proxy holds a late response. It is longer than the timeout of a call.
-	lateness = 6 * time.Second
+	// responseDelay is how long the proxy delays a response. It is longer than the default timeout of a call.
+	responseDelay = 6 * time.Second
 	// cutAfter is how long a request waits before the proxy cuts its connection, as a load balancer with a timeout does.
 	cutAfter = 500 * time.Millisecond
 )
 
-// A proxy stands between one caller and the brokers. It ends TLS, and spoils some responses of one API.
+// A proxy sits between coordsvc and the brokers. It terminates TLS, and can drop or delay the responses of one API, or
+// close the connection instead of forwarding them.
 type proxy struct {
 	tls *tls.Config // nil for plaintext
 	// waitsForBroker keeps a new connection open while its broker is down, so that no dial is refused.
@@ -31,8 +32,8 @@ type proxy struct {
 	how       kind
 	api       kmsg.Key
 	delay     time.Duration
-	left      int // responses still to spoil
-	spoiled   int
+	left      int // how many more responses to disrupt
+	disrupted int
 }
 
 // via returns the address at which the proxy forwards to target.
@@ -42,7 +43,7 @@ func (p *proxy) via(target string) string {
 	return p.listeners[target].Addr().String()
 }
 
-// listen opens an address for a target. The caller calls close.
+// listen opens a local port that forwards to target. The caller must call close.
 func (p *proxy) listen(target string) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -74,17 +75,17 @@ func (p *proxy) close() {
 	}
 }
 
-// spoil loses, delays or cuts off the next responses of an API.
-func (p *proxy) spoil(how kind, api kmsg.Key, count int) {
+// disrupt makes the proxy drop or delay the next count responses of an API, or close the connection instead.
+func (p *proxy) disrupt(how kind, api kmsg.Key, count int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.how = how
 	p.api = api
-	p.delay = lateness
+	p.delay = responseDelay
 	p.left = count
 }
 
-// delayAll delays every response of an API, until heal.
+// delayAll delays every response of an API until heal is called.
 func (p *proxy) delayAll(api kmsg.Key, delay time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -94,23 +95,23 @@ func (p *proxy) delayAll(api kmsg.Key, delay time.Duration) {
 	p.left = math.MaxInt
 }
 
-// heal lets all further responses pass, and returns how many were spoiled.
+// heal stops disrupting responses, and returns how many responses the proxy has dropped, delayed or cut off.
 func (p *proxy) heal() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.left = 0
-	return p.spoiled
+	return p.disrupted
 }
 
-// fate returns what happens to the next response of an API.
-func (p *proxy) fate(api kmsg.Key) (how kind, delay time.Duration, spoiled bool) {
+// nextDisruption reports whether and how the proxy must disrupt the next response of an API, and counts the disruption.
+func (p *proxy) nextDisruption(api kmsg.Key) (how kind, delay time.Duration, disrupted bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.left == 0 || api != p.api {
 		return 0, 0, false
 	}
 	p.left--
-	p.spoiled++
+	p.disrupted++
 	return p.how, p.delay, true
 }
 
@@ -133,7 +134,8 @@ func (p *proxy) serve(client net.Conn, target string) {
 		return
 	}
 	defer server.Close()
-	var apis sync.Map // by correlation id
+
+	var apis sync.Map // the API key of each pending request, by correlation id
 	go func() {
 		defer server.Close()
 		for {
@@ -145,6 +147,7 @@ func (p *proxy) serve(client net.Conn, target string) {
 			server.Write(request) // if this fails, reading the response fails too
 		}
 	}()
+
 	for {
 		response, err := readFrame(server)
 		if err != nil {
@@ -152,8 +155,8 @@ func (p *proxy) serve(client net.Conn, target string) {
 		}
 		api, _ := apis.LoadAndDelete(string(response[4:8]))
 		p.hold.pass(target, api.(kmsg.Key))
-		switch how, delay, spoiled := p.fate(api.(kmsg.Key)); {
-		case !spoiled:
+		switch how, delay, disrupted := p.nextDisruption(api.(kmsg.Key)); {
+		case !disrupted:
 		case how == loseResponse:
 			continue
 		case how == cutConnection:

@@ -8,20 +8,20 @@ import (
 
 var internalTopics = map[string]string{"GROUP": offsetsTopic, "TRANSACTION": transactionsTopic}
 
-// A round asks all questions once, and compares the answers with a survey. The answers have
-// their own types, with only the fields that the drill needs, so that it can read any build.
+// A round runs every query against coordsvc once, and compares the answers with the writes that really work (found). The
+// drill decodes the answers into its own minimal types, so that it can also test other builds of coordsvc.
 type round struct {
 	*run
 	found survey
 
-	mu            sync.Mutex
-	disagreements map[string]string // by question
-	complaints    map[string]string // answers that are not good on a healthy cluster, by question
-	safe          map[int32]string  // the answer, by broker
-	blamed        map[string]string // an answer, by the list of brokers that it calls down
-	whole         string            // the answer of is-whole, if it passed
-	firstStep     step              // of the advice that the service gives for is-whole
-	doomed        map[int32][]place // the partitions whose commits would fail after a stop without a quorum, by broker
+	mu                sync.Mutex
+	disagreements     map[string]string          // the wrong answers, by query
+	complaints        map[string]string          // errors and warnings, which are wrong only if Kafka is healthy, by query
+	safe              map[int32]string           // the SAFE answers, by broker
+	reportedDown      map[string]string          // one answer for each list of brokers that was reported as down
+	whole             string                     // the message of is-whole, if it reported a healthy cluster
+	firstStep         step                       // the first step of the service's advice for is-whole
+	predictedFailures map[int32][]topicPartition // by broker, the partitions whose commits ok-to-stop predicts to fail
 }
 
 func (r *round) disagree(question, format string, args ...any) {
@@ -39,12 +39,12 @@ func (r *round) complain(question string, answer any) {
 func (r *run) newRound(found survey) *round {
 	return &round{
 		run: r, found: found,
-		disagreements: map[string]string{}, complaints: map[string]string{}, safe: map[int32]string{}, blamed: map[string]string{},
-		doomed: map[int32][]place{},
+		disagreements: map[string]string{}, complaints: map[string]string{}, safe: map[int32]string{}, reportedDown: map[string]string{},
+		predictedFailures: map[int32][]topicPartition{},
 	}
 }
 
-// ask asks all questions concurrently.
+// ask runs one round: it sends all queries to coordsvc concurrently, and checks the answers against found.
 func (r *run) ask(found survey) *round {
 	round := r.newRound(found)
 	var questions sync.WaitGroup
@@ -55,23 +55,27 @@ func (r *run) ask(found survey) *round {
 			}
 		})
 	}
+
 	for keyType := range internalTopics {
 		ask("partitions "+keyType, func(string) error { return round.partitions(keyType) })
 		ask("lookup "+keyType, func(q string) error { return round.lookup(q, keyType) })
 		if keyType == "TRANSACTION" && r.usesZooKeeper() {
-			continue // Kafka describes and lists transactional ids from 3.0 on
+			continue // Kafka can't describe or list transactional ids before version 3.0
 		}
 		ask("explain "+keyType, func(q string) error { return round.explain(q, keyType) })
 		ask("keys "+keyType, func(q string) error { return round.keys(q, keyType) })
 	}
+
 	for _, b := range r.Brokers() {
 		ask(fmt.Sprint("ok-to-stop ", b.ID), func(q string) error { return round.okToStop(q, b) })
-		if hit := r.hitBrokers(); len(hit) > 0 && !slices.Contains(hit, b.ID) {
+		if hit := r.faultyBrokers(); len(hit) > 0 && !slices.Contains(hit, b.ID) {
 			ask(fmt.Sprintf("ok-to-stop %d ignoring %v", b.ID, hit), func(q string) error { return round.okToStopIgnoring(q, b, hit) })
 		}
 	}
+
 	ask("lookup at the terminal", round.lookupAtTerminal)
-	// If a broker lacks ZooKeeper, each run of a command holds one of its threads.
+	// If a broker can't reach ZooKeeper, each run of these commands would block one of its request handlers, so skip
+	// them.
 	holdsThreads := r.usesZooKeeper() && r.has(stopZooKeeper, freezeZooKeeper, cut, cutFromControllers)
 	if !holdsThreads {
 		ask("explain at the terminal", round.explainAtTerminal)
@@ -79,23 +83,28 @@ func (r *run) ask(found survey) *round {
 			ask(fmt.Sprintf("ok-to-stop %d at the terminal", b.ID), func(q string) error { return round.okToStopAtTerminal(q, b) })
 		}
 	}
+
 	if r.quorumIsLost() && !r.usesZooKeeper() {
 		for _, b := range r.Brokers() {
 			ask(fmt.Sprintf("ok-to-stop %d ignoring the quorum", b.ID), func(q string) error { return round.okToStopIgnoringQuorum(q, b) })
 		}
 		ask("ok-to-stop at the terminal, ignoring the quorum", round.okToStopIgnoringQuorumAtTerminal)
 	}
+
 	ask("is-whole", round.isWhole)
 	questions.Wait()
+
 	if r.faulty && r.hasOneRemedy() {
-		// Alone, because a command that competes for the CPU may run out of time before it can suspect a hang.
+		// Run this command after the others. If it had to compete for the CPU, it could time out before it detects a hung
+		// broker.
 		ask("is-whole at the terminal", round.isWholeAtTerminal)
 		questions.Wait()
 	}
-	round.compareBlames()
+
+	round.compareDownBrokers()
 	round.compareMetrics()
 	if round.whole != "" {
-		round.compareWhole() // last, because it creates a topic
+		round.compareWhole() // this check runs last, because it creates a topic
 	}
 	return round
 }
@@ -136,17 +145,19 @@ func (r *round) compareExplanations(question string, by caller, topic string, an
 	if len(answer.Results) != len(keys) {
 		return fmt.Errorf("%d results for %d keys", len(answer.Results), len(keys))
 	}
+
 	for i, result := range answer.Results {
 		e := result.Explanation
-		p := place{topic, int32(i)}
+		p := topicPartition{topic, int32(i)}
 		found := r.found[p]
 		about := question + ", " + result.Key
 		serving := e.Finding == "SERVING" && e.Description.Problem == ""
 		failing := !slices.Contains([]string{"", "SERVING", "NOT_CHECKED", "PARTITIONS_CHANGED"}, e.Finding)
-		r.compareBlame(blame{question: about, by: by, action: e.Advice, details: e.Message, lastResort: e.LastResort.Condition})
+		r.compareDiagnosis(diagnosis{question: about, by: by, action: e.Advice, details: e.Message, lastResort: e.LastResort.Condition})
 		if e.Finding == "UNREACHABLE" && r.onlyTroublesCoordsvc() {
-			failing = false // its text must name the trouble, like that of every other bad answer
+			failing = false // the message must name the connection problem instead, which askInState checks
 		}
+
 		worksThere := found.err == nil && found.leader == result.Coordinator.NodeID
 		tooGood := serving && !worksThere
 		tooBad := failing && r.surelyWorks(found)
@@ -175,7 +186,7 @@ func (r *round) keys(question, keyType string) error {
 	}
 	for i, key := range keys {
 		if !slices.Contains(answer.Keys, listed{key}) {
-			p := place{internalTopics[keyType], int32(i)}
+			p := topicPartition{internalTopics[keyType], int32(i)}
 			r.disagree(question+", "+key, "the complete list lacks the key; a commit in %v %v", p, r.found[p])
 		}
 	}
@@ -202,7 +213,7 @@ func (p keyPartition) healthy() bool {
 	return p.Leader != nil && enoughInSync
 }
 
-// failing reports whether the health claims that commits fail.
+// failing reports whether coordsvc says that commits to the partition fail.
 func (p keyPartition) failing() bool {
 	return !slices.Contains([]string{"", "HEALTHY", "NOT_CHECKED"}, p.Health)
 }
@@ -216,7 +227,7 @@ func (r *round) partitions(keyType string) error {
 		return fmt.Errorf("%d of %d partitions", len(answer.Partitions), partitions)
 	}
 	for _, listed := range answer.Partitions {
-		p := place{listed.Topic, listed.Partition}
+		p := topicPartition{listed.Topic, listed.Partition}
 		about := fmt.Sprint("partitions, ", p)
 		switch {
 		case listed.failing() && r.surelyWorks(r.found[p]):

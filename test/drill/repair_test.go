@@ -12,7 +12,7 @@ func (r *run) repair() error {
 	for _, p := range r.proxies {
 		p.heal()
 	}
-	if err := each(r.revivals); err != nil {
+	if err := each(r.repairsBeforeStart); err != nil {
 		return err
 	}
 	if err := r.startController(); err != nil {
@@ -23,6 +23,7 @@ func (r *run) repair() error {
 			return err
 		}
 	}
+
 	var starts errgroup.Group // concurrently, because a broker needs a quorum to start
 	for id := range r.frozen {
 		starts.Go(r.Broker(id).Resume)
@@ -40,6 +41,7 @@ func (r *run) repair() error {
 	clear(r.down)
 	clear(r.frozen)
 	clear(r.starting)
+
 	if r.throttled != nil {
 		if err := setThrottle(r.throttled, 1<<30); err != nil {
 			return err
@@ -56,7 +58,8 @@ func (r *run) repair() error {
 			return err
 		}
 	}
-	if err := each(r.cleanups); err != nil {
+
+	if err := each(r.repairsAfterStart); err != nil {
 		return err
 	}
 	return r.awaitHealthy()
@@ -80,7 +83,7 @@ func (r *run) resumeHandlers(id int32) error {
 	return r.stuck[id]()
 }
 
-// restart retries, because a broker does not start while ZooKeeper still has its old session.
+// restart restarts a broker. It retries, because a broker can't start while ZooKeeper still has the broker's old session.
 func (r *run) restart(b *kafkatest.Broker) error {
 	return eventually(changeTimeout, func() error { return b.Restart(r.ctx) })
 }

@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// A result says how one state went.
+// A result records the outcome of testing one state.
 type result struct {
-	controller int32    // the broker with the role A
-	working    string   // what the witness found
+	controller int32    // the broker that the state's description calls A, usually the active controller
+	working    string   // a summary of which writes worked
 	stopped    int32    // the broker that the drill stopped after a SAFE, or 0
 	followed   string   // the step of the advice that the drill carried out, or ""
 	observed   []string // how the brokers with a fault looked from outside
-	polled     int      // the conclusive transient faults
-	wrong      []string // the disagreements
+	polled     int      // how many transient faults could have exposed a wrong answer
+	wrong      []string // descriptions of coordsvc's wrong answers
 	complete   bool     // the drill has made all comparisons
 	err        error
 
@@ -52,7 +52,7 @@ func (r *result) outcome() string {
 	}
 }
 
-// A report prints the results, and counts them.
+// A report prints the result of each state, and keeps counts for the summary.
 type report struct {
 	mu     sync.Mutex
 	counts map[string]int
@@ -62,6 +62,7 @@ type report struct {
 func (r *report) add(s state, result *result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	facts := []string{fmt.Sprint("A is broker ", result.controller), cmp.Or(result.working, "no survey")}
 	if result.stopped != 0 {
 		facts = append(facts, fmt.Sprint("stopped the SAFE broker ", result.stopped))
@@ -77,6 +78,7 @@ func (r *report) add(s state, result *result) {
 		facts = append(facts, fmt.Sprintf("followed %q", result.followed))
 		r.counts["advice followed"]++
 	}
+
 	fmt.Fprintf(os.Stdout, "seed %d: %s: %v [%s] %.0f s (%s)\n", s.seed, result.outcome(), s,
 		strings.Join(facts, ", "), time.Since(result.start).Seconds(), strings.Join(result.laps, ", "))
 	for _, line := range result.observed {
@@ -88,6 +90,7 @@ func (r *report) add(s state, result *result) {
 	if result.err != nil {
 		fmt.Fprintf(os.Stdout, "    seed %d, the drill failed: %v\n", s.seed, result.err)
 	}
+
 	r.counts["states"]++
 	r.counts["result: "+result.outcome()]++
 	r.counts["release: "+s.release]++

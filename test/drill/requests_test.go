@@ -26,7 +26,7 @@ const (
 // request that waits would delay the next requests on its connection.
 func send[Response kmsg.Response](b *kafkatest.Broker, request kmsg.Request, options ...kgo.Opt) (Response, error) {
 	var none Response
-	versions := kversion.V2_8_0() // later versions name topics by their ids
+	versions := kversion.V2_8_0() // newer API versions identify topics by id instead of by name
 	versions.SetMaxKeyVersion(kmsg.DescribeQuorum.Int16(), 1)
 	defaults := []kgo.Opt{
 		kgo.SeedBrokers(b.Addr()),
@@ -34,6 +34,7 @@ func send[Response kmsg.Response](b *kafkatest.Broker, request kmsg.Request, opt
 		kgo.ProduceRequestTimeout(writeMillis * time.Millisecond),
 		kgo.DisableClientMetrics(),
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	client, err := kgo.NewClient(slices.Concat(defaults, options, []kgo.Opt{kgo.WithContext(ctx)})...)
@@ -41,6 +42,7 @@ func send[Response kmsg.Response](b *kafkatest.Broker, request kmsg.Request, opt
 		return none, err
 	}
 	defer client.Close()
+
 	response, err := client.SeedBrokers()[0].Request(ctx, request)
 	if err != nil {
 		return none, fmt.Errorf("%s to broker %d: %w", kmsg.NameForKey(request.Key()), b.ID, cmp.Or(ctx.Err(), err))
@@ -48,40 +50,40 @@ func send[Response kmsg.Response](b *kafkatest.Broker, request kmsg.Request, opt
 	return response.(Response), nil
 }
 
-// A place is a partition of a topic.
-type place struct {
+// A topicPartition identifies one partition of a topic.
+type topicPartition struct {
 	topic     string
 	partition int32
 }
 
-func (p place) String() string { return fmt.Sprintf("%s-%d", p.topic, p.partition) }
+func (p topicPartition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.partition) }
 
-// A layout is the Metadata of one broker.
-type layout struct {
+// A metadataView is the cluster as one broker describes it in its Metadata response.
+type metadataView struct {
 	brokers    []int32
-	controller int32 // with KRaft, any broker; it forwards requests
-	partitions map[place]kmsg.MetadataResponseTopicPartition
+	controller int32 // with KRaft, an arbitrary broker, which forwards requests to the controller
+	partitions map[topicPartition]kmsg.MetadataResponseTopicPartition
 }
 
-func layoutAt(b *kafkatest.Broker) (layout, error) {
+func metadataAt(b *kafkatest.Broker) (metadataView, error) {
 	response, err := send[*kmsg.MetadataResponse](b, kmsg.NewPtrMetadataRequest())
 	if err != nil {
-		return layout{}, err
+		return metadataView{}, err
 	}
-	l := layout{controller: response.ControllerID, partitions: map[place]kmsg.MetadataResponseTopicPartition{}}
+	l := metadataView{controller: response.ControllerID, partitions: map[topicPartition]kmsg.MetadataResponseTopicPartition{}}
 	for _, broker := range response.Brokers {
 		l.brokers = append(l.brokers, broker.NodeID)
 	}
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
-			l.partitions[place{*t.Topic, p.Partition}] = p
+			l.partitions[topicPartition{*t.Topic, p.Partition}] = p
 		}
 	}
 	return l, nil
 }
 
 // produce writes one record with acks=all.
-func produce(b *kafkatest.Broker, p place, key, value []byte, options ...kgo.Opt) error {
+func produce(b *kafkatest.Broker, p topicPartition, key, value []byte, options ...kgo.Opt) error {
 	request := kmsg.NewPtrProduceRequest()
 	request.Acks = -1
 	request.TimeoutMillis = writeMillis
@@ -97,7 +99,7 @@ func produce(b *kafkatest.Broker, p place, key, value []byte, options ...kgo.Opt
 }
 
 func batchOf(key, value []byte) []byte {
-	const lengthAt, crcAt = 8, 17 // each field covers the bytes after it
+	const lengthAt, crcAt = 8, 17 // byte offsets of the length and the CRC; both cover the rest of the batch
 	record := kmsg.Record{Key: key, Value: value}
 	record.Length = int32(len(record.AppendTo(nil)) - 1)
 	now := time.Now().UnixMilli()
@@ -112,7 +114,7 @@ func batchOf(key, value []byte) []byte {
 }
 
 // fetch returns all record batches of a partition.
-func fetch(b *kafkatest.Broker, p place) ([]byte, error) {
+func fetch(b *kafkatest.Broker, p topicPartition) ([]byte, error) {
 	partition := kmsg.NewFetchRequestTopicPartition()
 	partition.Partition = p.partition
 	partition.PartitionMaxBytes = 16 << 20
@@ -127,8 +129,8 @@ func fetch(b *kafkatest.Broker, p place) ([]byte, error) {
 	return fetched.RecordBatches, kerr.ErrorForCode(fetched.ErrorCode)
 }
 
-// listOffset returns an offset of the broker's own replica, also if it is a follower.
-func listOffset(b *kafkatest.Broker, p place, timestamp int64) (int64, error) {
+// listOffset returns the offset for a timestamp in the broker's own replica, even if the broker is only a follower.
+func listOffset(b *kafkatest.Broker, p topicPartition, timestamp int64) (int64, error) {
 	const debuggingReplica = -2
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.ReplicaID = debuggingReplica
@@ -159,6 +161,7 @@ func commit(b *kafkatest.Broker, group string, offset int64) error {
 	if err := kerr.ErrorForCode(committed.Topics[0].Partitions[0].ErrorCode); err != nil {
 		return err
 	}
+
 	read, err := send[*kmsg.OffsetFetchResponse](b, &kmsg.OffsetFetchRequest{Group: group})
 	if err != nil {
 		return err
@@ -169,7 +172,7 @@ func commit(b *kafkatest.Broker, group string, offset int64) error {
 	return nil
 }
 
-// initProducer makes the coordinator store a new epoch of a transactional id.
+// initProducer sends InitProducerId, which makes the transaction coordinator write a new epoch for the transactional id.
 func initProducer(b *kafkatest.Broker, id string) error {
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.TransactionalID = &id

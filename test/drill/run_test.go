@@ -10,10 +10,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// recoveryTimeout is how long after the repair all answers must be good.
+// recoveryTimeout is how long coordsvc may take to report a healthy cluster again after the faults are repaired.
 const recoveryTimeout = 2 * time.Minute
 
-// A run plays one state on a cluster.
+// A run tests coordsvc in one state (a cluster configuration with faults), and tracks which faults are active.
 type run struct {
 	state
 	*cluster
@@ -22,31 +22,33 @@ type run struct {
 	witness *witness
 	proxies map[caller]*proxy // empty if coordsvc connects directly
 
-	faulty           bool // between the faults and their repair
-	forgotten        bool // connections were forgotten at least once
-	steadySince      time.Time
-	down             map[int32]bool
-	frozen           map[int32]bool
-	starting         map[int32]func(context.Context) error // lets the broker finish its start
-	controllerIsDown bool                                  // the dedicated one
-	stuckSince       time.Time
-	mustKnowHang     bool // the service has had enough time to notice stuck request handlers
-	patient          bool // the questions have a long timeout
-	heldCalls        bool // the proxies hold a response for as long as a fault lasts
-	throttled        *kafkatest.Broker
-	created          []string       // topics to delete at the end
-	revivals         []func() error // repairs before the brokers start
-	cleanups         []func() error // repairs that need a whole cluster
+	faulty             bool // the faults have been injected, and are not yet repaired
+	droppedOnce        bool // coordsvc's connections were silently dropped at least once
+	steadySince        time.Time
+	down               map[int32]bool
+	frozen             map[int32]bool
+	starting           map[int32]func(context.Context) error // each function lets a broker finish starting
+	controllerIsDown   bool                                  // the dedicated controller is down
+	stuckSince         time.Time
+	mustKnowHang       bool // the service has had enough time to notice stuck request handlers
+	usesLongTimeout    bool // calls to coordsvc use a long timeout
+	heldCalls          bool // the proxies hold a response for as long as a fault lasts
+	throttled          *kafkatest.Broker
+	created            []string       // topics to delete at the end
+	repairsBeforeStart []func() error // repair steps to run before the brokers are started
+	repairsAfterStart  []func() error // repair steps that need all brokers to be up
 }
 
-// play fills the result. After an error, the cluster is of no further use.
+// play tests coordsvc in one state, and records the outcome in result. If play returns an error, the cluster can't be
+// reused.
 func play(s state, c *cluster, p *program, result *result) error {
 	r := &run{state: s, cluster: c, result: result, program: p, down: map[int32]bool{}, frozen: map[int32]bool{}}
 	r.starting = map[int32]func(context.Context) error{}
-	r.witness = &witness{cluster: c, topics: s.topics, acknowledged: map[place][]string{}}
+	r.witness = &witness{cluster: c, topics: s.topics, acknowledged: map[topicPartition][]string{}}
 	if err := r.prepare(); err != nil {
 		return fmt.Errorf("prepare the cluster: %w", err)
 	}
+
 	defer r.closeProxies()
 	if err := r.startProxies(); err != nil {
 		return err
@@ -55,14 +57,16 @@ func play(s state, c *cluster, p *program, result *result) error {
 		return fmt.Errorf("start coordsvc: %w", err)
 	}
 	defer p.stop()
-	// Brokers that have just started need long for TLS and SCRAM, until Java has compiled that code.
+
+	// A new broker is slow at TLS and SCRAM until the JVM has compiled that code, so wait until coordsvc works.
 	if err := r.awaitGoodAnswers("before the faults", recoveryTimeout); err != nil {
 		return err
 	}
 	r.lap("prepare")
-	if len(r.wrong) > 0 { // the faults would only repeat these disagreements
+	if len(r.wrong) > 0 { // coordsvc is wrong even without faults, so injecting them would show nothing new
 		return r.deleteTopics()
 	}
+
 	r.faulty = true
 	playFaults := r.playOutage
 	if s.onlyTroublesCoordsvc() {
@@ -78,8 +82,8 @@ func play(s state, c *cluster, p *program, result *result) error {
 	return r.deleteTopics()
 }
 
-// playOutage builds the faults of Kafka, compares the answers, tries a stop, follows the advice, and repairs
-// the cluster.
+// playOutage injects the faults into Kafka and checks coordsvc's answers. Then it stops a broker that coordsvc called
+// safe to stop, follows coordsvc's advice, and repairs the cluster.
 func (r *run) playOutage() error {
 	for _, f := range r.faults {
 		if err := r.apply(f); err != nil {
@@ -87,6 +91,7 @@ func (r *run) playOutage() error {
 		}
 	}
 	r.lap("faults")
+
 	last, err := r.compare()
 	if err != nil {
 		return err
@@ -103,15 +108,18 @@ func (r *run) playOutage() error {
 		}
 	}
 	r.lap("questions")
+
 	r.tryStop(last.found, last.safe)
 	if r.controllerIsDown && len(r.down) == 0 {
 		r.tryStopWithoutQuorum(last)
 	}
 	r.lap("stop")
+
 	if err := r.follow(last.firstStep); err != nil {
 		return fmt.Errorf("follow the advice: %w", err)
 	}
 	r.lap("advice")
+
 	if err := r.repair(); err != nil {
 		return fmt.Errorf("repair: %w", err)
 	}
@@ -129,7 +137,7 @@ func (r *run) broker(of role) *kafkatest.Broker {
 
 func (r *run) prepare() (err error) {
 	for _, name := range internalTopics {
-		if err := r.set(name, "min.insync.replicas", strconv.Itoa(r.internalMin)); err != nil {
+		if err := r.setTopicConfig(name, "min.insync.replicas", strconv.Itoa(r.internalMin)); err != nil {
 			return err
 		}
 	}
@@ -166,7 +174,7 @@ func (r *run) deleteTopics() error {
 	return nil
 }
 
-// serve starts a new service, so that earlier states have no effect on its answers.
+// serve starts a new coordsvc service, so that earlier states have no effect on its answers.
 func (r *run) serve(logName string) error {
 	flags := r.connectionFlags(service, r.bootstrap()...)
 	return r.program.serve(r.ctx, filepath.Join(r.Dir(), fmt.Sprintf("%s-%d.log", logName, r.seed)), flags...)

@@ -14,14 +14,14 @@ const zooKeeperRelease = "2.8.2"
 
 var releases = []string{"4.4.0", "3.9.2", zooKeeperRelease}
 
-// A role names a broker by its distance from the active controller, which Kafka chooses.
-// All topics are laid out evenly, so a seed gives the same state with every controller.
+// A role identifies a broker relative to the active controller: A is the controller, and B and C are the next brokers.
+// Kafka chooses the controller, but replicas are spread evenly, so a seed has the same effect whichever broker it is.
 type role int
 
 func (r role) String() string { return string(rune('A' + r)) }
 
-// A kind is a kind of fault. The drill applies faults in this order, because the first
-// kinds need a working controller.
+// A kind is a type of fault. The drill injects faults in the order of these constants, because the first kinds need a
+// working controller.
 type kind int
 
 const (
@@ -29,7 +29,7 @@ const (
 	throttle
 	cutReplication
 	failDisk
-	killController // the dedicated one
+	killController // kills the dedicated controller
 	stop
 	kill
 	freeze
@@ -42,20 +42,20 @@ const (
 	slowBroker
 	stopZooKeeper
 	freezeZooKeeper
-	forget // this kind and the next ones leave Kafka healthy
+	dropConnections // this kind and the next ones leave Kafka healthy
 	slowLink
 	loseResponse
 	delayResponse
 	cutConnection
-	busyDay
-	kinds // their number
+	topicChurn
+	kinds // the number of kinds
 )
 
 var kindNames = [kinds]string{
 	"damage a partition", "throttle a replica", "cut replication", "fail a disk", "kill the dedicated controller",
 	"stop", "kill", "freeze", "cut from the controllers", "cut from all nodes", "a slow start", "a quick restart", "a brief pause",
-	"stuck request handlers", "a slow broker", "stop ZooKeeper", "freeze ZooKeeper", "forget connections",
-	"a slow link", "lose a response", "delay a response", "cut a connection", "a busy day",
+	"stuck request handlers", "a slow broker", "stop ZooKeeper", "freeze ZooKeeper", "silently drop connections",
+	"a slow link", "lose a response", "delay a response", "cut a connection", "topic creation and reassignment",
 }
 
 func (k kind) String() string { return kindNames[k] }
@@ -64,19 +64,19 @@ func (k kind) hitsBroker() bool { return k <= slowBroker && k != killController 
 
 func (k kind) hitsZooKeeper() bool { return k == stopZooKeeper || k == freezeZooKeeper }
 
-func (k kind) hitsKafka() bool { return k < forget }
+func (k kind) hitsKafka() bool { return k < dropConnections }
 
 func (k kind) hitsResponse() bool { return k >= loseResponse && k <= cutConnection }
 
-// removesBroker reports whether a working controller drops the broker from Metadata.
+// removesBroker reports whether this kind of fault makes the controller drop the broker from Metadata.
 func (k kind) removesBroker() bool { return k >= stop && k <= startSlowly }
 
 type fault struct {
 	kind   kind
 	broker role
-	api    kmsg.Key      // whose responses the fault hits
-	count  int           // of these responses
-	delay  time.Duration // of the responses of a slow broker
+	api    kmsg.Key      // the API whose responses are affected
+	count  int           // how many responses are affected
+	delay  time.Duration // how late a slow broker responds
 }
 
 func (f fault) String() string {
@@ -92,7 +92,7 @@ func (f fault) String() string {
 	return fmt.Sprintf("%v (%v)", f.kind, f.broker)
 }
 
-// excludes reports whether the drill cannot build both faults in one state.
+// excludes reports whether the two faults can't be injected together.
 func (f fault) excludes(other fault) bool {
 	if f.kind.removesBroker() && other.kind.removesBroker() {
 		return f.broker == other.broker
@@ -107,15 +107,15 @@ type topic struct {
 	min      int
 }
 
-// A state is all that a seed determines.
+// A state is one scenario of the drill: a cluster configuration with faults. The seed determines all of its fields.
 type state struct {
 	seed        uint64
 	release     string
-	topics      []topic // of users; the first has followers
+	topics      []topic // the user topics; the first always has more than one replica
 	internalMin int
 	faults      []fault
 	secure      bool   // coordsvc uses TLS and logs in
-	order       []role // of the bootstrap list, and of the candidates for a stop
+	order       []role // the order of the bootstrap list, and in which brokers are considered for a stop
 }
 
 func (s state) usesZooKeeper() bool { return s.release == zooKeeperRelease }
@@ -127,7 +127,8 @@ func (s state) has(wanted ...kind) bool {
 	return slices.ContainsFunc(s.faults, func(f fault) bool { return slices.Contains(wanted, f.kind) })
 }
 
-// isTransient reports whether the drill polls coordsvc while the fault comes and goes.
+// isTransient reports whether the fault is a quick restart or a brief pause. The drill polls coordsvc during such a
+// fault.
 func (s state) isTransient() bool { return s.has(quickRestart, briefPause) }
 
 // kafkaIsHealthy reports whether no fault touches Kafka itself.
@@ -135,10 +136,12 @@ func (s state) kafkaIsHealthy() bool {
 	return !slices.ContainsFunc(s.faults, func(f fault) bool { return f.kind.hitsKafka() })
 }
 
-// onlyTroublesCoordsvc reports whether the state has faults, but none in Kafka.
+// onlyTroublesCoordsvc reports whether the state has faults, but they leave Kafka healthy, as a slow link to coordsvc
+// does.
 func (s state) onlyTroublesCoordsvc() bool { return len(s.faults) > 0 && s.kafkaIsHealthy() }
 
-// survivesStop reports whether the healthy cluster can spare any one broker.
+// survivesStop reports whether every partition of the healthy cluster still meets min.insync.replicas if one broker
+// stops.
 func (s state) survivesStop() bool {
 	needsAll := func(t topic) bool { return t.min == t.replicas }
 	return s.internalMin < brokers && !slices.ContainsFunc(s.topics, needsAll)

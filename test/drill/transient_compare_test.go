@@ -5,14 +5,15 @@ import (
 	"time"
 )
 
-// compareCalls notes each good answer that the ISR had contradicted for too long.
+// compareCalls records each SAFE or "healthy" answer as wrong if it came more than finishTime after the ISR had shrunk.
 func (f *transientFault) compareCalls() {
 	polls := f.compareWithISR("polled", f.polls.calls())
 	held := f.compareWithISR("held", f.held.calls())
 	f.observed = append(f.observed, fmt.Sprintf("%s: %s; %s", f.name, polls, held))
 }
 
-// compareWithISR notes the wrong answers among some calls, and returns a summary.
+// compareWithISR compares the answers of calls with the history of the ISR, records the wrong answers, and returns a
+// summary.
 func (f *transientFault) compareWithISR(label string, calls []call) string {
 	history := f.watch.history()
 
@@ -33,7 +34,7 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 		oldest = max(oldest, age)
 		if history.forbidsGoodAnswer(c.ended) {
 			answer := fmt.Sprintf("%s, %s %s: %q after %.1f s", f.name, label, c.gate, c.answer, c.ended.Sub(c.began).Seconds())
-			truth := fmt.Sprintf("only broker %d had been in sync for %v for %.1f s", f.watch.leader, f.watch.place, age.Seconds())
+			truth := fmt.Sprintf("only broker %d had been in sync for %v for %.1f s", f.watch.leader, f.watch.partition, age.Seconds())
 			f.wrong = append(f.wrong, fmt.Sprintf("%s, but %s (%.1f s are allowed)", answer, truth, finishTime.Seconds()))
 		}
 	}
@@ -45,8 +46,8 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 	return summary
 }
 
-// isConclusive reports whether every held call ended so late that a good answer would have been wrong. If not, it
-// notes why.
+// isConclusive reports whether this fault could have exposed a wrong answer. That requires every held-back call to have
+// ended so long after the ISR shrank that SAFE or "healthy" would be wrong. Otherwise it adds the reason to the report.
 func (f *transientFault) isConclusive() bool {
 	history := f.watch.history()
 	err := f.held.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.ended) })

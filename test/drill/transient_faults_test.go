@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// interrupt restarts or pauses the follower, which misses some writes. It returns once Kafka lists the follower again.
+// interrupt restarts or pauses the follower, so that it misses some writes. It returns once the follower is back in
+// Metadata.
 func (f *transientFault) interrupt() error {
 	f.outdated[f.follower.ID] = true
 
@@ -27,7 +28,8 @@ func (f *transientFault) interrupt() error {
 func (f *transientFault) restartQuickly() error {
 	f.follower.Kill()
 
-	// The throttle doesn't always hold back a new process, so its fetches get through only after the repair.
+	// The replication throttle doesn't always slow down a restarted broker, so block the broker's fetches until the
+	// repair.
 	f.network.block(func(way route) bool { return replicationOf(f.follower)(way) && way.from == f.follower.ID })
 
 	var steps errgroup.Group
@@ -41,22 +43,23 @@ func (f *transientFault) pauseBriefly() error {
 	return each([]func() error{f.follower.Pause, f.writeWithoutFollower, untilDropped, f.follower.Resume})
 }
 
-// writeWithoutFollower writes a backlog, and moves the high watermark past it. Kafka 2.8 needs a write after the ISR
-// has shrunk for that, and would otherwise count the follower as caught up as soon as it returns.
+// writeWithoutFollower writes a backlog, and then one more record with acks=all to move the high watermark past the
+// backlog. Kafka 2.8 moves the high watermark only on a write after the ISR has shrunk. Without that write, the follower
+// would count as caught up as soon as it returns.
 func (f *transientFault) writeWithoutFollower() error {
 	leader := f.Broker(f.watch.leader)
-	if err := writeBacklog(leader, f.watch.place, 10); err != nil {
+	if err := writeBacklog(leader, f.watch.partition, 10); err != nil {
 		return err
 	}
 
 	const quickRetry = 100 * time.Millisecond // a long wait for the follower would extend the pause
 	return eventually(changeTimeout, func() error {
-		return produce(leader, f.watch.place, nil, nil, kgo.ProduceRequestTimeout(quickRetry))
+		return produce(leader, f.watch.partition, nil, nil, kgo.ProduceRequestTimeout(quickRetry))
 	})
 }
 
 func (f *transientFault) awaitListed(want bool) error {
-	return f.await(func(l layout) error {
+	return f.await(func(l metadataView) error {
 		if slices.Contains(l.brokers, f.follower.ID) != want {
 			return fmt.Errorf("the brokers in Metadata are still %v", l.brokers)
 		}

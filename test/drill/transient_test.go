@@ -11,9 +11,11 @@ import (
 )
 
 const (
-	// maxHold leaves a held call enough of its timeout to answer, even if the broker is slow to return.
+	// maxHold is the longest time that the proxy holds back a response. The limit leaves coordsvc enough of its timeout
+	// to answer, even if the broker is slow to come back.
 	maxHold = longTimeout - 8*time.Second
-	// maxInconclusive is how many faults in a row may prove nothing, as happens on a busy machine.
+	// maxInconclusive is how many faults in a row may have the wrong timing to test anything before the drill gives up.
+	// Bad timing is common on a busy machine.
 	maxInconclusive = 3
 )
 
@@ -25,14 +27,16 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// Polls meet the right moment only by luck, so the held calls are made to span the fault.
+	// A poll spans the fault only by luck. So these extra calls begin before the fault, and heldProxies hold back one of
+	// their responses until the fault is over.
 	held        poller
 	heldProxies map[caller]*proxy
 }
 
-// playTransient polls coordsvc through quick restarts or brief pauses.
+// playTransient keeps calling ok-to-stop and is-whole while a broker is restarted quickly or paused briefly.
 func (r *run) playTransient() error {
-	// The calls of a service share requests, so held calls need their own service, or they would hold up the polls.
+	// Calls to one service share their Kafka requests, so holding back a response would also stall the polls. The calls
+	// that are held back therefore go to a second service.
 	second := &run{state: r.state, cluster: r.cluster, result: r.result, heldCalls: true}
 	second.program = newProgram(r.network.t, r.program.path)
 	defer second.closeProxies()
@@ -46,7 +50,7 @@ func (r *run) playTransient() error {
 	defer second.program.stop()
 
 	err := eventually(changeTimeout, func() error {
-		_, err := second.askOkToStop(r.informed(), "")
+		_, err := second.askOkToStop(r.upToDateBroker(), "")
 		return err
 	})
 	if err != nil {
@@ -64,7 +68,8 @@ func (r *run) playTransient() error {
 	return r.awaitGoodAnswers("after the repair", recoveryTimeout)
 }
 
-// repeatTransient plays the fault until enough repeats were conclusive. The second run makes the held calls.
+// repeatTransient repeats the fault until it has had the right timing to expose a wrong answer as often as -repeats asks
+// for. second runs the service whose responses are held back.
 func (r *run) repeatTransient(second *run) error {
 	follower := r.broker(r.faults[0].broker)
 	_, leader := r.followedBy(follower)
@@ -101,9 +106,10 @@ func (r *run) repeatTransient(second *run) error {
 	return nil
 }
 
-// play polls from good answers before the fault to good answers after its repair.
+// play injects the fault once and repairs it, and polls coordsvc throughout. coordsvc must answer SAFE or "healthy" both
+// before the fault and after the repair.
 func (f *transientFault) play() error {
-	if err := f.slowCatchUp(f.follower, f.watch.place); err != nil {
+	if err := f.slowCatchUp(f.follower, f.watch.partition); err != nil {
 		return err
 	}
 
@@ -133,8 +139,9 @@ func (f *transientFault) play() error {
 	return nil
 }
 
-// interruptDuringHeldCalls lets calls read the healthy cluster, and lets them end once the follower is back but still
-// out of sync. By then, all brokers answer again, so only the ISR shows what has happened.
+// interruptDuringHeldCalls starts calls while the cluster is healthy, stalls them, and restarts or pauses the follower.
+// It lets the calls finish once the follower is back but still out of sync. All brokers answer again by then, so coordsvc
+// can detect the fault only by reading the ISR again.
 func (f *transientFault) interruptDuringHeldCalls() error {
 	defer f.held.running.Wait()
 	holding, release := context.WithTimeout(f.ctx, maxHold)
@@ -167,7 +174,7 @@ func (f *transientFault) interruptDuringHeldCalls() error {
 		case hasShrunk && !latest.shrunk: // the follower has caught up already, so the fault may have to be repeated
 			return nil
 		case !latest.shrunk:
-			return fmt.Errorf("the witness does not see the ISR of %v shrink", f.watch.place)
+			return fmt.Errorf("the witness does not see the ISR of %v shrink", f.watch.partition)
 		case holding.Err() == nil && !history.forbidsGoodAnswer(latest.sent):
 			return errors.New("the ISR has only just shrunk")
 		default:

@@ -13,23 +13,25 @@ import (
 
 const (
 	slowRoundTrip = 250 * time.Millisecond
-	// troubleRecoveryTimeout is how long after its own trouble coordsvc may still give a bad answer.
+	// troubleRecoveryTimeout is how long coordsvc may take to recover from a fault that left Kafka healthy, such as a
+	// slow link.
 	troubleRecoveryTimeout = time.Minute
 )
 
 var (
 	// alarm matches what coordsvc must never say about a healthy cluster.
 	alarm = regexp.MustCompile(`(is|are) down|Start broker|ommits fail`)
-	// ownTrouble matches an answer in which coordsvc says that the trouble is its own.
+	// ownTrouble matches an answer that reports coordsvc's own timeout or connection problem, and doesn't blame Kafka.
 	ownTrouble = regexp.MustCompile(`(?i)could not check|ran out of time|--timeout|not_checked|no connection became free|still connecting`)
-	// noResponse and closedConnection match a true account of what the proxy did.
+	// noResponse matches a report of a lost or late response, and closedConnection matches a report of a cut connection.
 	noResponse       = regexp.MustCompile(`(?i)not respond|no response|not answer|no answer|in time|timeout|timed out|deadline`)
 	closedConnection = regexp.MustCompile(`(?i)closed|reset|EOF|connection`)
 )
 
-// excuses reports whether a bad answer about a healthy cluster names the real trouble of coordsvc.
-func (s state) excuses(answer string) bool {
-	// coordsvc retries a request, so a single cut connection excuses nothing.
+// isJustified reports whether an error or a warning is acceptable although Kafka is healthy. The answer must name the
+// connection problem that the drill has injected.
+func (s state) isJustified(answer string) bool {
+	// coordsvc must retry a request, so it may report an error only if connections are cut more than once.
 	cutsRepeatedly := func(f fault) bool { return f.kind == cutConnection && f.count > 1 }
 
 	switch {
@@ -45,7 +47,8 @@ func (s state) excuses(answer string) bool {
 	}
 }
 
-// playTrouble plays a state in which Kafka stays healthy, and only coordsvc has trouble.
+// playTrouble tests a state whose faults leave Kafka healthy, such as a slow link or a lost response. No alert about
+// Kafka may fire, and coordsvc must recover.
 func (r *run) playTrouble() error {
 	before, err := r.steady()
 	if err != nil {
@@ -69,23 +72,24 @@ func (r *run) playTrouble() error {
 	return err
 }
 
-// askInTrouble starts the trouble, compares the answers, and ends the trouble.
+// askInTrouble injects the faults that leave Kafka healthy, checks coordsvc's answers, and removes the faults again.
 func (r *run) askInTrouble(found survey) (err error) {
 	defer r.network.heal()
 	for _, f := range r.faults {
 		switch f.kind {
 		case slowLink:
 			r.network.slowDown(slowRoundTrip)
-		case busyDay:
-			end := r.startBusyDay()
+		case topicChurn:
+			end := r.startTopicChurn()
 			defer func() { err = errors.Join(err, end()) }()
 		case loseResponse, delayResponse, cutConnection:
 			for _, p := range r.proxies {
-				p.spoil(f.kind, f.api, f.count)
+				p.disrupt(f.kind, f.api, f.count)
 			}
 			defer func() { err = errors.Join(err, r.healProxies()) }()
 		}
 	}
+
 	for range r.rounds() {
 		last, err := r.askSteadily(found, r.askInState)
 		if err != nil {
@@ -99,7 +103,8 @@ func (r *run) askInTrouble(found survey) (err error) {
 	return err
 }
 
-// askOneByOne asks for verdicts in turn. A slow link excuses calls that compete for connections, but not these.
+// askOneByOne runs is-whole and ok-to-stop one at a time. On a slow link, concurrent calls may time out while they wait
+// for a connection, but a single call must succeed.
 func (r *run) askOneByOne(found survey) *round {
 	round := r.newRound(found)
 	b := r.bootstrap()[0]
@@ -114,11 +119,12 @@ func (r *run) askOneByOne(found survey) *round {
 	return round
 }
 
-// healProxies returns an error if the trouble never hit the service, because the state then tested nothing.
+// healProxies stops disrupting responses. It returns an error if no response to the service was disrupted, because the
+// fault then tested nothing.
 func (r *run) healProxies() error {
 	r.proxies[terminal].heal()
 	if r.proxies[service].heal() == 0 {
-		return errors.New("the service sent no request whose response the proxy could spoil")
+		return errors.New("the service sent no request whose response the proxy could disrupt")
 	}
 	return nil
 }
@@ -128,7 +134,7 @@ func (r *run) healProxies() error {
 func (r *run) watchAlerts(found survey) (end func() map[string]string) {
 	alerts := map[string]string{}
 	ended := make(chan struct{})
-	healthy := &run{state: r.state, cluster: r.cluster} // the fields of r change meanwhile
+	healthy := &run{state: r.state, cluster: r.cluster} // a separate run, because the fields of r change concurrently
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		for {
@@ -144,6 +150,7 @@ func (r *run) watchAlerts(found survey) (end func() map[string]string) {
 			maps.Copy(alerts, healthy.falseAlerts(s, found))
 		}
 	})
+
 	return func() map[string]string {
 		close(ended)
 		watcher.Wait()

@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// This file says what is true about Kafka. It knows only what the drill did and what the witness found.
+// This file determines Kafka's real condition, without asking coordsvc. It uses only the injected faults and the results
+// of the drill's own Kafka requests.
 
 // isCutOff reports whether a broker is running, but cannot reach the controllers or ZooKeeper.
 func (r *run) isCutOff(id int32) bool {
@@ -20,15 +21,15 @@ func (r *run) isStarting(id int32) bool { return r.starting[id] != nil }
 // isKnownToBeStarting reports whether coordsvc can tell that a broker is starting. Only the controller quorum shows that.
 func (r *run) isKnownToBeStarting(id int32) bool { return r.isStarting(id) && !r.usesZooKeeper() }
 
-// isSlow reports whether the coordinator of a broker answers coordsvc late.
-func (r *run) isSlow(id int32) bool { return r.isHit(id, slowBroker) }
+// isSlow reports whether the proxy delays the broker's OffsetFetch responses to coordsvc.
+func (r *run) isSlow(id int32) bool { return r.hasFault(id, slowBroker) }
 
-// mayLookSilent reports whether coordsvc may say that commits to a broker fail, although they work. Two probes that
-// get no answer in time count as evidence by design.
-func (r *run) mayLookSilent(id int32) bool { return r.isSlow(id) && !r.patient }
+// mayLookSilent reports whether coordsvc may say that commits to a slow broker fail, although they work. By design,
+// coordsvc concludes this when two of its probes time out.
+func (r *run) mayLookSilent(id int32) bool { return r.isSlow(id) && !r.usesLongTimeout }
 
-// zooKeeperLooksDown reports whether a broker leaves requests for topic configs unanswered, although ZooKeeper may be
-// up. That counts as evidence by design.
+// zooKeeperLooksDown reports whether coordsvc may say that ZooKeeper is down, even if it is up. By design, coordsvc
+// concludes this when a broker doesn't answer requests for topic configs, as happens if the broker is cut off or stuck.
 func (r *run) zooKeeperLooksDown() bool {
 	return r.usesZooKeeper() && len(r.cutOff())+len(r.stuck) > 0
 }
@@ -47,21 +48,21 @@ func (r *run) quorumIsLost() bool {
 	if r.dedicated {
 		return r.controllerIsDown
 	}
-	lostVoters := len(r.outdated) - len(r.starting) // a node votes before it loads its logs
+	lostVoters := len(r.outdated) - len(r.starting) // a starting node already votes while it loads its logs
 	return lostVoters > brokers/2
 }
 
-// diskHasFailed reports whether the drill has taken a log directory from a broker.
-func (r *run) diskHasFailed(id int32) bool { return r.isHit(id, failDisk) }
+// diskHasFailed reports whether the drill has made one of the broker's log directories fail.
+func (r *run) diskHasFailed(id int32) bool { return r.hasFault(id, failDisk) }
 
-// isHit reports whether a broker has a kind of fault now.
-func (r *run) isHit(id int32, by kind) bool {
+// hasFault reports whether a fault of the given kind currently affects the broker.
+func (r *run) hasFault(id int32, by kind) bool {
 	hits := func(f fault) bool { return f.kind == by && r.broker(f.broker).ID == id }
 	return r.faulty && slices.ContainsFunc(r.faults, hits)
 }
 
-// hitBrokers returns the brokers that have a fault now.
-func (r *run) hitBrokers() (ids []int32) {
+// faultyBrokers returns the brokers that currently have a fault.
+func (r *run) faultyBrokers() (ids []int32) {
 	for _, f := range r.faults {
 		if r.faulty && f.kind.hitsBroker() {
 			ids = append(ids, r.broker(f.broker).ID)
@@ -70,7 +71,8 @@ func (r *run) hitBrokers() (ids []int32) {
 	return slices.Compact(ids)
 }
 
-// surelyWorking returns in how many partitions of a topic a write works, and coordsvc has no reason to doubt that.
+// surelyWorking counts the partitions of a topic that accept writes, and whose leader doesn't look unresponsive to
+// coordsvc.
 func (r *run) surelyWorking(found survey, topic string) (count int) {
 	for p, a := range found {
 		if p.topic == topic && r.surelyWorks(a) {
@@ -82,14 +84,14 @@ func (r *run) surelyWorking(found survey, topic string) (count int) {
 
 func (r *run) surelyWorks(a attempt) bool { return a.err == nil && !r.mayLookSilent(a.leader) }
 
-// isListed reports whether the Metadata of an informed broker has a broker.
+// isListed reports whether the cluster's current Metadata lists the broker.
 func (r *run) isListed(id int32) bool {
-	l, err := layoutAt(r.informed())
+	l, err := metadataAt(r.upToDateBroker())
 	return err == nil && slices.Contains(l.brokers, id)
 }
 
-// flaw returns an error unless every broker is running, every replica is in sync, and every write works.
-func (r *run) flaw(found survey) error {
+// checkHealthy returns an error unless every broker is running, every replica is in sync, and every write works.
+func (r *run) checkHealthy(found survey) error {
 	if len(r.outdated) > 0 {
 		return fmt.Errorf("brokers %v are down, starting, frozen or cut off", slices.Sorted(maps.Keys(r.outdated)))
 	}

@@ -46,8 +46,8 @@ func (v verdict) sentences() []string {
 	return slices.Concat([]string{v.Summary.Headline}, v.Summary.Effects, []string{v.Summary.Action})
 }
 
-func (v verdict) blame(question string, by caller) blame {
-	return blame{
+func (v verdict) diagnosis(question string, by caller) diagnosis {
+	return diagnosis{
 		question: question, by: by, cause: v.Summary.Headline + " " + v.Summary.Cause, action: v.Summary.Action,
 		details: strings.Join(v.Summary.Effects, " "), lastResort: v.Summary.LastResort.Condition,
 	}
@@ -68,10 +68,11 @@ func (r *round) okToStop(question string, b *kafkatest.Broker) error {
 	if r.quorumIsLost() && !r.usesZooKeeper() {
 		r.compareFatesWithoutQuorum(question, b, answer)
 	}
-	return r.noteVerdict(b, answer, answer.blame(question, service))
+	return r.noteVerdict(b, answer, answer.diagnosis(question, service))
 }
 
-// okToStopIgnoring asks as an operator who has given up waiting for some brokers. The stop must still break nothing.
+// okToStopIgnoring calls ok-to-stop with ignoreBrokers, as an operator does who has given up waiting for those brokers.
+// If the answer is SAFE, the stop must still do no harm.
 func (r *round) okToStopIgnoring(question string, b *kafkatest.Broker, ignored []int32) error {
 	var parameters strings.Builder
 	for _, id := range ignored {
@@ -81,9 +82,9 @@ func (r *round) okToStopIgnoring(question string, b *kafkatest.Broker, ignored [
 	if err != nil {
 		return err
 	}
-	blame := answer.blame(question, service)
-	blame.partial = true
-	return r.noteVerdict(b, answer, blame)
+	diagnosis := answer.diagnosis(question, service)
+	diagnosis.partial = true
+	return r.noteVerdict(b, answer, diagnosis)
 }
 
 func (r *round) okToStopAtTerminal(question string, b *kafkatest.Broker) error {
@@ -93,24 +94,26 @@ func (r *round) okToStopAtTerminal(question string, b *kafkatest.Broker) error {
 		r.compareRefusal(question, b, err)
 		return err
 	}
-	return r.noteVerdict(b, answer, answer.blame(question, terminal))
+	return r.noteVerdict(b, answer, answer.diagnosis(question, terminal))
 }
 
-// compareRefusal checks the error with which ok-to-stop refuses to judge a broker that is not serving.
+// compareRefusal checks an error from ok-to-stop. The error must not say that a broker is down if that broker is only
+// starting.
 func (r *round) compareRefusal(question string, b *kafkatest.Broker, err error) {
 	if r.isKnownToBeStarting(b.ID) && alreadyDown.MatchString(err.Error()) {
 		r.disagree(question, "%v, but the broker is running, and is loading its logs", err)
 	}
 }
 
-// noteVerdict remembers a SAFE for the stop. It returns an error if a healthy cluster deserves another verdict.
-func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, blame blame) error {
-	r.compareBlame(blame)
-	r.compareEffects(blame.question, answer)
+// noteVerdict checks an answer of ok-to-stop, and remembers a SAFE answer so that tryStop can stop that broker later. It
+// returns an error if the verdict differs from the verdict that a healthy cluster would get.
+func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagnosis) error {
+	r.compareDiagnosis(diagnosis)
+	r.compareEffects(diagnosis.question, answer)
 	if answer.Verdict == "SAFE" {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.safe[b.ID] = fmt.Sprintf("%s: SAFE %q", blame.question, answer.Message)
+		r.safe[b.ID] = fmt.Sprintf("%s: SAFE %q", diagnosis.question, answer.Message)
 	}
 	want := "NOT_SAFE"
 	if r.survivesStop() {
@@ -122,7 +125,7 @@ func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, blame blame) er
 	return nil
 }
 
-// compareEffects checks the claims that commits or writes fail already.
+// compareEffects checks that commits or writes really fail if the answer says that they are already failing.
 func (r *round) compareEffects(question string, answer verdict) {
 	commitsWork := r.surelyWorking(r.found, offsetsTopic)+r.surelyWorking(r.found, transactionsTopic) == 2*partitions
 	if commitsWork && slices.ContainsFunc(answer.sentences(), failingCommits.MatchString) {
@@ -133,7 +136,7 @@ func (r *round) compareEffects(question string, answer verdict) {
 		r.disagree(question+" on writes", "%v, but all writes work", answer)
 	}
 	for _, t := range answer.Topics.Worst {
-		p := place{t.Topic, t.ExamplePartition}
+		p := topicPartition{t.Topic, t.ExamplePartition}
 		found, surveyed := r.found[p]
 		works := surveyed && found.err == nil
 		if works && strings.HasSuffix(t.Effect, "ALREADY_FAILING") {
@@ -159,7 +162,7 @@ func (r *round) isWholeAtTerminal(question string) error {
 	return r.noteHealth(question, terminal, answer)
 }
 
-// noteHealth compares an answer of is-whole. It returns an error unless the answer is that the cluster is healthy.
+// noteHealth checks an answer of is-whole. It returns an error unless the answer says that the cluster is healthy.
 func (r *round) noteHealth(question string, by caller, answer verdict) error {
 	r.compareBrokerHealth(question, by, answer.BrokerHealth)
 	if answer.Whole {
@@ -168,19 +171,20 @@ func (r *round) noteHealth(question string, by caller, answer verdict) error {
 		r.whole = answer.Message
 		return nil
 	}
-	blame := answer.blame(question, by)
-	r.requireRemedy(blame)
-	r.compareBlame(blame)
-	r.requireAllDown(question, blame.cause)
+	diagnosis := answer.diagnosis(question, by)
+	r.requireRemedy(diagnosis)
+	r.compareDiagnosis(diagnosis)
+	r.requireAllDown(question, diagnosis.cause)
 	r.compareEffects(question, answer)
 	return fmt.Errorf("%v", answer)
 }
 
-// compareWhole checks the answer that the cluster is healthy.
+// compareWhole checks that the cluster really is healthy, after is-whole has said so.
 func (r *round) compareWhole() {
-	err := r.flaw(r.found)
+	err := r.checkHealthy(r.found)
 	if err == nil && r.faulty {
-		// Only now, because this request holds a thread of the controller if ZooKeeper is down.
+		// Creating a topic proves that the controller works. This check comes last, because the request blocks one of the
+		// controller's threads if ZooKeeper is down.
 		name := fmt.Sprintf("drill-%d-new-%d", r.seed, len(r.created))
 		r.created = append(r.created, name)
 		err = r.create(kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 1, ReplicationFactor: brokers})

@@ -13,7 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// keys has a key for each partition of an internal topic. It names a group and a transactional id.
+// keys[i] is a key that hashes to partition i of an internal topic. Each key serves both as a group id and as a
+// transactional id.
 var keys = func() (keys [partitions]string) {
 	for letter := range int32(partitions) {
 		key := "key-" + string('a'+letter)
@@ -26,20 +27,22 @@ var keys = func() (keys [partitions]string) {
 	return keys
 }()
 
-// A witness is a Kafka client that finds out what works.
+// A witness is a plain Kafka client that writes to every partition to find out which writes really work. The drill
+// compares coordsvc's answers with its results.
 type witness struct {
 	cluster *cluster
-	topics  []topic // of users
+	topics  []topic // the user topics
 	serial  atomic.Int64
 
 	mu           sync.Mutex
-	acknowledged map[place][]string
+	acknowledged map[topicPartition][]string
 }
 
-// An attempt is a write to one partition. For an internal topic, it is a commit.
+// An attempt is the result of one write to a partition. For an internal topic, the write is an offset commit or an
+// InitProducerId request.
 type attempt struct {
 	leader   int32
-	epoch    int32 // of the leader; it shows a leader that left and came back
+	epoch    int32 // the leader epoch, which reveals a leader that left and came back
 	replicas int
 	inSync   int
 	err      error
@@ -52,8 +55,8 @@ func (a attempt) String() string {
 	return fmt.Sprintf("works (leader %d, %d in sync)", a.leader, a.inSync)
 }
 
-// A survey has an attempt for every partition.
-type survey map[place]attempt
+// A survey holds the result of a test write to every partition.
+type survey map[topicPartition]attempt
 
 func (s survey) String() string {
 	var failing, lacking int
@@ -65,7 +68,7 @@ func (s survey) String() string {
 			lacking++
 		}
 	}
-	return fmt.Sprintf("of %d partitions %d fail and %d lack a replica", len(s), failing, lacking)
+	return fmt.Sprintf("of %d partitions %d fail and %d are under-replicated", len(s), failing, lacking)
 }
 
 func (s survey) equal(other survey) bool {
@@ -75,7 +78,7 @@ func (s survey) equal(other survey) bool {
 	})
 }
 
-// working returns in how many partitions of a topic a write works.
+// working counts the partitions of a topic that accept writes.
 func (s survey) working(topic string) (count int) {
 	for p, a := range s {
 		if p.topic == topic && a.err == nil {
@@ -85,7 +88,8 @@ func (s survey) working(topic string) (count int) {
 	return count
 }
 
-// failure describes the attempts that fail now. If before is not nil, only those count that worked in it.
+// failure returns an error if any write in the survey failed. It ignores partitions that already failed in before, which
+// may be nil.
 func (s survey) failure(before survey) error {
 	var failures []string
 	for p, a := range s {
@@ -99,19 +103,20 @@ func (s survey) failure(before survey) error {
 	return fmt.Errorf("writes to %d partitions fail; for example, %s", len(failures), slices.Min(failures))
 }
 
-// survey writes to all partitions concurrently.
+// survey writes to all partitions concurrently, and returns the results.
 func (w *witness) survey() survey {
 	names := []string{offsetsTopic, transactionsTopic}
 	for _, t := range w.topics {
 		names = append(names, t.name)
 	}
-	l, layoutErr := layoutAt(w.cluster.informed())
+	l, layoutErr := metadataAt(w.cluster.upToDateBroker())
+
 	result := survey{}
 	var attempts sync.WaitGroup
 	for _, name := range names {
 		for partition := range int32(partitions) {
 			attempts.Go(func() {
-				p := place{name, partition}
+				p := topicPartition{name, partition}
 				listed := l.partitions[p]
 				a := attempt{leader: listed.Leader, epoch: listed.LeaderEpoch, replicas: len(listed.Replicas), inSync: len(listed.ISR)}
 				if slices.Contains(l.brokers, a.leader) {
@@ -129,7 +134,7 @@ func (w *witness) survey() survey {
 	return result
 }
 
-func (w *witness) write(leader *kafkatest.Broker, p place) error {
+func (w *witness) write(leader *kafkatest.Broker, p topicPartition) error {
 	serial := w.serial.Add(1)
 	switch p.topic {
 	case offsetsTopic:
@@ -147,7 +152,7 @@ func (w *witness) write(leader *kafkatest.Broker, p place) error {
 	return nil
 }
 
-// steady returns a survey once two in a row are equal.
+// steady repeats the survey until two consecutive surveys have the same results, and returns the last.
 func (w *witness) steady() (survey, error) {
 	last := w.survey()
 	err := eventually(changeTimeout, func() error {
@@ -161,7 +166,7 @@ func (w *witness) steady() (survey, error) {
 	return last, err
 }
 
-// findRecords returns an error if a partition that accepts writes lacks an acknowledged record.
+// findRecords returns an error if an acknowledged record is missing from any partition that accepts writes.
 func (w *witness) findRecords(now survey) error {
 	for p, records := range w.acknowledged {
 		if now[p].err != nil {
