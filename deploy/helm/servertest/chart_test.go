@@ -17,24 +17,26 @@ import (
 	"time"
 )
 
-// The oldest Kubernetes that the chart is for, and the newest: folders of tools/kubernetes.
+// kubernetes lists the newest and the oldest supported Kubernetes version. Each has a directory in tools/kubernetes.
 var kubernetes = []string{"1.37", "1.34"}
 
-// The Helms: names in .tools.
+// helms lists the names of the Helm binaries in .tools.
 var helms = []string{"helm4", "helm3"}
 
 const (
 	chart       = "../coordsvc"
 	plainValues = chart + "/ci/plain-values.yaml"
 	nodes       = 3
-	// The chart waits long between Pods of a rollout, for gRPC clients' sake; here nobody calls.
+	// fast shortens rollouts. By default the chart pauses between Pods so that gRPC clients can find each new Pod, but
+	// these tests have no clients.
 	fast = "--set=minReadySeconds=1"
 )
 
-// One check prints at a time.
+// printing keeps parallel checks from mixing their output.
 var printing sync.Mutex
 
-// check runs a check and prints its outcome, now and not when the test ends. A check that fails ends the test.
+// check runs one step of a test, and prints the outcome at once instead of at the end of the test. If the step fails, the
+// test stops.
 func check(t *testing.T, name string, run func(context.Context) (detail string, err error)) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
@@ -47,14 +49,14 @@ func check(t *testing.T, name string, run func(context.Context) (detail string, 
 	}
 	printing.Lock()
 	fmt.Fprintf(os.Stdout, "%s %5.1fs  %-17s%s: %s\n", verdict, time.Since(start).Seconds(),
-		strings.TrimPrefix(t.Name(), "TestChart/"), name, detail)
+		strings.TrimPrefix(t.Name(), "TestChartWorksOnRealKubernetesControlPlanes/"), name, detail)
 	printing.Unlock()
 	if err != nil {
-		t.FailNow() // what was printed says why
+		t.FailNow() // the error has been printed above
 	}
 }
 
-// scratch is where the control planes keep their keys, data and logs.
+// scratch is the temporary directory in which the Kubernetes control planes keep their keys, data and logs.
 var scratch string
 
 func TestMain(m *testing.M) {
@@ -68,7 +70,7 @@ func TestMain(m *testing.M) {
 	go func() {
 		<-interrupt
 		os.RemoveAll(scratch)
-		os.Exit(1) // the kernel ends the programs with us
+		os.Exit(1) // the kernel kills the control plane's processes when this process exits
 	}()
 	code := m.Run()
 	if code == 0 {
@@ -77,10 +79,10 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-func TestChart(t *testing.T) {
+func TestChartWorksOnRealKubernetesControlPlanes(t *testing.T) {
 	for _, version := range kubernetes {
 		t.Run(version, func(t *testing.T) {
-			t.Parallel() // most of the time they wait
+			t.Parallel() // these subtests spend most of their time waiting
 			c := startedControlPlane(t, version)
 			for _, helm := range helms {
 				t.Run(helm, func(t *testing.T) { testChart(t, c, helm) })
@@ -89,17 +91,19 @@ func TestChart(t *testing.T) {
 			if t.Failed() {
 				return
 			}
-			t.Run("helm3-helm4", func(t *testing.T) { testHandover(t, c) })
+			t.Run("helm3-helm4", func(t *testing.T) { testHelm3ToHelm4(t, c) })
 		})
 	}
 }
 
-// startedControlPlane runs for as long as the test. Its logs stay if the test fails.
+// startedControlPlane starts a Kubernetes control plane that runs until the test ends. If the test fails, the logs are
+// kept.
 func startedControlPlane(t *testing.T, version string) *controlPlane {
 	dir := filepath.Join(scratch, version)
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	var c *controlPlane
 	t.Cleanup(func() {
 		if c != nil {
@@ -111,6 +115,7 @@ func startedControlPlane(t *testing.T, version string) *controlPlane {
 			t.Error(err)
 		}
 	})
+
 	programs, kwok, crds := built(t, version), built(t, "kwok"), built(t, "crds")
 	check(t, "control plane", func(ctx context.Context) (string, error) {
 		var err error
@@ -123,8 +128,10 @@ func startedControlPlane(t *testing.T, version string) *controlPlane {
 		}
 		return "Kubernetes " + gitVersion(out.stdout), nil
 	})
+
 	check(t, "custom resource definitions", func(ctx context.Context) (string, error) {
-		// On the server's side: the client's way keeps a copy in an annotation, which has room for 262144 bytes.
+		// Use server-side apply, because client-side apply copies each CRD into an annotation, and annotations are
+		// limited to 256 KiB.
 		if _, err := c.kubectl(ctx, "apply", "--server-side", "-f", crds); err != nil {
 			return "", err
 		}
@@ -146,14 +153,14 @@ func gitVersion(yaml string) string {
 	var version string
 	for line := range strings.Lines(yaml) {
 		if v, is := strings.CutPrefix(strings.TrimSpace(line), "gitVersion: "); is {
-			version = v // the server's stands after the client's
+			version = v // keep the last match, because kubectl prints the server's version after the client's
 		}
 	}
 	return version
 }
 
-// testChart takes the chart through its life in a namespace of its own, which enforces Pod
-// Security `restricted`.
+// testChart validates, installs, upgrades and uninstalls the chart with one Helm version. It uses a new namespace that
+// enforces the "restricted" Pod Security Standard.
 func testChart(t *testing.T, c *controlPlane, helm string) {
 	files, err := filepath.Glob(filepath.Join(chart, "ci", "*.yaml"))
 	if err != nil || len(files) == 0 {
@@ -188,7 +195,7 @@ func testChart(t *testing.T, c *controlPlane, helm string) {
 		})
 	}
 	check(t, "strict validation of releases called 1 and y", func(ctx context.Context) (string, error) {
-		for _, name := range []string{"1", "y"} { // a number and a boolean, where a template does not quote them
+		for _, name := range []string{"1", "y"} { // YAML reads these names as a number and a boolean unless they are quoted
 			objects, err := newRelease(t, c, helm, name, plainValues).render(ctx)
 			if err != nil {
 				return "", err
@@ -199,19 +206,19 @@ func testChart(t *testing.T, c *controlPlane, helm string) {
 		}
 		return "accepted", nil
 	})
-	testThatFaultsAreSeen(t, plain, kinds, before)
-	testLife(t, plain)
-	check(t, "nothing is left", nothingLeft)
+	testChecksDetectFaults(t, plain, kinds, before)
+	testLifecycle(t, plain)
+	check(t, "uninstall leaves no objects behind", nothingLeft)
 
 	var all []*release
 	for _, file := range files {
 		all = append(all, newRelease(t, c, helm, strings.TrimSuffix(filepath.Base(file), "-values.yaml"), file))
 	}
 	testSideBySide(t, all)
-	check(t, "nothing is left", nothingLeft)
+	check(t, "uninstall leaves no objects behind", nothingLeft)
 }
 
-// newRelease is a release yet to be made, with one of the Helms, in that Helm's namespace.
+// newRelease describes a release that is not installed yet. Each Helm version uses its own namespace.
 func newRelease(t *testing.T, c *controlPlane, helm, name, values string) *release {
 	if _, err := os.Stat(filepath.Join(repository, ".tools", helm)); err != nil {
 		t.Fatalf("%v: run make tools", err)
@@ -222,7 +229,8 @@ func newRelease(t *testing.T, c *controlPlane, helm, name, values string) *relea
 	}
 }
 
-// restrictedNamespace returns what there is before anything is installed into it.
+// restrictedNamespace creates a namespace that enforces the "restricted" Pod Security Standard, and returns the objects
+// that exist before the chart is installed.
 func (c *controlPlane) restrictedNamespace(ctx context.Context, kinds resources, name string) ([]string, error) {
 	const level = "pod-security.kubernetes.io/"
 	for _, args := range [][]string{
@@ -237,8 +245,8 @@ func (c *controlPlane) restrictedNamespace(ctx context.Context, kinds resources,
 	return c.inventory(ctx, kinds, name)
 }
 
-// testThatFaultsAreSeen makes the chart wrong and expects the checks to notice: else they would prove nothing.
-func testThatFaultsAreSeen(t *testing.T, r *release, kinds resources, before []string) {
+// testChecksDetectFaults breaks the chart on purpose, to prove that the other checks can fail.
+func testChecksDetectFaults(t *testing.T, r *release, kinds resources, before []string) {
 	var objects string
 	altered := func(right, wrong string) (string, error) {
 		if !strings.Contains(objects, right) {
@@ -246,7 +254,8 @@ func testThatFaultsAreSeen(t *testing.T, r *release, kinds resources, before []s
 		}
 		return strings.ReplaceAll(objects, right, wrong), nil
 	}
-	check(t, "a misspelt field is seen", func(ctx context.Context) (_ string, err error) {
+
+	check(t, "a misspelled field is detected", func(ctx context.Context) (_ string, err error) {
 		if objects, err = r.render(ctx); err != nil {
 			return "", err
 		}
@@ -255,17 +264,19 @@ func testThatFaultsAreSeen(t *testing.T, r *release, kinds resources, before []s
 			return "", err
 		}
 		_, err = r.acceptStrictly(ctx, r.namespace, wrong)
-		return expected(err, `unknown field "spec.replica"`)
+		return expectError(err, `unknown field "spec.replica"`)
 	})
-	check(t, "a Pod that is not restricted is seen", func(ctx context.Context) (string, error) {
+
+	check(t, "a Pod Security violation is detected", func(ctx context.Context) (string, error) {
 		wrong, err := altered("runAsNonRoot: true", "runAsNonRoot: false")
 		if err != nil {
 			return "", err
 		}
 		_, err = r.acceptStrictly(ctx, r.namespace, wrong)
-		return expected(err, "violate")
+		return expectError(err, "violate")
 	})
-	check(t, "Pods that never come are seen", func(ctx context.Context) (string, error) {
+
+	check(t, "Pods that are never created are detected", func(ctx context.Context) (string, error) {
 		wrong, err := altered("runAsNonRoot: true", "runAsNonRoot: false")
 		if err != nil {
 			return "", err
@@ -275,24 +286,25 @@ func testThatFaultsAreSeen(t *testing.T, r *release, kinds resources, before []s
 		if err := writeChart(bad.chart, wrong); err != nil {
 			return "", err
 		}
-		// Helm is content: the Deployment is accepted, only its Pods are refused.
+		// The install succeeds, because Kubernetes accepts the Deployment and rejects only its Pods.
 		out, err := bad.helmCommand(ctx, "install", bad.name, bad.chart)
 		if err != nil {
 			return "", err
 		}
 		if warnings(out) == nil {
-			return "", fmt.Errorf("no warning was recognised in what Helm said: %q", out.stderr)
+			return "", fmt.Errorf("found no warning in Helm's output: %q", out.stderr)
 		}
 		wanted, err := bad.wanted(ctx)
 		if err != nil {
 			return "", err
 		}
 		_, err = bad.pods(ctx, wanted, 3*time.Second)
-		detail, err := expected(err, fmt.Sprintf("0 Pods, 0 of them ready; %d are wanted", wanted))
+		detail, err := expectError(err, fmt.Sprintf("0 Pods, 0 of them ready; %d are wanted", wanted))
 		_, undo := bad.helmCommand(ctx, "uninstall", bad.name, "--wait")
 		return detail, errors.Join(err, undo)
 	})
-	check(t, "an object left behind is seen", func(ctx context.Context) (string, error) {
+
+	check(t, "a leftover object is detected", func(ctx context.Context) (string, error) {
 		if _, err := r.kubectl(ctx, "-n", r.namespace, "create", "configmap", "forgotten"); err != nil {
 			return "", err
 		}
@@ -300,27 +312,27 @@ func testThatFaultsAreSeen(t *testing.T, r *release, kinds resources, before []s
 		if err != nil {
 			return "", err
 		}
-		detail, err := expected(difference(before, now), "configmap/forgotten")
+		detail, err := expectError(difference(before, now), "configmap/forgotten")
 		_, undo := r.kubectl(ctx, "-n", r.namespace, "delete", "configmap", "forgotten")
 		return detail, errors.Join(err, undo)
 	})
 }
 
-// expected turns an error that says so into success, and everything else into an error.
-func expected(err error, says string) (string, error) {
+// expectError succeeds only if err is an error whose message contains want.
+func expectError(err error, want string) (string, error) {
 	switch {
 	case err == nil:
-		return "", fmt.Errorf("nothing was noticed; expected: %s", says)
-	case !strings.Contains(err.Error(), says):
-		return "", fmt.Errorf("expected: %s; got: %w", says, err)
+		return "", fmt.Errorf("got no error; expected: %s", want)
+	case !strings.Contains(err.Error(), want):
+		return "", fmt.Errorf("expected: %s; got: %w", want, err)
 	}
-	return says, nil
+	return want, nil
 }
 
-// writeChart makes a chart of finished objects.
+// writeChart writes a chart whose only template is the given YAML, which is already rendered.
 func writeChart(dir, objects string) error {
 	if strings.Contains(objects, "{{") {
-		return errors.New("the objects hold template expressions")
+		return errors.New("the objects contain template expressions")
 	}
 	return errors.Join(
 		os.WriteFile(filepath.Join(dir, "Chart.yaml"), []byte("apiVersion: v2\nname: wrong\nversion: 1.0.0\n"), 0o644),
@@ -329,10 +341,11 @@ func writeChart(dir, objects string) error {
 	)
 }
 
-// testLife: install, upgrades, rollback, `helm test`, drains, uninstall.
-func testLife(t *testing.T, r *release) {
+// testLifecycle installs the chart, upgrades it, rolls it back, runs "helm test", drains nodes, and uninstalls the chart.
+func testLifecycle(t *testing.T, r *release) {
 	var installed []object
 	var first string
+
 	check(t, "install", func(ctx context.Context) (string, error) {
 		if err := r.install(ctx); err != nil {
 			return "", err
@@ -342,7 +355,7 @@ func testLife(t *testing.T, r *release) {
 			return "", err
 		}
 		if wanted < 2 {
-			return "", fmt.Errorf("the chart wants %d Pods; one alone cannot be replaced without a gap", wanted)
+			return "", fmt.Errorf("the chart asks for %d Pods, but a rollout without downtime needs at least 2", wanted)
 		}
 		if installed, err = r.pods(ctx, wanted, 30*time.Second); err != nil {
 			return "", err
@@ -350,7 +363,8 @@ func testLife(t *testing.T, r *release) {
 		first, err = revision(installed)
 		return fmt.Sprintf("%d Pods of %d ready", len(installed), wanted), err
 	})
-	check(t, "a Pod that is away is seen", func(ctx context.Context) (string, error) {
+
+	check(t, "a deleted Pod is detected", func(ctx context.Context) (string, error) {
 		watch, err := r.watchPods(ctx, r.namespace, r.selector(), len(installed))
 		if err != nil {
 			return "", err
@@ -359,7 +373,7 @@ func testLife(t *testing.T, r *release) {
 		watch.seen(ctx, len(installed)-1)
 		fewest, _, watchErr := watch.stop()
 		if fewest != len(installed)-1 {
-			err = errors.Join(err, fmt.Errorf("one Pod of %d was deleted; at least %d were seen ready at a time", len(installed), fewest))
+			err = errors.Join(err, fmt.Errorf("one of %d Pods was deleted, but the lowest number of ready Pods was %d", len(installed), fewest))
 		}
 		if err := errors.Join(err, watchErr); err != nil {
 			return "", err
@@ -367,6 +381,7 @@ func testLife(t *testing.T, r *release) {
 		installed, err = r.pods(ctx, len(installed), 30*time.Second)
 		return fmt.Sprintf("%d ready of %d", fewest, len(installed)), err
 	})
+
 	check(t, "an upgrade that changes nothing", func(ctx context.Context) (string, error) {
 		if err := r.upgrade(ctx); err != nil {
 			return "", err
@@ -374,9 +389,11 @@ func testLife(t *testing.T, r *release) {
 		pods, err := r.pods(ctx, len(installed), 30*time.Second)
 		return "the same Pods run", errors.Join(err, difference(uids(installed), uids(pods)))
 	})
+
 	check(t, "an upgrade that changes a setting", func(ctx context.Context) (string, error) {
 		return r.rollout(ctx, installed, func() error { return r.upgrade(ctx, "--set=config.log.level=debug") })
 	})
+
 	check(t, "rollback", func(ctx context.Context) (string, error) {
 		changed, err := r.pods(ctx, len(installed), 30*time.Second)
 		if err != nil {
@@ -392,10 +409,11 @@ func testLife(t *testing.T, r *release) {
 		}
 		now, err := revision(pods)
 		if now != first {
-			err = errors.Join(err, fmt.Errorf("the Pods are of revision %s, not of %s, the first", now, first))
+			err = errors.Join(err, fmt.Errorf("the Pods have revision %s, not the first revision %s", now, first))
 		}
-		return detail + ", of the first revision", err
+		return detail + ", back at the first revision", err
 	})
+
 	check(t, "helm test", func(ctx context.Context) (string, error) {
 		n, err := r.test(ctx)
 		if err == nil && n != 1 {
@@ -403,11 +421,12 @@ func testLife(t *testing.T, r *release) {
 		}
 		return "1 Pod ran and succeeded", err
 	})
+
 	testDrains(t, r)
 	check(t, "uninstall", func(ctx context.Context) (string, error) { return "done", r.uninstall(ctx) })
 }
 
-// rollout makes a change that must replace all Pods, and none before its successor is ready.
+// rollout calls change, and checks that all Pods get replaced while the number of ready Pods never drops.
 func (r *release) rollout(ctx context.Context, old []object, change func() error) (string, error) {
 	watch, err := r.watchPods(ctx, r.namespace, r.selector(), len(old))
 	if err != nil {
@@ -418,6 +437,7 @@ func (r *release) rollout(ctx context.Context, old []object, change func() error
 	if err := errors.Join(err, watchErr); err != nil {
 		return "", err
 	}
+
 	pods, err := r.pods(ctx, len(old), 30*time.Second)
 	if err != nil {
 		return "", err
@@ -433,10 +453,11 @@ func (r *release) rollout(ctx context.Context, old []object, change func() error
 	return fmt.Sprintf("all %d Pods replaced, never fewer than %d ready, %d at the most", len(old), fewest, most), nil
 }
 
-// testDrains empties nodes, under a disruption budget of one Pod and of none.
+// testDrains checks that draining a node evicts only one Pod at a time, and that the drain blocks if the disruption
+// budget is 0.
 func testDrains(t *testing.T, r *release) {
 	const many = 2 * nodes
-	t.Cleanup(func() { // for the other Helm
+	t.Cleanup(func() { // uncordon the nodes for the next test, which uses the same control plane
 		for i := range nodes {
 			r.kubectl(context.WithoutCancel(t.Context()), "uncordon", fmt.Sprintf("node-%d", i+1))
 		}
@@ -444,6 +465,7 @@ func testDrains(t *testing.T, r *release) {
 	drain := func(ctx context.Context, node, timeout string) (output, error) {
 		return r.kubectl(ctx, "drain", node, "--ignore-daemonsets", "--timeout="+timeout)
 	}
+
 	check(t, "drain under the disruption budget", func(ctx context.Context) (string, error) {
 		if err := r.upgrade(ctx, fmt.Sprintf("--set=replicaCount=%d", many)); err != nil {
 			return "", err
@@ -452,8 +474,9 @@ func testDrains(t *testing.T, r *release) {
 		if err != nil {
 			return "", err
 		}
-		node := busiest(pods) // has two Pods at least, and all are to be evicted at once
+		node := busiest(pods) // this node has at least two Pods, which kubectl tries to evict at once
 		there := len(onNode(pods, node))
+
 		watch, err := r.watchPods(ctx, r.namespace, r.selector(), many)
 		if err != nil {
 			return "", err
@@ -466,20 +489,22 @@ func testDrains(t *testing.T, r *release) {
 		if err := errors.Join(err, watchErr); err != nil {
 			return "", err
 		}
-		// Often none: the server itself tries an eviction again after half a second when two came together.
+
+		// This count is often 0, because the API server itself retries after half a second if two evictions conflict.
 		refusals := strings.Count(out.stderr, "would violate the pod's disruption budget")
 		switch {
 		case len(onNode(pods, node)) > 0:
 			return "", fmt.Errorf("%d Pods are still on %s", len(onNode(pods, node)), node)
 		case fewest < many-1:
-			return "", fmt.Errorf("%d Pods of %d were away at a time; the budget is 1", many-fewest, many)
+			return "", fmt.Errorf("%d of %d Pods were unavailable at the same time; the budget is 1", many-fewest, many)
 		case there < 2:
-			return "", fmt.Errorf("%s had %d Pods; with fewer than two the budget has nothing to hold back", node, there)
+			return "", fmt.Errorf("%s had %d Pods; testing the disruption budget needs at least 2", node, there)
 		}
-		return fmt.Sprintf("%d Pods moved, %d away at a time, %d evictions refused for a while", there, many-fewest, refusals), nil
+		return fmt.Sprintf("%d Pods moved, %d unavailable at a time, %d evictions refused for a while", there, many-fewest, refusals), nil
 	})
-	check(t, "drain under a budget of none waits", func(ctx context.Context) (string, error) {
-		// Past the chart, which refuses a budget that lets no node be drained.
+
+	check(t, "drain blocks if the disruption budget is 0", func(ctx context.Context) (string, error) {
+		// Patch the budget with kubectl, because the chart rejects a maxUnavailable of 0.
 		if _, err := r.kubectl(ctx, "-n", r.namespace, "patch", "poddisruptionbudget", "coordsvc", "--type=merge",
 			`--patch={"spec": {"maxUnavailable": 0}}`); err != nil {
 			return "", err
@@ -490,11 +515,11 @@ func testDrains(t *testing.T, r *release) {
 		}
 		node := busiest(before)
 		_, err = drain(ctx, node, "3s")
-		if _, err := expected(err, "would violate the pod's disruption budget"); err != nil {
+		if _, err := expectError(err, "would violate the pod's disruption budget"); err != nil {
 			return "", err
 		}
 		after, err := r.pods(ctx, many, 30*time.Second)
-		return fmt.Sprintf("after 3 s all %d Pods of the node are there", len(onNode(before, node))),
+		return fmt.Sprintf("after 3 s all %d Pods are still on the node", len(onNode(before, node))),
 			errors.Join(err, difference(uids(before), uids(after)))
 	})
 }
@@ -503,7 +528,7 @@ func onNode(pods []object, node string) []object {
 	return slices.DeleteFunc(slices.Clone(pods), func(p object) bool { return p.Spec.NodeName != node })
 }
 
-// busiest is the node with the most Pods.
+// busiest returns the name of the node with the most Pods.
 func busiest(pods []object) string {
 	return slices.MaxFunc(pods, func(a, b object) int {
 		return len(onNode(pods, a.Spec.NodeName)) - len(onNode(pods, b.Spec.NodeName))
@@ -518,7 +543,8 @@ func uids(pods []object) []string {
 	return list
 }
 
-// testSideBySide has a release of each values file in one namespace at a time.
+// testSideBySide installs, tests and uninstalls all releases concurrently in one namespace. There is one release per
+// values file.
 func testSideBySide(t *testing.T, all []*release) {
 	each := func(name string, do func(context.Context, *release) (string, error)) {
 		check(t, fmt.Sprintf("%s of all %d values files side by side", name, len(all)), func(ctx context.Context) (string, error) {
@@ -534,6 +560,7 @@ func testSideBySide(t *testing.T, all []*release) {
 			return strings.Join(details, ", "), errors.Join(errs...)
 		})
 	}
+
 	each("install", func(ctx context.Context, r *release) (string, error) { return "", r.install(ctx) })
 	each("Pods", func(ctx context.Context, r *release) (string, error) {
 		wanted, err := r.wanted(ctx)
@@ -550,8 +577,9 @@ func testSideBySide(t *testing.T, all []*release) {
 	each("uninstall", func(ctx context.Context, r *release) (string, error) { return "", r.uninstall(ctx) })
 }
 
-// testHandover: a release that Helm 3 made is carried on with Helm 4, which merges fields in another way.
-func testHandover(t *testing.T, c *controlPlane) {
+// testHelm3ToHelm4 checks that Helm 4 can upgrade and uninstall a release that Helm 3 installed, although the two
+// versions merge fields differently.
+func testHelm3ToHelm4(t *testing.T, c *controlPlane) {
 	made, next := newRelease(t, c, "helm3", "coordsvc", plainValues), newRelease(t, c, "helm4", "coordsvc", plainValues)
 	next.namespace = made.namespace
 	check(t, "install by Helm 3, upgrade and uninstall by Helm 4", func(ctx context.Context) (string, error) {

@@ -26,6 +26,7 @@ func testReadme(t *testing.T, c *controlPlane) {
 	if block == nil {
 		t.Fatal("README.md has no helm command")
 	}
+
 	// The shell gets the clone as $1, the Helm to use as $2, and an empty directory for the packaged chart as $3.
 	const prepare = `
 program=$(cd "$1" && pwd)/$2
@@ -34,6 +35,7 @@ helm package "$1/deploy/helm/coordsvc" --app-version VERSION --destination "$3"
 cd "$3"
 `
 	script := prepare + string(block[1])
+
 	for _, helm := range helms {
 		r := newRelease(t, c, helm, "coordsvc", plainValues)
 		r.namespace = "kafka-tools"
@@ -42,6 +44,7 @@ cd "$3"
 			if err := errors.Join(err, warnings(out)); err != nil {
 				return "", err
 			}
+
 			if _, err := r.pods(ctx, 2, 30*time.Second); err != nil {
 				return "", err
 			}
@@ -52,10 +55,11 @@ cd "$3"
 			if image := strings.TrimSpace(out.stdout); image != "registry.example/coordsvc:VERSION" {
 				return "", fmt.Errorf("the Pods run the image %q, not the one that belongs to the chart", image)
 			}
+
 			if err := r.uninstall(ctx); err != nil {
 				return "", err
 			}
-			_, err = r.pods(ctx, 0, 30*time.Second) // so that the next Helm does not count them
+			_, err = r.pods(ctx, 0, 30*time.Second) // wait until the Pods are gone, so that the next run doesn't count them
 			return "2 Pods ready", err
 		})
 	}
