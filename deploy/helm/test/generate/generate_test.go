@@ -1,6 +1,6 @@
-// Package generate makes what the chart holds twice: values.schema.json and README.md
-// of values.yaml and the settings table of the service, files/ of what stands elsewhere
-// in the repository.
+// Package generate writes the chart's generated files, and checks that they are up to date. values.schema.json and
+// README.md come from values.yaml and from coordsvc's table of settings. files/ holds the limits of the settings, and
+// copies of the alert rules and the dashboard.
 package generate
 
 import (
@@ -29,8 +29,8 @@ const (
 	root  = "../../../.."
 )
 
-// TestGenerated compares each generated file of the chart with what it is made of.
-func TestGenerated(t *testing.T) {
+// With -update, this test rewrites the generated files instead of comparing them.
+func TestGeneratedChartFilesAreUpToDate(t *testing.T) {
 	values := readValues(t)
 	for name, content := range map[string][]byte{
 		"values.schema.json":        schemaFile(t, values),
@@ -55,16 +55,16 @@ func read(t *testing.T, parts ...string) []byte {
 	return content
 }
 
-// A value of values.yaml.
+// A value is one key of values.yaml, with its description and its default.
 type value struct {
-	path    string // service.grpcPort
+	path    string // the dotted path, such as service.grpcPort
 	doc     string
 	node    *yaml.Node
-	members []*value // nil unless other values stand below
+	members []*value // the nested values, or nil if this value is not a group
 }
 
-// readValues is the tree of values.yaml. A map is a group of values if one below has a
-// description of its own; otherwise the map itself is the value.
+// readValues parses values.yaml into a tree. A map counts as a group of values if its first key has a description
+// comment. Otherwise the whole map is a single value.
 func readValues(t *testing.T) *value {
 	t.Helper()
 	var doc yaml.Node
@@ -81,7 +81,7 @@ func (v *value) collect(t *testing.T) {
 		member := &value{path: strings.TrimPrefix(v.path+"."+key.Value, "."), node: node}
 		comment, described := strings.CutPrefix(key.HeadComment, "# -- ")
 		if !described && v.path == "config" {
-			continue // described in the settings table
+			continue // coordsvc's table of settings describes the keys under config
 		}
 		require.True(t, described, "values.yaml: %s has no description: write # -- above it", member.path)
 		member.doc = strings.ReplaceAll(comment, "\n# ", " ")
@@ -94,7 +94,7 @@ func (v *value) collect(t *testing.T) {
 
 type object = map[string]any
 
-// schemaFile is values.schema.json.
+// schemaFile returns the content of values.schema.json.
 func schemaFile(t *testing.T, values *value) []byte {
 	t.Helper()
 	var known map[string]any
@@ -104,7 +104,7 @@ func schemaFile(t *testing.T, values *value) []byte {
 	s := &schema{known: known, defs: defs, used: map[string]bool{}}
 	made := s.of(t, values)
 	for pattern := range known {
-		require.True(t, s.used[pattern], "schema.yaml: %s is no value of values.yaml", pattern)
+		require.True(t, s.used[pattern], "schema.yaml: %s matches no value in values.yaml", pattern)
 	}
 	made["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	made["$comment"] = "Generated from values.yaml, deploy/helm/test/generate/schema.yaml and the settings table. To change it: make generate"
@@ -116,9 +116,9 @@ func schemaFile(t *testing.T, values *value) []byte {
 	return append(text, '\n')
 }
 
-// newer are the values that the first release lacks. They are not required, so that
-// "helm upgrade --reuse-values" works.
-var newer = []string{
+// addedLater lists the values that the chart's first version didn't have. The schema must not require them, or "helm
+// upgrade --reuse-values" from that version would fail.
+var addedLater = []string{
 	"configFrom", "secrets.kafkaOAuthCA", "secrets.kafkaProperties", "clusterSecrets",
 	"secrets.kafkaKeytab", "kerberos", "kerberos.config", "kerberos.configMap", "networkPolicy.egress.kdcPort",
 	"gateway.httpRoute.path", "metrics.serviceMonitor.honorLabels", "metrics.podMonitor.honorLabels",
@@ -138,16 +138,17 @@ func (s *schema) of(t *testing.T, v *value) object {
 	if v.doc != "" {
 		made["description"] = v.doc
 	}
+
 	if v.members != nil {
 		made["type"], made["additionalProperties"] = "object", false
 		properties := object{}
-		required := []string{} // null would remove them
+		required := []string{} // Helm deletes a key that is set to null, so "required" is what rejects null
 		for _, m := range v.members {
 			name := path.Base(strings.ReplaceAll(m.path, ".", "/"))
 			member := s.of(t, m)
 			properties[name] = member
 			kinds, _ := member["type"].([]any)
-			if slices.Contains(newer, m.path) {
+			if slices.Contains(addedLater, m.path) {
 				continue
 			}
 			if m.members != nil || (m.node.Kind == yaml.ScalarNode && !slices.Contains(kinds, any("null"))) {
@@ -157,13 +158,15 @@ func (s *schema) of(t *testing.T, v *value) object {
 		made["properties"], made["required"] = properties, required
 		return made
 	}
-	var standard any
-	require.NoError(t, v.node.Decode(&standard))
-	made["default"] = standard
+
+	var defaultValue any
+	require.NoError(t, v.node.Decode(&defaultValue))
+	made["default"] = defaultValue
 	return made
 }
 
-// shape is what schema.yaml says of a value, or what its default says.
+// shape returns the JSON schema for a value. It uses the matching entry of schema.yaml, or else infers the type from the
+// default.
 func (s *schema) shape(t *testing.T, v *value) object {
 	t.Helper()
 	for pattern, what := range s.known {
@@ -177,6 +180,7 @@ func (s *schema) shape(t *testing.T, v *value) object {
 		}
 		return maps.Clone(what.(object))
 	}
+
 	switch {
 	case v.members != nil:
 		return object{}
@@ -187,11 +191,11 @@ func (s *schema) shape(t *testing.T, v *value) object {
 	case v.node.Tag == "!!str":
 		return object{"type": "string"}
 	}
-	t.Fatalf("schema.yaml must say what %s holds", v.path)
+	t.Fatalf("schema.yaml must give the type of %s", v.path)
 	return nil
 }
 
-// settings is the schema of the service's own file, as a value of the chart.
+// settings returns the JSON schema of coordsvc's config file, adapted for the chart's "config" value.
 func (s *schema) settings(t *testing.T, doc string) object {
 	t.Helper()
 	var made object
@@ -209,8 +213,8 @@ func (s *schema) settings(t *testing.T, doc string) object {
 	return made
 }
 
-// describe gives the groups of settings a description, as they have none of their own,
-// and drops how else a setting can be given.
+// describe adds a description to each group of settings that has none. It also removes the names of the settings' flags
+// and environment variables from the schema.
 func describe(o object) {
 	delete(o, "x-environment")
 	delete(o, "x-flag")
@@ -224,7 +228,7 @@ func describe(o object) {
 	}
 }
 
-// readme is the chart's README.md.
+// readme returns the content of the chart's README.md.
 func readme(t *testing.T, values *value) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -238,20 +242,21 @@ func readme(t *testing.T, values *value) []byte {
 func (v *value) writeRows(t *testing.T, b *bytes.Buffer) {
 	t.Helper()
 	for _, m := range v.members {
-		standard := ""
+		defaultValue := ""
 		if m.members == nil {
 			var decoded any
 			require.NoError(t, m.node.Decode(&decoded))
 			text, err := json.Marshal(decoded)
 			require.NoError(t, err)
-			standard = "`" + string(text) + "`"
+			defaultValue = "`" + string(text) + "`"
 		}
-		fmt.Fprintf(b, "| `%s` | %s | %s |\n", m.path, standard, strings.ReplaceAll(m.doc, "|", `\|`))
+		fmt.Fprintf(b, "| `%s` | %s | %s |\n", m.path, defaultValue, strings.ReplaceAll(m.doc, "|", `\|`))
 		m.writeRows(t, b)
 	}
 }
 
-// limits is what templates check durations, sizes and numbers by: a JSON schema cannot compare texts.
+// limits returns the content of files/limits.yaml, which has the minimum and maximum of each setting. The templates check
+// these ranges, because a JSON schema can't compare strings such as "5s" or "64KiB".
 func limits() []byte {
 	var b bytes.Buffer
 	b.WriteString("# Generated from the settings table. To change it: make generate\n")
@@ -263,8 +268,8 @@ func limits() []byte {
 	return b.Bytes()
 }
 
-// TestSchemaDescribesEverything finds values that no editor could explain.
-func TestSchemaDescribesEverything(t *testing.T) {
+// Editors use the schema's descriptions and types to help users write a values file.
+func TestEveryValueInTheSchemaHasADescriptionAndAType(t *testing.T) {
 	var made object
 	require.NoError(t, json.Unmarshal(read(t, chart, "values.schema.json"), &made))
 	var walk func(at string, o object)
@@ -274,7 +279,7 @@ func TestSchemaDescribesEverything(t *testing.T) {
 			member := members[name].(object)
 			require.NotEmpty(t, member["description"], "%s.%s", at, name)
 			require.True(t, member["type"] != nil || member["$ref"] != nil, "%s.%s has no type", at, name)
-			if member["default"] == nil { // a group, or a free map whose members are Kubernetes's
+			if member["default"] == nil { // descend only into groups; a map with a default has Kubernetes's own fields
 				walk(at+"."+name, member)
 			}
 		}
