@@ -16,7 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// choices are right and wrong spellings that the table of settings can't suggest.
+// choices lists extra valid and invalid values for some settings, in addition to the values that the tests derive from
+// each setting's example and limits.
 var choices = map[string][]any{
 	"kafka.brokers":                       {"a:9092", []string{"a:9092", "[::1]:9093"}, "a", "", "a:0", "a:9092,", "http://a:9092", "a b:1", "[::1:9092", ":9092", []string{"a:1,b:2"}, []string{}, " a:1 , b:2\n", "a:09092", "a;b:1", "a=b:1"},
 	"kafka.client-id":                     {"a", "", strings.Repeat("a", 256), "ä"},
@@ -55,8 +56,9 @@ var choices = map[string][]any{
 	"shutdown.drain-timeout":              {"100ms", "99ms", "1h", "0s"},
 }
 
-// complete are settings that need each other, so that of a choice on top of them nothing else is wrong.
-const complete = `
+// fullSettings is a valid config that turns on TLS, OAuth and authentication. Many settings need one of these features,
+// so adding such a setting to this config causes no unrelated error.
+const fullSettings = `
 kafka:
   brokers: [a:9092]
   tls: {enabled: true, ca-file: /a, cert-file: /b, key-file: /c}
@@ -71,9 +73,9 @@ auth:
   oidc: {issuer: "https://a", audience: a, ca-file: /j}
 `
 
-// bases are valid settings, with one entry for each way to log in. Each setting of the table is tried on each of them.
+// bases are valid configs, one for each way to log in to Kafka. The tests try every setting on top of each config.
 var bases = []string{
-	complete,
+	fullSettings,
 	`kafka: {brokers: [a:9092]}`,
 	withSASL(`mechanism: PLAIN, username: a, password-file: /a`),
 	withSASL(`mechanism: OAUTHBEARER, token-file: /a`),
@@ -92,16 +94,18 @@ func withOAuth(login string) string {
 	return withSASL(`mechanism: OAUTHBEARER, oauth: {token-endpoint-url: "https://a", client-id: a, ` + login + "}")
 }
 
-// filesWithSettings name files that contain more settings. Only the service can read them.
+// filesWithSettings are the settings that point to a file with more settings. The chart can't read those files, so it
+// can't validate them.
 var filesWithSettings = []string{"kafka.properties-file", "kafka.sasl.jaas-file"}
 
-// tableSettings returns the settings on which the chart and the service must agree.
+// tableSettings returns the settings that the chart must validate in the same way as coordsvc.
 func tableSettings() []*config.Setting {
 	return slices.DeleteFunc(slices.Collect(config.All()), func(s *config.Setting) bool { return slices.Contains(filesWithSettings, s.Path) })
 }
 
-// usualValue returns a valid value of a setting, which differs from the default if the table offers one.
-func usualValue(s *config.Setting) any {
+// validValue returns a valid value for a setting: the opposite of a boolean's default, the documented example, or else
+// the default.
+func validValue(s *config.Setting) any {
 	switch {
 	case s.Type() == "boolean":
 		return s.Default != "true"
@@ -112,24 +116,24 @@ func usualValue(s *config.Setting) any {
 	}
 }
 
-// oddValue returns a value that is outside the limits of a setting, if it has any.
-func oddValue(s *config.Setting) string {
+// invalidValue returns a value above the setting's maximum, or a string with a tab if the setting has no maximum.
+func invalidValue(s *config.Setting) string {
 	if s.Limit.Max != "" {
 		return "1" + s.Limit.Max
 	}
 	return "a\tb"
 }
 
-// casesFor returns settings that the service may refuse because of one setting: each base with it and without it, and
-// an odd value where the usual one fits.
-func casesFor(t *testing.T, service serviceIn, s *config.Setting) (cases []string) {
+// casesFor returns configs that coordsvc may reject because of the setting s: each base config with s added, each base
+// config with s removed, and one config in which s has an invalid value.
+func casesFor(t *testing.T, service configLoader, s *config.Setting) (cases []string) {
 	t.Helper()
 	for _, base := range bases {
-		cases = append(cases, with(t, base, s.Path, usualValue(s)))
+		cases = append(cases, with(t, base, s.Path, validValue(s)))
 	}
 	fits := slices.IndexFunc(cases, func(settings string) bool { return service.mistakes(t, settings) == nil })
 	if fits >= 0 && s.Type() != "boolean" {
-		cases = append(cases, with(t, bases[fits], s.Path, oddValue(s)))
+		cases = append(cases, with(t, bases[fits], s.Path, invalidValue(s)))
 	}
 	for _, base := range bases {
 		if strings.Contains(base, s.Path[strings.LastIndex(s.Path, ".")+1:]+":") {
@@ -139,30 +143,31 @@ func casesFor(t *testing.T, service serviceIn, s *config.Setting) (cases []strin
 	return cases
 }
 
-// TestAgreesWithService checks that helm template refuses the settings that the service would refuse when it starts.
-// Helm is slow, so the service sees all cases first, and Helm gets one case for each mistake that the service reports.
-func TestAgreesWithService(t *testing.T) {
-	service := serviceIn(t.TempDir())
-	refused := map[string]string{} // the settings, by the service's complaint
+// "helm template" must reject every config that coordsvc would reject at startup. Helm is slow, so coordsvc's loader
+// checks all cases first, and Helm gets only one case for each distinct error.
+func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
+	service := configLoader(t.TempDir())
+	refused := map[string]string{} // a rejected config for each of coordsvc's error messages
 	for _, s := range tableSettings() {
 		for _, settings := range casesFor(t, service, s) {
-			if mistakes := service.mistakes(t, settings); len(mistakes) == 1 { // a second mistake could hide a missing check
-				refused[circumstances.ReplaceAllString(mistakes[0], "")] = settings
+			// Use only configs with exactly one error, because a second error could hide a check that the chart lacks.
+			if mistakes := service.mistakes(t, settings); len(mistakes) == 1 {
+				refused[variableDetails.ReplaceAllString(mistakes[0], "")] = settings
 			}
 		}
 	}
 	require.Greater(t, len(refused), 100)
 
-	var accepted []string // the nth entry has the nth accepted choice of each setting
+	var accepted []string // accepted[n] combines the nth valid choice of every setting
 	for _, s := range tableSettings() {
 		n := 0
 		for _, choice := range choices[s.Path] {
-			if settings := with(t, complete, s.Path, choice); service.mistakes(t, settings) != nil {
+			if settings := with(t, fullSettings, s.Path, choice); service.mistakes(t, settings) != nil {
 				refused[fmt.Sprintf("%s: %q", s.Path, fmt.Sprint(choice))] = settings
 				continue
 			}
 			if n == len(accepted) {
-				accepted = append(accepted, complete)
+				accepted = append(accepted, fullSettings)
 			}
 			accepted[n] = with(t, accepted[n], s.Path, choice)
 			n++
@@ -182,34 +187,36 @@ func TestAgreesWithService(t *testing.T) {
 	for _, settings := range accepted {
 		t.Run("accepted", func(t *testing.T) {
 			t.Parallel()
-			_ = template(t, settings) // the chart may refuse more, because it knows the Pod, but no template may break
+			_ = template(t, settings) // the chart may be stricter than coordsvc; template only checks that no template crashes
 		})
 	}
 }
 
-// circumstances matches the parts of a complaint that differ between cases of the same mistake.
-var circumstances = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
+// variableDetails matches the parts of an error message that differ between cases of the same error.
+var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
 
-// TestAcceptsWhatServiceAccepts renders each base with as many other settings as the service allows.
-func TestAcceptsWhatServiceAccepts(t *testing.T) {
-	service := serviceIn(t.TempDir())
+// The chart must render some unusual but valid configs, and each base config with as many settings added as coordsvc
+// accepts.
+func TestChartAcceptsTheSettingsThatCoordsvcAccepts(t *testing.T) {
+	service := configLoader(t.TempDir())
 	cases := []string{
 		`kafka: {brokers: [a:9092], proxy: "a:1080", address-map: "a:1=b:2", tls: {crl-file: ""}}`,
 		`kafka: {brokers: [a:9092], proxy: "SOCKS5H://u:p%40@[::1]:1080/", address-map: ["a:1 = b:2,a:1=b:2", "[::1]:1=[::1]:3"]}`,
 		`kafka: {brokers: [a:9092], proxy: " 'u:p@a:1080'\n", address-map: "[\"a:1=b:2\", \"[::1]:1=c:3\"]\n"}`,
 		`kafka: {brokers: [a:9092], proxy: "", address-map: "a:1=b:2,\nc:1=d:2\n", sasl: {mechanism: PLAIN, username: "a\n", password-file: /a}}`,
-		// A named cluster ignores the shared settings that don't fit it.
+		// A cluster under "clusters" ignores the shared settings under "kafka" that don't apply to it.
 		`{kafka: {tls: {crl-file: /a}, sasl: {mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a}}}, clusters: {a: {brokers: [a:1], sasl: {aws: {profile: a}}}}}`,
 	}
 	for _, settings := range bases {
 		for _, s := range tableSettings() {
-			more := with(t, settings, s.Path, usualValue(s))
-			if !s.Secret && service.mistakes(t, more) == nil { // the chart takes secrets only from Secrets
+			more := with(t, settings, s.Path, validValue(s))
+			if !s.Secret && service.mistakes(t, more) == nil { // the chart rejects inline secrets, which belong in a Secret
 				settings = more
 			}
 		}
 		cases = append(cases, settings)
 	}
+
 	for _, settings := range cases {
 		require.Empty(t, service.mistakes(t, settings), settings)
 		t.Run("", func(t *testing.T) {
@@ -219,17 +226,19 @@ func TestAcceptsWhatServiceAccepts(t *testing.T) {
 	}
 }
 
-// Addresses such as SSL://a:9093 in a Secret turn on TLS without the chart's knowledge.
-func TestAcceptsTLSSettingsForUnknownBrokers(t *testing.T) {
+// An address such as SSL://a:9093 turns on TLS. The chart can't see addresses that come from a Secret, so it must accept
+// TLS settings even without kafka.tls.enabled.
+func TestChartAcceptsTLSSettingsIfBrokersComeFromASecret(t *testing.T) {
 	const values = `{configFrom: {kafkaBrokers: {secretKeyRef: {name: a, key: b}}}, config: {kafka: {tls: {crl-file: /a, version: TLSv1.3}}}}`
-	render(t, helms["Helm 4"], "release", file(t, values)...)
+	render(t, helms["Helm 4"], "release", valuesArgs(t, values)...)
 }
 
-// serviceIn loads settings as the service does, from a file in this directory.
-type serviceIn string
+// A configLoader loads settings as coordsvc does at startup. Its value is the directory in which it writes the config
+// file.
+type configLoader string
 
-// mistakes returns the service's complaints about the settings, each as "path: reason".
-func (dir serviceIn) mistakes(t *testing.T, settings string) (list []string) {
+// mistakes returns the errors that coordsvc reports for the settings, each as "path: reason".
+func (dir configLoader) mistakes(t *testing.T, settings string) (list []string) {
 	t.Helper()
 	path := filepath.Join(string(dir), "coordsvc.yaml")
 	require.NoError(t, os.WriteFile(path, []byte(settings), 0o600))
@@ -247,11 +256,12 @@ func (dir serviceIn) mistakes(t *testing.T, settings string) (list []string) {
 	return list
 }
 
-// template renders the chart with the settings as its config, and returns Helm's error.
+// template renders the chart with settings as its "config" value, and returns Helm's error. It fails the test if a
+// template crashes or the values can't be parsed.
 func template(t *testing.T, settings string) error {
 	t.Helper()
 	values := "config:\n  " + strings.ReplaceAll(settings, "\n", "\n  ")
-	_, errs, err := helm(helms["Helm 4"], append([]string{"template", "release", chart}, file(t, values)...)...)
+	_, errs, err := helm(helms["Helm 4"], append([]string{"template", "release", chart}, valuesArgs(t, values)...)...)
 	require.NotRegexp(t, "error calling|failed to parse", errs, "a template or the values are broken\n%s", settings)
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, errs)
@@ -259,7 +269,7 @@ func template(t *testing.T, settings string) error {
 	return nil
 }
 
-// with returns the settings with another value for one of them.
+// with returns a copy of the YAML settings in which the setting at path has the given value.
 func with(t *testing.T, settings, path string, value any) string {
 	t.Helper()
 	tree := map[string]any{}
@@ -270,7 +280,7 @@ func with(t *testing.T, settings, path string, value any) string {
 	return string(text)
 }
 
-// set puts a value into nested maps.
+// set stores value in nested maps under a dotted path, and creates the maps that are missing.
 func set(settings map[string]any, path string, value any) {
 	group, rest, nested := strings.Cut(path, ".")
 	if !nested {

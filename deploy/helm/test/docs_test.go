@@ -19,8 +19,9 @@ import (
 )
 
 const (
-	// helmOfDocs renders the chart instead of installing it, into one numbered file per command.
-	helmOfDocs = `#!/bin/sh
+	// fakeHelm is a script that stands in for helm. Instead of installing the chart, it renders the chart into a new
+	// numbered file.
+	fakeHelm = `#!/bin/sh
 set -e
 case "$1" in
 upgrade)
@@ -33,12 +34,12 @@ test) ;;
 *) exit 1 ;;
 esac
 `
-	kubectlOfDocs = `#!/bin/sh
+	loggingKubectl = `#!/bin/sh
 echo "$*" >>"$KUBECTL_LOG"
 `
 )
 
-// documented returns the code blocks of docs/kubernetes.md in a language, by their section.
+// documented returns the code blocks of docs/kubernetes.md that are in the given language, by section heading.
 func documented(t *testing.T, language string) (sections []string, blocks map[string][]string) {
 	t.Helper()
 	text, err := os.ReadFile("../../../docs/kubernetes.md")
@@ -56,12 +57,12 @@ func documented(t *testing.T, language string) (sections []string, blocks map[st
 	return sections, blocks
 }
 
-// kafkaSection has the values that the commands of docs/kubernetes.md start from.
+// kafkaSection is the section of docs/kubernetes.md whose values the other examples build on.
 const kafkaSection = "Brokers with TLS and a password"
 
-// TestDocs runs all commands of docs/kubernetes.md in one shell, without a cluster: helm
-// renders the chart, and kubectl only logs its arguments.
-func TestDocs(t *testing.T) {
+// This test runs all shell commands of docs/kubernetes.md in one shell. It needs no cluster, because helm only renders
+// the chart, and kubectl only logs its arguments.
+func TestShellCommandsInKubernetesDocsWork(t *testing.T) {
 	sections, commands := documented(t, "sh")
 	script := "set -e\n"
 	for _, section := range sections {
@@ -72,8 +73,8 @@ func TestDocs(t *testing.T) {
 		t.Run(helmName, func(t *testing.T) {
 			work, bin, rendered := t.TempDir(), t.TempDir(), t.TempDir()
 			log := filepath.Join(t.TempDir(), "kubectl")
-			require.NoError(t, os.WriteFile(bin+"/helm", []byte(helmOfDocs), 0o700))
-			require.NoError(t, os.WriteFile(bin+"/kubectl", []byte(kubectlOfDocs), 0o700))
+			require.NoError(t, os.WriteFile(bin+"/helm", []byte(fakeHelm), 0o700))
+			require.NoError(t, os.WriteFile(bin+"/kubectl", []byte(loggingKubectl), 0o700))
 			require.NoError(t, os.CopyFS(work+"/coordsvc-VERSION.tgz", os.DirFS(chart)))
 			require.NoError(t, os.WriteFile(work+"/values.yaml", []byte(values[kafkaSection][0]), 0o600))
 			absolute, err := filepath.Abs(program)
@@ -100,7 +101,7 @@ func TestDocs(t *testing.T) {
 			require.NoError(t, err)
 			objects := checkDocumented(t, renderAll(t, program, values))
 			for _, v := range pod(t, objects).Volumes {
-				if v.Secret != nil && v.Secret.SecretName != "coordsvc-tls" { // cert-manager creates that one
+				if v.Secret != nil && v.Secret.SecretName != "coordsvc-tls" { // cert-manager creates the Secret coordsvc-tls
 					require.Contains(t, string(kubectlLog), "create secret generic "+v.Secret.SecretName+" --from-file="+v.Secret.Items[0].Key)
 				}
 			}
@@ -108,14 +109,14 @@ func TestDocs(t *testing.T) {
 	}
 }
 
-// renderAll renders the chart with the values of all tasks together. It checks that the
-// release is secured, monitored and scaled.
+// renderAll renders the chart with the example values of the main sections combined. It checks that the result has TLS,
+// authentication, a NetworkPolicy, monitoring and autoscaling.
 func renderAll(t *testing.T, program string, values map[string][]string) string {
 	t.Helper()
 	var args []string
 	for _, section := range []string{kafkaSection, "TLS for callers", "Tokens and a policy", "Network policy", "Metrics and alerts", "Autoscaling"} {
 		require.NotEmpty(t, values[section], section)
-		args = append(args, file(t, values[section][0])...)
+		args = append(args, valuesArgs(t, values[section][0])...)
 	}
 	rendered := render(t, program, "coordsvc", args...)
 	objects := checkDocumented(t, rendered)
@@ -131,13 +132,13 @@ func renderAll(t *testing.T, program string, values map[string][]string) string 
 	return rendered
 }
 
-// foreign matches objects of other programs, whose types the tests do not know.
-var foreign = regexp.MustCompile(`(?m)^kind: (Certificate|HealthCheckPolicy|BackendConfig)$`)
+// thirdPartyKind matches objects of cert-manager and of cloud load balancers, which the tests have no Go types for.
+var thirdPartyKind = regexp.MustCompile(`(?m)^kind: (Certificate|HealthCheckPolicy|BackendConfig)$`)
 
-// checkDocumented checks a rendered chart and returns its objects.
+// checkDocumented checks that the objects rendered from a documented example are consistent, and returns the objects.
 func checkDocumented(t *testing.T, rendered string) []object {
 	t.Helper()
-	documents := slices.DeleteFunc(separator.Split(rendered, -1), foreign.MatchString)
+	documents := slices.DeleteFunc(separator.Split(rendered, -1), thirdPartyKind.MatchString)
 	objects := decode(t, strings.Join(documents, "---\n"))
 	deployment := one[*appsv1.Deployment](t, objects)
 	require.Equal(t, "coordsvc", deployment.Name)
@@ -148,24 +149,27 @@ func checkDocumented(t *testing.T, rendered string) []object {
 	return objects
 }
 
-// TestDocsValues renders each example of values in docs/kubernetes.md.
-func TestDocsValues(t *testing.T) {
+func TestExampleValuesInDocsRenderValidObjects(t *testing.T) {
 	sections, values := documented(t, "yaml")
-	kafka := file(t, values[kafkaSection][0])
+	kafka := valuesArgs(t, values[kafkaSection][0])
+
 	for _, section := range sections {
 		for i, block := range values[section] {
 			t.Run(section+"/"+strconv.Itoa(i), func(t *testing.T) {
-				args := slices.Concat(kafka, file(t, block))
-				if strings.Contains(block, "AWS_MSK_IAM") || strings.Contains(block, "GSSAPI") { // in place of the password
-					args = file(t, block)
+				args := slices.Concat(kafka, valuesArgs(t, block))
+				// The examples of other login mechanisms replace the base values, which use a password.
+				if strings.Contains(block, "AWS_MSK_IAM") || strings.Contains(block, "GSSAPI") {
+					args = valuesArgs(t, block)
 				}
 				if strings.HasPrefix(block, "configFrom:") {
 					args = append(args, "--set", "config.kafka.brokers=null", "--set", "config.kafka.sasl.username=null")
 				}
+
 				rendered := render(t, helms["Helm 4"], "coordsvc", args...)
 				objects := checkDocumented(t, rendered)
 				for _, document := range separator.Split(rendered, -1) {
-					if strings.Contains(document, "/readyz") && foreign.MatchString(document) { // a load balancer checks the admin port
+					// A load balancer's health check must use the admin port.
+					if strings.Contains(document, "/readyz") && thirdPartyKind.MatchString(document) {
 						admin := portNamed(t, named[*corev1.Service](t, objects, "coordsvc-headless"), "admin")
 						require.Contains(t, document, "port: "+strconv.Itoa(int(admin.Port)))
 					}
@@ -175,11 +179,12 @@ func TestDocsValues(t *testing.T) {
 	}
 }
 
-// TestDocsPathPrefix applies the documented rewrite as ingress-nginx does, because coordsvc serves only at the root.
-func TestDocsPathPrefix(t *testing.T) {
+// coordsvc serves only at the root path, so the Ingress must strip the prefix. This test applies the documented rewrite
+// rule as ingress-nginx would.
+func TestIngressExampleInDocsStripsThePathPrefix(t *testing.T) {
 	const annotation = "nginx.ingress.kubernetes.io/"
 	_, values := documented(t, "yaml")
-	args := slices.Concat(file(t, values[kafkaSection][0]), file(t, values["Serve under a path prefix"][0]))
+	args := slices.Concat(valuesArgs(t, values[kafkaSection][0]), valuesArgs(t, values["Serve under a path prefix"][0]))
 	ingress := one[*networkingv1.Ingress](t, decode(t, render(t, helms["Helm 4"], "coordsvc", args...)))
 	path := regexp.MustCompile("^" + ingress.Spec.Rules[0].HTTP.Paths[0].Path)
 	for _, inside := range []string{"/v1/coordinators/GROUP/orders", "/console/", "/docs"} {
@@ -188,8 +193,7 @@ func TestDocsPathPrefix(t *testing.T) {
 	}
 }
 
-// TestDocsTimes compares the pause of a rolling update with the rendered chart.
-func TestDocsTimes(t *testing.T) {
+func TestDocsStateTheDefaultMinReadySeconds(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/kubernetes.md")
 	require.NoError(t, err)
 	objects := decode(t, render(t, helms["Helm 4"], "coordsvc", "--values", valuesFiles(t)["plain"]))

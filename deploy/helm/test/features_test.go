@@ -18,51 +18,52 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
-// features are what single values do. They come on top of the values file called base.
+// features lists the effects of individual chart values. Each case renders the example values file that base names, with
+// values applied on top.
 var features = []struct {
 	name, base, values string
 	check              func(t *testing.T, objects []object)
 }{
-	{name: "the tag is the chart's appVersion", base: "plain", check: func(t *testing.T, objects []object) {
+	{name: "image tag defaults to the chart's appVersion", base: "plain", check: func(t *testing.T, objects []object) {
 		chartVersion := one[*appsv1.Deployment](t, objects).Labels["app.kubernetes.io/version"]
 		require.Equal(t, "ghcr.io/coordsvc/coordsvc:"+chartVersion, container(t, objects).Image)
 	}},
-	{name: "a tag", base: "plain", values: `image: {repository: a.example:5000/b, tag: v1.2.3}`,
+	{name: "image repository and tag can be set", base: "plain", values: `image: {repository: a.example:5000/b, tag: v1.2.3}`,
 		check: func(t *testing.T, objects []object) {
 			require.Equal(t, "a.example:5000/b:v1.2.3", container(t, objects).Image)
 		}},
-	{name: "a digest beats the tag", base: "everything-on", values: `image: {tag: v1}`, check: func(t *testing.T, objects []object) {
+	{name: "image digest takes precedence over the tag", base: "everything-on", values: `image: {tag: v1}`, check: func(t *testing.T, objects []object) {
 		require.Regexp(t, `^ghcr\.io/coordsvc/coordsvc@sha256:1{64}$`, container(t, objects).Image)
 		require.Equal(t, []corev1.LocalObjectReference{{Name: "registry"}}, pod(t, objects).ImagePullSecrets)
 	}},
-	{name: "who may connect to what by default", base: "plain", check: func(t *testing.T, objects []object) {
+	{name: "default NetworkPolicy allows ingress from anywhere and leaves egress open", base: "plain", check: func(t *testing.T, objects []object) {
 		spec := one[*networkingv1.NetworkPolicy](t, objects).Spec
 		require.Equal(t, []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}, spec.PolicyTypes)
 		require.Empty(t, spec.Egress)
 		for _, rule := range spec.Ingress {
-			require.Empty(t, rule.From, "from anywhere")
+			require.Empty(t, rule.From, "the default policy must allow traffic from anywhere")
 		}
 	}},
-	{name: "the way out is for DNS and brokers and what settings name", base: "oidc", check: func(t *testing.T, objects []object) {
+	{name: "egress allows DNS and the ports of brokers and OAuth and OIDC servers", base: "oidc", check: func(t *testing.T, objects []object) {
 		require.Equal(t, []string{"UDP/53", "TCP/53", "UDP/5353", "TCP/5353", "TCP/9092", "TCP/443", "TCP/8443"}, egress(t, objects))
 	}},
-	{name: "the way out of everything", base: "everything-on", check: func(t *testing.T, objects []object) {
+	{name: "egress rules with all features enabled", base: "everything-on", check: func(t *testing.T, objects []object) {
 		require.Equal(t, []string{"UDP/53", "TCP/53", "UDP/5353", "TCP/5353", "TCP/19092", "TCP/19093", "TCP/9092", "TCP/4318", "TCP/443", "TCP/9999"}, egress(t, objects))
 		rules := one[*networkingv1.NetworkPolicy](t, objects).Spec.Egress
 		require.Empty(t, rules[0].To)
 		require.Equal(t, "10.0.0.0/8", rules[1].To[0].IPBlock.CIDR)
 	}},
-	{name: "the way out to AWS's credentials", base: "plain", values: `{config: {kafka: {sasl: {mechanism: aws-msk-iam}}}, networkPolicy: {egress: {enabled: true}}}`,
+	{name: "egress allows the ports for fetching AWS credentials", base: "plain", values: `{config: {kafka: {sasl: {mechanism: aws-msk-iam}}}, networkPolicy: {egress: {enabled: true}}}`,
 		check: func(t *testing.T, objects []object) {
 			require.Equal(t, []string{"UDP/53", "TCP/53", "UDP/5353", "TCP/5353", "TCP/9092", "TCP/443", "TCP/80"}, egress(t, objects))
 		}},
-	{name: "a port for a mesh", base: "everything-on", check: func(t *testing.T, objects []object) {
+	{name: "extraIngress opens a port for a service mesh", base: "everything-on", check: func(t *testing.T, objects []object) {
 		rules := one[*networkingv1.NetworkPolicy](t, objects).Spec.Ingress
 		require.Len(t, rules, 4)
 		require.EqualValues(t, 15008, rules[3].Ports[0].Port.IntVal)
 		require.Empty(t, rules[3].From)
 	}},
-	{name: "settings from other objects", base: "references", values: "networkPolicy: {egress: {enabled: true, brokerPorts: [9094, 9093]}}", check: func(t *testing.T, objects []object) {
+	{name: "configFrom takes settings from a ConfigMap and a Secret", base: "references", values: "networkPolicy: {egress: {enabled: true, brokerPorts: [9094, 9093]}}", check: func(t *testing.T, objects []object) {
 		require.Equal(t, []string{"UDP/53", "TCP/53", "UDP/5353", "TCP/5353", "TCP/9093", "TCP/9094"}, egress(t, objects))
 		brokers := corev1.EnvVar{Name: "COORDSVC_KAFKA_BROKERS", ValueFrom: &corev1.EnvVarSource{
 			ConfigMapKeyRef: &corev1.ConfigMapKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "kafka"}, Key: "bootstrap.servers"},
@@ -74,7 +75,7 @@ var features = []struct {
 			require.Equal(t, []corev1.EnvVar{brokers, username}, c.Env[1:], c.Name)
 		}
 	}},
-	{name: "the settings file of a Kafka client", base: "plain", values: `{config: {kafka: {brokers: []}}, secrets: {kafkaProperties: {name: a}}}`, check: func(t *testing.T, objects []object) {
+	{name: "Kafka client properties file can supply the brokers", base: "plain", values: `{config: {kafka: {brokers: []}}, secrets: {kafkaProperties: {name: a}}}`, check: func(t *testing.T, objects []object) {
 		settings := named[*corev1.ConfigMap](t, objects, one[*appsv1.Deployment](t, objects).Name).Data["coordsvc.yaml"]
 		require.Contains(t, settings, "properties-file: /etc/coordsvc/secrets/kafka-properties/client.properties\n")
 		require.NotContains(t, settings, "brokers", "an empty list would override the file")
@@ -84,7 +85,7 @@ var features = []struct {
 		check: func(t *testing.T, objects []object) {
 			require.Contains(t, named[*corev1.ConfigMap](t, objects, one[*appsv1.Deployment](t, objects).Name).Data["coordsvc.yaml"], "refresh-token-file: /a\n")
 		}},
-	{name: "several clusters", base: "plain", values: `
+	{name: "each cluster gets its own Secrets and egress ports", base: "plain", values: `
 config:
   kafka: {brokers: [], tls: {enabled: true}, sasl: {username: coordsvc}}
   clusters:
@@ -111,7 +112,7 @@ networkPolicy: {egress: {enabled: true, brokerPorts: [9095]}}`, check: func(t *t
 		}
 		require.Equal(t, []string{"clusters", "--timeout", "30s"}, one[*corev1.Pod](t, objects).Spec.Containers[0].Args)
 	}},
-	{name: "Kerberos with a krb5.conf as text", base: "kerberos", check: func(t *testing.T, objects []object) {
+	{name: "inline krb5.conf goes into a ConfigMap", base: "kerberos", check: func(t *testing.T, objects []object) {
 		kerberos := settingsOf(t, objects, one[*appsv1.Deployment](t, objects)).Kafka.SASL.Kerberos
 		require.Equal(t, "/etc/coordsvc/secrets/kafka-keytab/krb5.keytab", kerberos.KeytabFile)
 		require.Equal(t, "/etc/coordsvc/kerberos/krb5.conf", kerberos.ConfigFile)
@@ -128,12 +129,12 @@ networkPolicy: {egress: {kdcPort: 1088, kdcTo: [{ipBlock: {cidr: 10.1.0.0/24}}]}
 		require.Equal(t, []string{"TCP/1088", "UDP/1088"}, egress(t, objects)[5:])
 		require.Equal(t, "10.1.0.0/24", one[*networkingv1.NetworkPolicy](t, objects).Spec.Egress[2].To[0].IPBlock.CIDR)
 	}},
-	{name: "Kerberos with files from the environment", base: "plain", values: `
+	{name: "Kerberos files can come from environment variables", base: "plain", values: `
 config: {kafka: {sasl: {mechanism: gssapi}}}
 extraEnv: [{name: KRB5_CONFIG, value: /a}, {name: KRB5CCNAME, value: /b}]`, check: func(t *testing.T, objects []object) {
 		require.Empty(t, settingsOf(t, objects, one[*appsv1.Deployment](t, objects)).Kafka.SASL.Kerberos.ConfigFile)
 	}},
-	{name: "Kerberos for some clusters", base: "kerberos", values: `
+	{name: "krb5.conf goes only to the clusters that need it", base: "kerberos", values: `
 config:
   kafka: {brokers: []}
   clusters:
@@ -153,15 +154,15 @@ networkPolicy: {egress: {brokerPorts: [9092]}}`, check: func(t *testing.T, objec
 		require.Equal(t, 2, strings.Count(settings, "config-file:"), settings)
 		require.Contains(t, egress(t, objects), "UDP/88")
 	}},
-	{name: "a client id from a Secret", base: "oidc", values: `{config: {kafka: {sasl: {oauth: {client-id: null}}}}, configFrom: {kafkaOAuthClientID: {secretKeyRef: {name: a, key: b}}}}`, check: func(t *testing.T, objects []object) {
+	{name: "OAuth client id can come from a Secret", base: "oidc", values: `{config: {kafka: {sasl: {oauth: {client-id: null}}}}, configFrom: {kafkaOAuthClientID: {secretKeyRef: {name: a, key: b}}}}`, check: func(t *testing.T, objects []object) {
 		require.Equal(t, "COORDSVC_KAFKA_SASL_OAUTH_CLIENT_ID", container(t, objects).Env[1].Name)
 	}},
-	{name: "brokers as text", base: "plain", values: "config: {kafka: {brokers: \"a:1,b:2,c:1\"}}\nnetworkPolicy: {egress: {enabled: true}}",
+	{name: "brokers can be a comma-separated string", base: "plain", values: "config: {kafka: {brokers: \"a:1,b:2,c:1\"}}\nnetworkPolicy: {egress: {enabled: true}}",
 		check: func(t *testing.T, objects []object) {
 			require.Equal(t, []string{"UDP/53", "TCP/53", "UDP/5353", "TCP/5353", "TCP/1", "TCP/2"}, egress(t, objects))
 			require.Equal(t, []string{"a:1", "b:2", "c:1"}, settingsOf(t, objects, one[*appsv1.Deployment](t, objects)).Kafka.Brokers)
 		}},
-	{name: "values as people write them", base: "sasl", values: `
+	{name: "settings accept alternative spellings", base: "sasl", values: `
 config:
   kafka:
     brokers: "SASL_SSL://a:9093 SASL_SSL://b:9094/,"
@@ -183,7 +184,7 @@ networkPolicy: {egress: {enabled: true}}`, check: func(t *testing.T, objects []o
 		require.EqualValues(t, 8099, container(t, objects).Ports[2].ContainerPort)
 		require.EqualValues(t, 5+7+60+5, *pod(t, objects).TerminationGracePeriodSeconds)
 	}},
-	{name: "numbers and booleans as text", base: "tls", values: `
+	{name: "numbers and booleans can be strings", base: "tls", values: `
 config:
   kafka: {tls: {enabled: "on", insecure-skip-verify: 'no'}}
   lookup: {max-keys: "20_000"}
@@ -207,7 +208,7 @@ config:
 		require.EqualValues(t, 5+0+8+5, *pod(t, objects).TerminationGracePeriodSeconds)
 		require.Equal(t, "https", *portNamed(t, named[*corev1.Service](t, objects, "release-coordsvc"), "grpc").AppProtocol)
 	}},
-	{name: "spaces around brokers and zeros before ports", base: "plain", values: "config:\n  kafka:\n    brokers: |\n      a:09092 ,\n      b:0777\n  admin: {address: \":08099\"}\nnetworkPolicy: {egress: {enabled: true}}",
+	{name: "spaces around brokers and leading zeros in ports are accepted", base: "plain", values: "config:\n  kafka:\n    brokers: |\n      a:09092 ,\n      b:0777\n  admin: {address: \":08099\"}\nnetworkPolicy: {egress: {enabled: true}}",
 		check: func(t *testing.T, objects []object) {
 			d := one[*appsv1.Deployment](t, objects)
 			require.Equal(t, []string{"UDP/53", "TCP/53", "UDP/5353", "TCP/5353", "TCP/777", "TCP/9092"}, egress(t, objects))
@@ -215,50 +216,50 @@ config:
 			require.EqualValues(t, 8099, container(t, objects).Ports[2].ContainerPort)
 			require.EqualValues(t, 8099, portNamed(t, named[*corev1.Service](t, objects, "release-coordsvc-headless"), "admin").Port)
 		}},
-	{name: "what plain ports speak", base: "plain", check: func(t *testing.T, objects []object) {
+	{name: "appProtocol is h2c and http without TLS", base: "plain", check: func(t *testing.T, objects []object) {
 		for _, s := range all[*corev1.Service](objects) {
 			require.Equal(t, "kubernetes.io/h2c", *portNamed(t, s, "grpc").AppProtocol)
 			require.Equal(t, "http", *portNamed(t, s, "http").AppProtocol)
 		}
 	}},
-	{name: "what TLS ports speak", base: "tls", check: func(t *testing.T, objects []object) {
+	{name: "appProtocol is https with TLS except on the admin port", base: "tls", check: func(t *testing.T, objects []object) {
 		for _, s := range all[*corev1.Service](objects) {
 			require.Equal(t, "https", *portNamed(t, s, "grpc").AppProtocol)
 			require.Equal(t, "https", *portNamed(t, s, "http").AppProtocol)
 		}
 		require.Equal(t, "http", *portNamed(t, named[*corev1.Service](t, objects, "release-coordsvc-headless"), "admin").AppProtocol)
 	}},
-	{name: "a grace period of one's own", base: "plain", values: `terminationGracePeriodSeconds: 45`, check: func(t *testing.T, objects []object) {
+	{name: "terminationGracePeriodSeconds can be set", base: "plain", values: `terminationGracePeriodSeconds: 45`, check: func(t *testing.T, objects []object) {
 		require.EqualValues(t, 45, *pod(t, objects).TerminationGracePeriodSeconds)
 	}},
-	{name: "memory for a call and no more", base: "mtls", values: "config: {limits: {max-calls-memory: 50MiB}, auth: {allowed-subjects: [orders.example, 'spiffe://prod.example/*', 'team-*']}}", check: func(t *testing.T, objects []object) {
+	{name: "smallest max-calls-memory and wildcard subjects are accepted", base: "mtls", values: "config: {limits: {max-calls-memory: 50MiB}, auth: {allowed-subjects: [orders.example, 'spiffe://prod.example/*', 'team-*']}}", check: func(t *testing.T, objects []object) {
 		loaded := settingsOf(t, objects, one[*appsv1.Deployment](t, objects))
 		require.Equal(t, []string{"orders.example", "spiffe://prod.example/*", "team-*"}, loaded.Auth.AllowedSubjects)
 	}},
-	{name: "a longer drain", base: "plain", values: `config: {shutdown: {drain-delay: 20s, drain-timeout: 1m}}`, check: func(t *testing.T, objects []object) {
+	{name: "longer drain extends the grace period and minReadySeconds", base: "plain", values: `config: {shutdown: {drain-delay: 20s, drain-timeout: 1m}}`, check: func(t *testing.T, objects []object) {
 		require.EqualValues(t, 5+20+60+5, *pod(t, objects).TerminationGracePeriodSeconds)
 		require.EqualValues(t, 20+35, one[*appsv1.Deployment](t, objects).Spec.MinReadySeconds)
 	}},
-	{name: "a rollout may take longer than Pods must be ready", base: "plain", values: `config: {shutdown: {drain-delay: 10m}}`, check: func(t *testing.T, objects []object) {
-		spec := one[*appsv1.Deployment](t, objects).Spec // the API refuses it otherwise, and its default is 600
+	{name: "progress deadline is longer than minReadySeconds", base: "plain", values: `config: {shutdown: {drain-delay: 10m}}`, check: func(t *testing.T, objects []object) {
+		spec := one[*appsv1.Deployment](t, objects).Spec // the progress deadline (default: 600 s) must exceed minReadySeconds
 		require.EqualValues(t, 600+35, spec.MinReadySeconds)
 		require.EqualValues(t, 600+35+600, *spec.ProgressDeadlineSeconds)
 	}},
-	{name: "a share of what the limit requests", base: "plain", values: "autoscaling: {enabled: true}\nresources: {requests: null, limits: {cpu: 1, memory: 1Gi}}", check: func(t *testing.T, objects []object) {
+	{name: "CPU target works with limits but no requests", base: "plain", values: "autoscaling: {enabled: true}\nresources: {requests: null, limits: {cpu: 1, memory: 1Gi}}", check: func(t *testing.T, objects []object) {
 		require.Len(t, one[*autoscalingv2.HorizontalPodAutoscaler](t, objects).Spec.Metrics, 1)
 	}},
-	{name: "quantities in other units", base: "plain", values: `resources: {limits: {cpu: 0.5, memory: 1.5Gi}, requests: {cpu: 500m, memory: 1536Mi}}`, check: func(t *testing.T, objects []object) {
+	{name: "requests and limits can use different units", base: "plain", values: `resources: {limits: {cpu: 0.5, memory: 1.5Gi}, requests: {cpu: 500m, memory: 1536Mi}}`, check: func(t *testing.T, objects []object) {
 		resources := container(t, objects).Resources
 		require.Zero(t, resources.Limits.Cpu().Cmp(*resources.Requests.Cpu()))
 		require.Zero(t, resources.Limits.Memory().Cmp(*resources.Requests.Memory()))
 	}},
-	{name: "scrapes once a day", base: "plain", values: `metrics: {podMonitor: {enabled: true, interval: 1d, scrapeTimeout: 10s}}`, check: func(t *testing.T, objects []object) {
+	{name: "scrape interval can be given in days", base: "plain", values: `metrics: {podMonitor: {enabled: true, interval: 1d, scrapeTimeout: 10s}}`, check: func(t *testing.T, objects []object) {
 		require.EqualValues(t, "1d", one[*monitoringv1.PodMonitor](t, objects).Spec.PodMetricsEndpoints[0].Interval)
 	}},
-	{name: "an issuer on this machine", base: "oidc", values: "config: {auth: {oidc: {issuer: \"http://[::1]:08080\"}}}\nnetworkPolicy: {egress: {enabled: true}}\nsecrets: {oidcCA: {name: \"\"}}", check: func(t *testing.T, objects []object) {
+	{name: "OIDC issuer on localhost may use HTTP", base: "oidc", values: "config: {auth: {oidc: {issuer: \"http://[::1]:08080\"}}}\nnetworkPolicy: {egress: {enabled: true}}\nsecrets: {oidcCA: {name: \"\"}}", check: func(t *testing.T, objects []object) {
 		require.Contains(t, egress(t, objects), "TCP/8080")
 	}},
-	{name: "the autoscaler's metrics", base: "hpa", check: func(t *testing.T, objects []object) {
+	{name: "autoscaler gets its replica range and metrics and behavior", base: "hpa", check: func(t *testing.T, objects []object) {
 		spec := one[*autoscalingv2.HorizontalPodAutoscaler](t, objects).Spec
 		require.EqualValues(t, 3, *spec.MinReplicas)
 		require.EqualValues(t, 12, spec.MaxReplicas)
@@ -267,26 +268,26 @@ config:
 		require.Equal(t, corev1.ResourceMemory, spec.Metrics[1].Resource.Name)
 		require.EqualValues(t, 600, *spec.Behavior.ScaleDown.StabilizationWindowSeconds)
 	}},
-	{name: "no processor target", base: "hpa", values: `autoscaling: {targetCPUUtilizationPercentage: null}`, check: func(t *testing.T, objects []object) {
+	{name: "autoscaler works without a CPU target", base: "hpa", values: `autoscaling: {targetCPUUtilizationPercentage: null}`, check: func(t *testing.T, objects []object) {
 		metrics := one[*autoscalingv2.HorizontalPodAutoscaler](t, objects).Spec.Metrics
 		require.Len(t, metrics, 1)
 		require.Equal(t, corev1.ResourceMemory, metrics[0].Resource.Name)
 	}},
-	{name: "a budget lets Pods go that are not ready", base: "plain", check: func(t *testing.T, objects []object) {
+	{name: "disruption budget allows evicting unready Pods", base: "plain", check: func(t *testing.T, objects []object) {
 		spec := one[*policyv1.PodDisruptionBudget](t, objects).Spec
 		require.Equal(t, "1", spec.MaxUnavailable.String())
 		require.Equal(t, policyv1.AlwaysAllow, *spec.UnhealthyPodEvictionPolicy)
 	}},
-	{name: "a monitor of Pods", base: "plain", values: "metrics: {podMonitor: {enabled: true, interval: 15s, labels: {release: a}}}\nservice: {headless: {enabled: false}}",
+	{name: "PodMonitor works without the headless Service", base: "plain", values: "metrics: {podMonitor: {enabled: true, interval: 15s, labels: {release: a}}}\nservice: {headless: {enabled: false}}",
 		check: func(t *testing.T, objects []object) {
 			monitor := one[*monitoringv1.PodMonitor](t, objects)
 			require.Equal(t, "a", monitor.Labels["release"])
 			require.Equal(t, "admin", *monitor.Spec.PodMetricsEndpoints[0].Port)
 			require.EqualValues(t, "15s", monitor.Spec.PodMetricsEndpoints[0].Interval)
 			require.Len(t, all[*corev1.Service](objects), 1)
-			require.Len(t, one[*corev1.Pod](t, objects).Spec.Containers, 1, "helm test has no name to ask")
+			require.Len(t, one[*corev1.Pod](t, objects).Spec.Containers, 1, "without the headless Service, helm test can't reach the admin port")
 		}},
-	{name: "alerts but for those left out", base: "everything-on", check: func(t *testing.T, objects []object) {
+	{name: "PrometheusRule omits disabled alerts", base: "everything-on", check: func(t *testing.T, objects []object) {
 		groups := one[*monitoringv1.PrometheusRule](t, objects).Spec.Groups
 		require.Len(t, groups, 1)
 		var alerts []string
@@ -297,33 +298,33 @@ config:
 		}
 		require.Contains(t, alerts, "CoordsvcDown")
 		require.NotContains(t, alerts, "CoordsvcAbsent")
-		require.Contains(t, groups[0].Rules[0].Annotations["summary"], "{{ $labels.job }}", "for Prometheus, not for Helm")
+		require.Contains(t, groups[0].Rules[0].Annotations["summary"], "{{ $labels.job }}", "Helm must leave this template for Prometheus to expand")
 	}},
-	{name: "the alert for a dead installation names its job", base: "plain",
+	{name: "alert for missing metrics selects the release's job and namespace", base: "plain",
 		values: `metrics: {prometheusRule: {enabled: true}, podMonitor: {enabled: true, honorLabels: true}}`, check: func(t *testing.T, objects []object) {
 			rules := one[*monitoringv1.PrometheusRule](t, objects)
 			want := `absent(coordsvc_build_info{job="` + rules.Labels["app.kubernetes.io/instance"] + `",namespace="` + rules.Namespace + `"})`
 			require.Equal(t, want, rules.Spec.Groups[0].Rules[1].Expr.StrVal)
 			require.True(t, one[*monitoringv1.PodMonitor](t, objects).Spec.PodMetricsEndpoints[0].HonorLabels)
 		}},
-	{name: "the job is not known without a monitor", base: "plain", values: `metrics: {prometheusRule: {enabled: true}}`, check: func(t *testing.T, objects []object) {
+	{name: "alert for missing metrics names no job without a monitor", base: "plain", values: `metrics: {prometheusRule: {enabled: true}}`, check: func(t *testing.T, objects []object) {
 		require.Contains(t, one[*monitoringv1.PrometheusRule](t, objects).Spec.Groups[0].Rules[1].Expr.StrVal, "max by (job) (up)")
 	}},
-	{name: "the dashboard is the one of deploy/grafana", base: "everything-on", check: func(t *testing.T, objects []object) {
+	{name: "dashboard matches the file in deploy/grafana", base: "everything-on", check: func(t *testing.T, objects []object) {
 		grafana, err := os.ReadFile("../../grafana/coordsvc.json")
 		require.NoError(t, err)
 		dashboard := named[*corev1.ConfigMap](t, objects, "kafka-coordinators-dashboard")
 		require.Equal(t, "1", dashboard.Labels["grafana_dashboard"])
 		require.JSONEq(t, string(grafana), dashboard.Data["coordsvc.json"])
 	}},
-	{name: "hosts and TLS of the Ingresses", base: "everything-on", check: func(t *testing.T, objects []object) {
+	{name: "Ingresses get their hosts and TLS settings", base: "everything-on", check: func(t *testing.T, objects []object) {
 		rest := named[*networkingv1.Ingress](t, objects, "kafka-coordinators-http").Spec
 		require.Equal(t, "nginx", *rest.IngressClassName)
 		require.Equal(t, []string{"coordsvc.example", "coordinators.example"}, []string{rest.Rules[0].Host, rest.Rules[1].Host})
 		require.Equal(t, "coordsvc-ingress", rest.TLS[0].SecretName)
 		require.Equal(t, "GRPCS", named[*networkingv1.Ingress](t, objects, "kafka-coordinators-grpc").Annotations["nginx.ingress.kubernetes.io/backend-protocol"])
 	}},
-	{name: "Gateways and names of the routes", base: "gateway", check: func(t *testing.T, objects []object) {
+	{name: "routes get their Gateways and host names", base: "gateway", check: func(t *testing.T, objects []object) {
 		route := one[*gatewayv1.GRPCRoute](t, objects).Spec
 		require.EqualValues(t, "public", route.ParentRefs[0].Name)
 		require.EqualValues(t, "gateways", *route.ParentRefs[0].Namespace)
@@ -340,7 +341,7 @@ config:
 		require.Equal(t, []gatewayv1.HTTPHeader{{Name: "X-Forwarded-Prefix", Value: "/kafka"}}, rule.Filters[1].RequestHeaderModifier.Set)
 		require.Empty(t, one[*gatewayv1.GRPCRoute](t, objects).Spec.Rules[0].Matches)
 	}},
-	{name: "recommended labels that the chart does not set", base: "plain",
+	{name: "users can set recommended labels that the chart leaves unset", base: "plain",
 		values: `{commonLabels: {app.kubernetes.io/part-of: kafka}, podLabels: {app.kubernetes.io/version: v2}}`,
 		check: func(t *testing.T, objects []object) {
 			for _, o := range objects {
@@ -348,7 +349,7 @@ config:
 			}
 			require.Equal(t, "v2", one[*appsv1.Deployment](t, objects).Spec.Template.Labels["app.kubernetes.io/version"])
 		}},
-	{name: "labels of single objects", base: "gateway", values: `
+	{name: "labels for one object appear only on that object", base: "gateway", values: `
 service: {labels: {only: service}}
 ingress: {http: {enabled: true, hosts: [a.example], labels: {only: ingress}}}
 gateway: {httpRoute: {labels: {only: route}}}`,
@@ -361,16 +362,16 @@ gateway: {httpRoute: {labels: {only: route}}}`,
 			}
 			require.ElementsMatch(t, []string{"Service service", "Ingress ingress", "HTTPRoute route"}, labeled)
 		}},
-	{name: "an autoscaler from one Pod on", base: "plain", values: `autoscaling: {enabled: true, minReplicas: 1}`, check: func(t *testing.T, objects []object) {
+	{name: "autoscaler accepts minReplicas of 1", base: "plain", values: `autoscaling: {enabled: true, minReplicas: 1}`, check: func(t *testing.T, objects []object) {
 		require.EqualValues(t, 1, *one[*autoscalingv2.HorizontalPodAutoscaler](t, objects).Spec.MinReplicas)
 	}},
-	{name: "a budget for all Pods", base: "plain", values: `podDisruptionBudget: {maxUnavailable: 2}`, check: func(t *testing.T, objects []object) {
+	{name: "disruption budget may allow all Pods to be unavailable", base: "plain", values: `podDisruptionBudget: {maxUnavailable: 2}`, check: func(t *testing.T, objects []object) {
 		require.Equal(t, 2, one[*policyv1.PodDisruptionBudget](t, objects).Spec.MaxUnavailable.IntValue())
 	}},
-	{name: "the default grace period of Kubernetes", base: "plain", values: `terminationGracePeriodSeconds: 30`, check: func(t *testing.T, objects []object) {
+	{name: "grace period of 30 seconds is accepted", base: "plain", values: `terminationGracePeriodSeconds: 30`, check: func(t *testing.T, objects []object) {
 		require.EqualValues(t, 30, *pod(t, objects).TerminationGracePeriodSeconds)
 	}},
-	{name: "REST behind a sidecar", base: "plain", values: `{config: {http: {address: "127.0.0.1:8080"}}, extraContainers: [{name: proxy, image: a}]}`,
+	{name: "REST may listen on localhost if there is a sidecar", base: "plain", values: `{config: {http: {address: "127.0.0.1:8080"}}, extraContainers: [{name: proxy, image: a}]}`,
 		check: func(t *testing.T, objects []object) {
 			require.Len(t, pod(t, objects).Containers, 2)
 		}},
@@ -380,12 +381,12 @@ gateway: {httpRoute: {labels: {only: route}}}`,
 			index := slices.IndexFunc(volumes, func(v corev1.Volume) bool { return v.Name == "server-tls" })
 			require.Equal(t, []corev1.KeyToPath{{Key: "both.pem", Path: "both.pem"}}, volumes[index].Secret.Items)
 		}},
-	{name: "permissions of a policy that is off", base: "plain",
+	{name: "disabled NetworkPolicy ignores its extra rules", base: "plain",
 		values: `networkPolicy: {enabled: false, extraIngress: [{ports: [{port: 15008}]}], egress: {brokerPorts: [9094], extra: [{ports: [{port: 443}]}]}}`,
 		check: func(t *testing.T, objects []object) {
 			require.Empty(t, all[*networkingv1.NetworkPolicy](objects))
 		}},
-	{name: "variables that the chart does not depend on", base: "plain", values: `
+	{name: "extraEnv may set variables that the chart does not depend on", base: "plain", values: `
 extraEnv:
   - {name: COORDSVC_LOG_LEVEL, value: debug}
   - {name: COORDSVC_KAFKA_CLIENT_ID, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -393,13 +394,13 @@ extraEnv:
 		check: func(t *testing.T, objects []object) {
 			require.Len(t, container(t, objects).Env, 4)
 		}},
-	{name: "mounts at paths that the chart leaves free", base: "plain", values: `
+	{name: "extra mounts may use paths that the chart does not use", base: "plain", values: `
 extraVolumes: [{name: a, emptyDir: {}}]
 extraVolumeMounts: [{name: a, mountPath: /etc/coordsvc/policy}, {name: a, mountPath: /etc/coordsvc/secrets/vault}]`,
 		check: func(t *testing.T, objects []object) {
 			require.Len(t, container(t, objects).VolumeMounts, 3)
 		}},
-	{name: "a krb5.conf for a client's file", base: "plain",
+	{name: "krb5.conf can be combined with a Kafka client properties file", base: "plain",
 		values: `{secrets: {kafkaProperties: {name: a}}, kerberos: {config: a}, networkPolicy: {egress: {enabled: true}}}`,
 		check: func(t *testing.T, objects []object) {
 			require.Contains(t, named[*corev1.ConfigMap](t, objects, "release-coordsvc").Data["coordsvc.yaml"], "config-file: /etc/coordsvc/kerberos/krb5.conf")
@@ -413,20 +414,20 @@ extraVolumeMounts: [{name: a, mountPath: /etc/coordsvc/policy}, {name: a, mountP
 			require.Equal(t, corev1.ScheduleAnyway, s.WhenUnsatisfiable)
 		}
 	}},
-	{name: "a change of the chart alone makes no new Pods", base: "plain", check: func(t *testing.T, objects []object) {
+	{name: "Pods have no chart version label that would force a restart", base: "plain", check: func(t *testing.T, objects []object) {
 		require.NotContains(t, one[*appsv1.Deployment](t, objects).Spec.Template.Labels, "helm.sh/chart")
 	}},
-	{name: "what is extra", base: "everything-on", check: func(t *testing.T, objects []object) {
+	{name: "extra containers and variables and mounts and objects are rendered", base: "everything-on", check: func(t *testing.T, objects []object) {
 		spec := pod(t, objects)
 		require.Equal(t, "before", spec.InitContainers[0].Name)
-		require.Equal(t, spec.InitContainers, one[*corev1.Pod](t, objects).Spec.InitContainers, "what they fetch helm test needs too")
+		require.Equal(t, spec.InitContainers, one[*corev1.Pod](t, objects).Spec.InitContainers, "helm test also needs the files that the init containers fetch")
 		require.Equal(t, "beside", spec.Containers[1].Name)
 		require.Contains(t, container(t, objects).Env, corev1.EnvVar{Name: "GOMEMLIMIT", Value: "200MiB"})
 		require.Contains(t, container(t, objects).VolumeMounts, corev1.VolumeMount{Name: "scratch", MountPath: "/scratch"})
 		named[*corev1.ConfigMap](t, objects, "kafka-coordinators-extra")
 		named[*corev1.ConfigMap](t, objects, "release-text")
 	}},
-	{name: "OpenShift chooses the user", base: "plain", values: `podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}`,
+	{name: "user and group ids can be left unset for OpenShift", base: "plain", values: `podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}`,
 		check: func(t *testing.T, objects []object) {
 			require.Equal(t, &corev1.PodSecurityContext{
 				RunAsNonRoot: &[]bool{true}[0], SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
@@ -444,7 +445,7 @@ func container(t *testing.T, objects []object) corev1.Container {
 	return pod(t, objects).Containers[0]
 }
 
-// egress are the ports that the network policy lets out.
+// egress returns the ports to which the NetworkPolicy allows outgoing traffic, such as "TCP/9092".
 func egress(t *testing.T, objects []object) []string {
 	t.Helper()
 	policy := one[*networkingv1.NetworkPolicy](t, objects)
@@ -462,8 +463,7 @@ func egress(t *testing.T, objects []object) []string {
 	return ports
 }
 
-// TestFeatures looks at what single values do.
-func TestFeatures(t *testing.T) {
+func TestChartValuesHaveTheIntendedEffectOnObjects(t *testing.T) {
 	bases := valuesFiles(t)
 	for _, f := range features {
 		for helmName, program := range helms {
@@ -473,7 +473,7 @@ func TestFeatures(t *testing.T) {
 				if values == "" {
 					values = "{}"
 				}
-				f.check(t, decode(t, render(t, program, "release", slices.Concat([]string{"--values", bases[f.base]}, file(t, values))...)))
+				f.check(t, decode(t, render(t, program, "release", slices.Concat([]string{"--values", bases[f.base]}, valuesArgs(t, values))...)))
 			})
 		}
 	}

@@ -23,7 +23,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// notes are what helm install prints at the end.
+// notes returns the chart's NOTES.txt as "helm install" prints it, using Helm 4.
 func notes(t *testing.T, args ...string) string {
 	t.Helper()
 	out, errs, err := helm(helms["Helm 4"], append([]string{"install", "release", chart, "--namespace", "kafka-tools", "--dry-run=client"}, args...)...)
@@ -33,8 +33,8 @@ func notes(t *testing.T, args ...string) string {
 	return text
 }
 
-// notesOfHelm3 are the same out of Helm 3, which installs nothing without a cluster, not
-// even for show: here they are rendered as an object.
+// notesOfHelm3 returns the chart's NOTES.txt as Helm 3 renders it. Helm 3 needs a cluster even for a dry run of "helm
+// install", so this function renders the notes into a ConfigMap instead.
 func notesOfHelm3(t *testing.T, args ...string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -53,14 +53,13 @@ var (
 	resolved  = regexp.MustCompile(`dns:///([^.]+)\.kafka-tools\.svc:(\d+)`)
 )
 
-func TestNotesWarnOfAShortGracePeriod(t *testing.T) {
+func TestInstallNotesWarnAboutAShortGracePeriod(t *testing.T) {
 	const warning = "terminationGracePeriodSeconds is below 45"
 	require.Contains(t, notes(t, "--values", valuesFiles(t)["plain"], "--set", "terminationGracePeriodSeconds=30"), warning)
 	require.NotContains(t, notes(t, "--values", valuesFiles(t)["plain"]), warning)
 }
 
-// TestNotes: the notes name objects and ports that are there, whatever the values.
-func TestNotes(t *testing.T) {
+func TestInstallNotesNameOnlyObjectsAndPortsThatExist(t *testing.T) {
 	for name, path := range valuesFiles(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -86,9 +85,9 @@ func TestNotes(t *testing.T) {
 	}
 }
 
-// TestNotesLowPorts: ports below 1024, which are root's, get others on the user's machine.
-func TestNotesLowPorts(t *testing.T) {
-	text := notes(t, append([]string{"--values", valuesFiles(t)["tls"]}, file(t, `config: {http: {address: ":443"}, grpc: {address: ":0080"}}`)...)...)
+// Only root can listen on a port below 1024, so the notes' "kubectl port-forward" must use a higher local port.
+func TestInstallNotesUseHighLocalPortsForPortsBelow1024(t *testing.T) {
+	text := notes(t, append([]string{"--values", valuesFiles(t)["tls"]}, valuesArgs(t, `config: {http: {address: ":443"}, grpc: {address: ":0080"}}`)...)...)
 	require.Contains(t, text, "port-forward service/release-coordsvc 10443:8080 10080:9090 &")
 	require.Contains(t, text, "--connect-to ::127.0.0.1:10443 ")
 	require.Contains(t, text, "https://release-coordsvc.kafka-tools.svc:10443/v1/")
@@ -96,10 +95,10 @@ func TestNotesLowPorts(t *testing.T) {
 	require.Contains(t, text, "dns:///release-coordsvc-headless.kafka-tools.svc:80 ")
 }
 
-// TestNotesCommands runs the commands of the notes as they stand there, on the product
-// itself. In place of a cluster a script answers to the name kubectl: ports are not
-// forwarded but those of the service itself, Secrets are files.
-func TestNotesCommands(t *testing.T) {
+// This test runs the commands from NOTES.txt unchanged against a real coordsvc process. There is no cluster, so a script
+// stands in for kubectl. The script reads Secrets from files, and forwards no ports, because coordsvc listens on them
+// directly.
+func TestCommandsInInstallNotesWorkAgainstCoordsvc(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "coordsvc")
 	build := testenv.Tool(t.Context(), "go", "build", "-o", program, "./cmd/coordsvc")
 	build.Dir = "../../.."
@@ -116,17 +115,17 @@ func TestNotesCommands(t *testing.T) {
 	}
 	const tls = "config: {tls: {enabled: true}}\nsecrets: {serverTLS: {name: coordsvc-tls}, "
 	for name, values := range map[string]string{
-		"plain":         "",
-		"no reflection": "config: {grpc: {reflection: false}}",
-		"TLS":           tls + "}",
-		"tokens":        tls + "tokens: {name: coordsvc-callers, key: tokens.txt}}",
-		"tokens alone":  "secrets: {tokens: {name: coordsvc-callers, key: tokens.txt}}",
-		"certificates":  strings.Replace(tls, "enabled: true", "enabled: true, client-auth: require", 1) + "clientCA: {name: clients-ca}}\npolicy: {rules: [{callers: [\"cert:dashboard\"], prefixes: [orders]}]}",
+		"plain":               "",
+		"no reflection":       "config: {grpc: {reflection: false}}",
+		"TLS":                 tls + "}",
+		"tokens":              tls + "tokens: {name: coordsvc-callers, key: tokens.txt}}",
+		"tokens without TLS":  "secrets: {tokens: {name: coordsvc-callers, key: tokens.txt}}",
+		"client certificates": strings.Replace(tls, "enabled: true", "enabled: true, client-auth: require", 1) + "clientCA: {name: clients-ca}}\npolicy: {rules: [{callers: [\"cert:dashboard\"], prefixes: [orders]}]}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			brokers := kafkatest.Fake(t, 3).ListenAddrs()
 			ports := []string{kafkatest.ReservePort(t), kafkatest.ReservePort(t), kafkatest.ReservePort(t)}
-			args := slices.Concat(file(t, values), []string{"--set", "config.kafka.brokers={" + strings.Join(brokers, ",") + "}",
+			args := slices.Concat(valuesArgs(t, values), []string{"--set", "config.kafka.brokers={" + strings.Join(brokers, ",") + "}",
 				"--set", "config.http.address=:" + ports[0], "--set", "config.grpc.address=:" + ports[1], "--set", "config.admin.address=:" + ports[2]})
 			objects := decode(t, render(t, helms["Helm 4"], "release", args...))
 			dir := t.TempDir()
@@ -139,16 +138,16 @@ func TestNotesCommands(t *testing.T) {
 			require.NoError(t, os.WriteFile(work+"/client.crt", client.CertPEM, 0o600))
 			require.NoError(t, os.WriteFile(work+"/client.key", client.KeyPEM, 0o600))
 			require.NoError(t, os.CopyFS(work+"/api", os.DirFS("../../../api")))
-			said := runNotes(t, notes(t, args...), work, secrets, "PROGRAM="+program, "COORDSVC_CONFIG="+config)
-			require.Equal(t, 1, strings.Count(said, `{"result":{"key":"orders","coordinator":`), "REST:\n%s", said)
-			require.Equal(t, 1, strings.Count(said, "\"results\": [\n"), "gRPC:\n%s", said)
-			require.Contains(t, said, "kafka.brokers", "config")
-			require.Contains(t, said, "FINDCOORDINATOR", "brokers")
+			output := runNotes(t, notes(t, args...), work, secrets, "PROGRAM="+program, "COORDSVC_CONFIG="+config)
+			require.Equal(t, 1, strings.Count(output, `{"result":{"key":"orders","coordinator":`), "REST:\n%s", output)
+			require.Equal(t, 1, strings.Count(output, "\"results\": [\n"), "gRPC:\n%s", output)
+			require.Contains(t, output, "kafka.brokers", "config")
+			require.Contains(t, output, "FINDCOORDINATOR", "brokers")
 		})
 	}
 }
 
-// writeMounted writes what the Pod's volumes hold under dir instead of /etc/coordsvc.
+// writeMounted writes the files that the Pod would mount under /etc/coordsvc into dir instead.
 func writeMounted(t *testing.T, objects []object, secrets map[string]map[string][]byte, dir string) {
 	t.Helper()
 	write := func(mountPath, name string, content []byte) {
@@ -156,6 +155,7 @@ func writeMounted(t *testing.T, objects []object, secrets map[string]map[string]
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
 		require.NoError(t, os.WriteFile(path, content, 0o600))
 	}
+
 	pod := one[*appsv1.Deployment](t, objects).Spec.Template.Spec
 	for _, m := range pod.Containers[0].VolumeMounts {
 		for _, v := range pod.Volumes {
@@ -175,7 +175,7 @@ func writeMounted(t *testing.T, objects []object, secrets map[string]map[string]
 	}
 }
 
-// runService runs what the container runs, until the end of the test.
+// runService starts "coordsvc serve" as the Pod would, and waits until it is ready. The process runs until the test ends.
 func runService(t *testing.T, program, config, adminPort string) {
 	t.Helper()
 	cmd := exec.Command(program, "serve", "--shutdown-drain-delay", "0s")
@@ -189,6 +189,7 @@ func runService(t *testing.T, program, config, adminPort string) {
 			t.Errorf("the service ended with %v\n%s", err, log.String())
 		}
 	})
+
 	deadline := time.Now().Add(20 * time.Second)
 	for time.Now().Before(deadline) {
 		resp, err := http.Get("http://127.0.0.1:" + adminPort + "/readyz")
@@ -203,10 +204,11 @@ func runService(t *testing.T, program, config, adminPort string) {
 	t.Fatalf("the service is not ready after 20 s\n%s", log.String())
 }
 
-// runTestPod runs what helm test runs in the cluster, where the headless Service has a name.
+// runTestPod runs the commands of the "helm test" Pod locally, with 127.0.0.1 in place of the headless Service's DNS
+// name.
 func runTestPod(t *testing.T, objects []object, program, config string) {
 	t.Helper()
-	said := ""
+	output := ""
 	for _, c := range one[*corev1.Pod](t, objects).Spec.Containers {
 		for i := range c.Args {
 			c.Args[i] = strings.ReplaceAll(c.Args[i], "release-coordsvc-headless.kafka-tools.svc", "127.0.0.1")
@@ -215,10 +217,10 @@ func runTestPod(t *testing.T, objects []object, program, config string) {
 		cmd.Env = []string{"COORDSVC_CONFIG=" + config}
 		out, err := cmd.CombinedOutput()
 		require.NoError(t, err, "%s %v: %s", c.Name, c.Args, out)
-		said += string(out)
+		output += string(out)
 	}
-	require.Contains(t, said, "FINDCOORDINATOR")
-	require.Contains(t, said, "ready")
+	require.Contains(t, output, "FINDCOORDINATOR")
+	require.Contains(t, output, "ready")
 }
 
 const kubectl = `#!/bin/sh
@@ -231,7 +233,7 @@ exec) while [ "$1" != /coordsvc ]; do shift; done; shift; exec "$PROGRAM" "$@" ;
 esac
 `
 
-// runNotes runs the commands of the notes, which are what is indented, and returns what they print.
+// runNotes runs the indented lines of the notes as a shell script, and returns the script's output.
 func runNotes(t *testing.T, text, work string, secrets map[string]map[string][]byte, environ ...string) string {
 	t.Helper()
 	bin, secretsDir := t.TempDir(), t.TempDir()
@@ -242,19 +244,21 @@ func runNotes(t *testing.T, text, work string, secrets map[string]map[string][]b
 			require.NoError(t, os.WriteFile(filepath.Join(secretsDir, name, key), content, 0o600))
 		}
 	}
+
 	script := "set -e\n"
 	for line := range strings.Lines(text) {
 		command, _ := strings.CutPrefix(line, "  ")
 		switch word, _, _ := strings.Cut(command, " "); {
-		case !strings.HasPrefix(line, "  "), word == "", word == "REST", word == "gRPC": // text
+		case !strings.HasPrefix(line, "  "), word == "", word == "REST", word == "gRPC": // not a command
 		case word == "helm": // helm test needs a cluster
-		case word == "sleep": // for the tunnel, which this test does not open
+		case word == "sleep": // the notes wait for kubectl port-forward, which this test doesn't need
 		default:
 			script += command
 		}
 	}
 	require.Contains(t, script, "\ncurl ")
 	require.Contains(t, script, "\ngrpcurl ")
+
 	tools, err := filepath.Abs("../../../.tools")
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -263,6 +267,6 @@ func runNotes(t *testing.T, text, work string, secrets map[string]map[string][]b
 	cmd.Dir = work
 	cmd.Env = slices.Concat(environ, []string{"PATH=" + strings.Join([]string{bin, tools, os.Getenv("PATH")}, ":"), "SECRETS=" + secretsDir})
 	out, err := cmd.CombinedOutput()
-	require.NoError(t, err, "%s\nsaid\n%s", script, out)
+	require.NoError(t, err, "%s\noutput:\n%s", script, out)
 	return string(out)
 }

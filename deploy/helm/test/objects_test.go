@@ -32,7 +32,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// TestObjects checks what must hold whatever the values are.
+// TestObjects renders the chart with each example values file, and checks that the objects are valid, secure and
+// consistent with each other.
 func TestObjects(t *testing.T) {
 	eachFile(t, func(t *testing.T, objects []object) {
 		deployment := one[*appsv1.Deployment](t, objects)
@@ -54,11 +55,11 @@ func checkMetadata(t *testing.T, objects []object) {
 	seen := map[string]bool{}
 	for _, o := range objects {
 		kind := o.GetObjectKind().GroupVersionKind().Kind
-		require.False(t, seen[kind+o.GetName()], "%s %s is there twice", kind, o.GetName())
+		require.False(t, seen[kind+o.GetName()], "%s %s appears twice", kind, o.GetName())
 		seen[kind+o.GetName()] = true
 		require.Empty(t, validation.IsDNS1035Label(o.GetName()), "%s %s", kind, o.GetName())
 		if strings.HasSuffix(o.GetName(), "-extra") || strings.HasSuffix(o.GetName(), "-text") {
-			continue // a user's own
+			continue // these objects come from extraObjects, so the user sets their metadata
 		}
 		require.Equal(t, "kafka-tools", o.GetNamespace(), "%s %s", kind, o.GetName())
 		require.Subset(t, slices.Collect(maps.Keys(o.GetLabels())), []string{
@@ -76,7 +77,7 @@ func checkLabels(t *testing.T, m map[string]string) {
 	}
 }
 
-// checkSelectors: what selects Pods selects those of the Deployment, and not those of helm test.
+// checkSelectors checks that every Pod selector matches the Deployment's Pods, but not the Pod that "helm test" runs.
 func checkSelectors(t *testing.T, objects []object, deployment *appsv1.Deployment) {
 	t.Helper()
 	checkLabels(t, deployment.Spec.Template.Labels)
@@ -88,6 +89,7 @@ func checkSelectors(t *testing.T, objects []object, deployment *appsv1.Deploymen
 			require.False(t, labels.SelectorFromSet(selector).Matches(labels.Set(pod.Labels)), "%s selects the Pod of helm test", what)
 		}
 	}
+
 	selects("Deployment", deployment.Spec.Selector.MatchLabels)
 	for _, s := range all[*corev1.Service](objects) {
 		selects("Service", s.Spec.Selector)
@@ -97,11 +99,12 @@ func checkSelectors(t *testing.T, objects []object, deployment *appsv1.Deploymen
 	}
 	for _, p := range all[*networkingv1.NetworkPolicy](objects) {
 		selects("NetworkPolicy", p.Spec.PodSelector.MatchLabels)
-		checkTestIsLetIn(t, p, all[*corev1.Pod](objects))
+		checkTestPodCanReachAdminPort(t, p, all[*corev1.Pod](objects))
 	}
 	for _, m := range all[*monitoringv1.PodMonitor](objects) {
 		selects("PodMonitor", m.Spec.Selector.MatchLabels)
 	}
+
 	for _, m := range all[*monitoringv1.ServiceMonitor](objects) {
 		var found []string
 		for _, s := range all[*corev1.Service](objects) {
@@ -114,8 +117,8 @@ func checkSelectors(t *testing.T, objects []object, deployment *appsv1.Deploymen
 	}
 }
 
-// checkTestIsLetIn: the Pod of helm test, which asks the admin port, is among those that may.
-func checkTestIsLetIn(t *testing.T, p *networkingv1.NetworkPolicy, tests []*corev1.Pod) {
+// checkTestPodCanReachAdminPort checks that the NetworkPolicy lets the Pod of "helm test" connect to the admin port.
+func checkTestPodCanReachAdminPort(t *testing.T, p *networkingv1.NetworkPolicy, tests []*corev1.Pod) {
 	t.Helper()
 	for _, rule := range p.Spec.Ingress {
 		if rule.Ports[0].Port.StrVal != "admin" || len(rule.From) == 0 {
@@ -125,7 +128,7 @@ func checkTestIsLetIn(t *testing.T, p *networkingv1.NetworkPolicy, tests []*core
 			require.True(t, slices.ContainsFunc(rule.From, func(from networkingv1.NetworkPolicyPeer) bool {
 				return from.PodSelector != nil && from.NamespaceSelector == nil && len(from.PodSelector.MatchLabels) > 0 &&
 					labels.SelectorFromSet(from.PodSelector.MatchLabels).Matches(labels.Set(pod.Labels))
-			}), "helm test may not ask the admin port")
+			}), "the NetworkPolicy blocks helm test from the admin port")
 		}
 	}
 }
@@ -141,7 +144,7 @@ func portNamed(t *testing.T, s *corev1.Service, name string) corev1.ServicePort 
 	return corev1.ServicePort{}
 }
 
-// checkPorts: who points at a port points at one that is there.
+// checkPorts checks that Services, probes, Ingresses, routes and the NetworkPolicy refer only to ports that exist.
 func checkPorts(t *testing.T, objects []object, deployment *appsv1.Deployment) {
 	t.Helper()
 	container := deployment.Spec.Template.Spec.Containers[0]
@@ -150,6 +153,7 @@ func checkPorts(t *testing.T, objects []object, deployment *appsv1.Deployment) {
 		ports[p.Name] = p.ContainerPort
 	}
 	require.Len(t, ports, 3)
+
 	for _, s := range all[*corev1.Service](objects) {
 		for _, p := range s.Spec.Ports {
 			require.Equal(t, intstr.FromString(p.Name), p.TargetPort)
@@ -157,15 +161,17 @@ func checkPorts(t *testing.T, objects []object, deployment *appsv1.Deployment) {
 			if s.Spec.ClusterIP == corev1.ClusterIPNone {
 				require.Equal(t, ports[p.Name], p.Port, "a headless Service cannot map ports")
 			} else {
-				require.NotEqual(t, "admin", p.Name, "the admin port is for the cluster's own")
+				require.NotEqual(t, "admin", p.Name, "only the headless Service may expose the admin port")
 			}
 		}
 	}
+
 	for probe, want := range map[*corev1.Probe]string{container.StartupProbe: "/livez", container.LivenessProbe: "/livez", container.ReadinessProbe: "/readyz"} {
 		require.Equal(t, want, probe.HTTPGet.Path)
 		require.Equal(t, intstr.FromString("admin"), probe.HTTPGet.Port)
-		require.Empty(t, probe.HTTPGet.Scheme, "the admin port is plain HTTP whatever the others are")
+		require.Empty(t, probe.HTTPGet.Scheme, "the admin port uses plain HTTP even if the other ports use TLS")
 	}
+
 	for _, i := range all[*networkingv1.Ingress](objects) {
 		for _, rule := range i.Spec.Rules {
 			backend := rule.HTTP.Paths[0].Backend.Service
@@ -173,6 +179,7 @@ func checkPorts(t *testing.T, objects []object, deployment *appsv1.Deployment) {
 			require.True(t, strings.HasSuffix(i.Name, "-"+portNamed(t, service, backend.Port.Name).Name))
 		}
 	}
+
 	backends := map[string]gatewayv1.BackendObjectReference{}
 	for _, r := range all[*gatewayv1.HTTPRoute](objects) {
 		backends["http"] = r.Spec.Rules[0].BackendRefs[0].BackendObjectReference
@@ -184,21 +191,22 @@ func checkPorts(t *testing.T, objects []object, deployment *appsv1.Deployment) {
 		service := named[*corev1.Service](t, objects, string(backend.Name))
 		require.EqualValues(t, portNamed(t, service, port).Port, *backend.Port)
 	}
+
 	for _, p := range all[*networkingv1.NetworkPolicy](objects) {
 		var open []string
-		for _, rule := range p.Spec.Ingress[:3] { // a user can add more
+		for _, rule := range p.Spec.Ingress[:3] { // rules after the first three come from extraIngress
 			open = append(open, rule.Ports[0].Port.StrVal)
 		}
 		require.ElementsMatch(t, []string{"grpc", "http", "admin"}, open)
 	}
 }
 
-// checkMounts: each mount has its volume, and no two volumes one name.
+// checkMounts checks that each mount refers to an existing volume, and that volume names and mount paths are unique.
 func checkMounts(t *testing.T, pod corev1.PodSpec) {
 	t.Helper()
 	volumes := map[string]bool{}
 	for _, v := range pod.Volumes {
-		require.False(t, volumes[v.Name], "volume %s is there twice", v.Name)
+		require.False(t, volumes[v.Name], "volume %s appears twice", v.Name)
 		require.Empty(t, validation.IsDNS1123Label(v.Name))
 		volumes[v.Name] = true
 	}
@@ -207,14 +215,14 @@ func checkMounts(t *testing.T, pod corev1.PodSpec) {
 		for _, m := range c.VolumeMounts {
 			require.True(t, volumes[m.Name], "there is no volume %s", m.Name)
 			require.False(t, at[m.MountPath], "two volumes at %s", m.MountPath)
-			require.Empty(t, m.SubPath, "files mounted by subPath are never renewed")
+			require.Empty(t, m.SubPath, "Kubernetes never updates files that are mounted with subPath")
 			at[m.MountPath] = true
 		}
 	}
 }
 
-// settingsOf loads the settings as the service in the Pod would. Variables that refer to
-// other objects get the value "other:1", which is valid for each of them.
+// settingsOf loads coordsvc's settings from the rendered ConfigMap, as coordsvc would in the Pod. Environment variables
+// that come from a Secret or a ConfigMap get the placeholder "other:1", which is valid for all such settings.
 func settingsOf(t *testing.T, objects []object, deployment *appsv1.Deployment) *config.Loaded {
 	t.Helper()
 	text := named[*corev1.ConfigMap](t, objects, deployment.Name).Data["coordsvc.yaml"]
@@ -232,7 +240,8 @@ func settingsOf(t *testing.T, objects []object, deployment *appsv1.Deployment) *
 	return loaded
 }
 
-// checkSettings: the service accepts the settings, and the objects fit them.
+// checkSettings checks that coordsvc accepts the rendered settings, and that the Pod's ports, grace period and mounted
+// files match the settings.
 func checkSettings(t *testing.T, objects []object, deployment *appsv1.Deployment) {
 	t.Helper()
 	loaded := settingsOf(t, objects, deployment)
@@ -254,7 +263,7 @@ func checkSettings(t *testing.T, objects []object, deployment *appsv1.Deployment
 	grace := time.Duration(*pod.TerminationGracePeriodSeconds) * time.Second
 	stop := preStop + loaded.Shutdown.DrainDelay + loaded.Shutdown.DrainTimeout
 	require.GreaterOrEqual(t, grace, stop+5*time.Second)
-	require.Less(t, grace, stop+8*time.Second, "the grace period is for what is needed, rounded up")
+	require.Less(t, grace, stop+8*time.Second, "the grace period is longer than the shutdown needs")
 
 	files := mountedFiles(t, objects, pod)
 	unused := maps.Clone(files)
@@ -264,11 +273,11 @@ func checkSettings(t *testing.T, objects []object, deployment *appsv1.Deployment
 			delete(unused, value)
 		}
 	}
-	require.Equal(t, map[string]bool{container.Env[0].Value: true}, unused, "mounted, but no setting takes it")
+	require.Equal(t, map[string]bool{container.Env[0].Value: true}, unused, "a file is mounted, but no setting refers to it")
 	require.Equal(t, "COORDSVC_CONFIG", container.Env[0].Name)
 }
 
-// mountedFiles are the paths of the files of the chart's own ConfigMaps and Secrets.
+// mountedFiles returns the paths of all files that the coordsvc container mounts from ConfigMaps and Secrets.
 func mountedFiles(t *testing.T, objects []object, pod corev1.PodSpec) map[string]bool {
 	t.Helper()
 	files := map[string]bool{}
@@ -304,21 +313,21 @@ func checkScaling(t *testing.T, objects []object, deployment *appsv1.Deployment)
 	require.NotEmpty(t, hpas[0].Spec.Metrics)
 }
 
-// podSecurity evaluates Pods as the admission of the API server does. The function that
-// makes it has another parameter, which may be nil, in newer releases.
+// podSecurity returns the Pod Security evaluator that the API server uses for admission. It calls policy.NewEvaluator
+// through reflection, because newer Kubernetes versions have added a second parameter, which may be nil.
 func podSecurity(t *testing.T) policy.Evaluator {
 	t.Helper()
-	makeIt := reflect.ValueOf(policy.NewEvaluator)
+	constructor := reflect.ValueOf(policy.NewEvaluator)
 	args := []reflect.Value{reflect.ValueOf(policy.DefaultChecks())}
-	if makeIt.Type().NumIn() == 2 {
-		args = append(args, reflect.Zero(makeIt.Type().In(1)))
+	if constructor.Type().NumIn() == 2 {
+		args = append(args, reflect.Zero(constructor.Type().In(1)))
 	}
-	made := makeIt.Call(args)
+	made := constructor.Call(args)
 	require.True(t, made[1].IsNil(), "%v", made[1])
 	return made[0].Interface().(policy.Evaluator)
 }
 
-// checkPodSecurity evaluates all Pods against the level restricted, as admission would.
+// checkPodSecurity checks that all Pods meet the "restricted" Pod Security Standard.
 func checkPodSecurity(t *testing.T, objects []object) {
 	t.Helper()
 	evaluator := podSecurity(t)
@@ -328,7 +337,7 @@ func checkPodSecurity(t *testing.T, objects []object) {
 		require.NotEmpty(t, results)
 		verdict := policy.AggregateCheckResults(results)
 		require.True(t, verdict.Allowed, "%s", verdict.ForbiddenDetail())
-		// Beyond what the standard asks for.
+		// The chart also hardens its Pods in ways that the "restricted" standard doesn't require.
 		require.False(t, *spec.AutomountServiceAccountToken)
 		require.False(t, *spec.EnableServiceLinks)
 		require.True(t, *spec.Containers[0].SecurityContext.ReadOnlyRootFilesystem)
@@ -341,15 +350,16 @@ func checkPodSecurity(t *testing.T, objects []object) {
 	}
 }
 
-// TestPortsOfRoot: the program listens below 1024 although it is not root's.
-func TestPortsOfRoot(t *testing.T) {
+// coordsvc doesn't run as root, so it needs a sysctl to listen on a port below 1024.
+func TestPortBelow1024AddsTheUnprivilegedPortSysctl(t *testing.T) {
 	objects := decode(t, render(t, helms["Helm 4"], "release", "--values", valuesFiles(t)["plain"], "--set", "config.http.address=:80"))
 	checkPodSecurity(t, objects)
 	require.Equal(t, []corev1.Sysctl{{Name: "net.ipv4.ip_unprivileged_port_start", Value: "0"}},
 		one[*appsv1.Deployment](t, objects).Spec.Template.Spec.SecurityContext.Sysctls)
 }
 
-// TestPodSecuritySeesFaults keeps the check above from passing whatever it is given.
+// TestPodSecuritySeesFaults checks that the Pod Security evaluator rejects a Pod with hostNetwork, which shows that
+// checkPodSecurity can fail.
 func TestPodSecuritySeesFaults(t *testing.T) {
 	objects := decode(t, render(t, helms["Helm 4"], "release", "--values", valuesFiles(t)["plain"]))
 	template := one[*appsv1.Deployment](t, objects).Spec.Template
@@ -359,7 +369,8 @@ func TestPodSecuritySeesFaults(t *testing.T) {
 	require.False(t, policy.AggregateCheckResults(results).Allowed)
 }
 
-// TestDecodingIsStrict keeps misspelt fields from passing.
+// TestDecodingIsStrict checks that the tests' decoder rejects misspelled fields, so that a typo in a template fails the
+// tests.
 func TestDecodingIsStrict(t *testing.T) {
 	rendered := render(t, helms["Helm 4"], "release", "--values", valuesFiles(t)["everything-on"])
 	for field, wrong := range map[string]string{"revisionHistoryLimit:": "revisionHistoryLimits:", "parentRefs:": "parentrefs:", "jobLabel:": "joblabel:", "seccompProfile:": "secompProfile:"} {
@@ -370,29 +381,30 @@ func TestDecodingIsStrict(t *testing.T) {
 				failed = failed || err != nil
 			}
 		}
-		require.True(t, failed, "%s passes", wrong)
+		require.True(t, failed, "the decoder accepts the misspelled field %s", wrong)
 	}
 }
 
-// A setting's path in a template or in its messages; secrets.kafka... and the like are values.
+// settingPath matches the path of a coordsvc setting in a template or in its error messages. It doesn't match chart
+// values such as secrets.kafkaCA.
 var settingPath = regexp.MustCompile(`(?:"|[^.a-z]config\.)((?:kafka|pool|lookup|grpc|http|admin|tls|auth|limits|log|tracing|shutdown)\.[-a-z]+(?:\.[-a-z]+)*)`)
 
 var settingWithDefault = regexp.MustCompile(`"([a-z]+\.[-.a-z]+)" "([^"]+)"`)
 
-// TestDefaultsInTemplates holds the settings that templates name, and the defaults
-// that they assume, against the service's own.
-func TestDefaultsInTemplates(t *testing.T) {
+// The templates repeat the paths and the defaults of some coordsvc settings, and these copies must match coordsvc's own.
+func TestSettingNamesAndDefaultsInTemplatesMatchCoordsvc(t *testing.T) {
 	defaults := map[string]string{}
 	for s := range config.All() {
 		defaults[s.Path] = s.Default
 	}
 	files, err := filepath.Glob(chart + "/templates/*")
 	require.NoError(t, err)
+
 	found := 0
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
-			continue // the folder of the test Pod
+			continue // templates/tests is a directory
 		}
 		for _, match := range settingPath.FindAllStringSubmatch(string(text), -1) {
 			_, ok := defaults[match[1]]
@@ -404,11 +416,12 @@ func TestDefaultsInTemplates(t *testing.T) {
 				continue
 			}
 			if strings.HasPrefix(match[2], "kafka") {
-				continue // the name of a value in secrets or configFrom
+				continue // this string is not a default, but the name of a value under secrets or configFrom
 			}
 			found++
 			require.Equal(t, value, match[2], "%s: %s", file, match[1])
 		}
 	}
+
 	require.Greater(t, found, 8)
 }

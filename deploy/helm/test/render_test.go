@@ -1,9 +1,8 @@
-// Package test renders the chart with Helm 4 and Helm 3 as a user would, and looks at
-// what comes out as the Kubernetes API sees it: typed and strictly decoded.
+// Package test renders the chart with Helm 4 and Helm 3, and checks the objects after decoding them strictly into the
+// types of the Kubernetes API.
 //
-// It is built on the types of the newest release of Kubernetes. With -modfile=oldest.mod
-// TestObjects, and the tests of what it checks with, run on those of the oldest release
-// that is in support: make chart-test-offline does both.
+// By default it uses the types of the newest Kubernetes version. With -modfile=oldest.mod, TestObjects and the tests of
+// its helpers use the types of the oldest supported version. "make chart-test-offline" runs both.
 package test
 
 import (
@@ -32,23 +31,23 @@ import (
 
 const chart = "../coordsvc"
 
-// helms are the programs to render with, by name.
+// helms maps the name of each Helm version to the path of its binary.
 var helms = map[string]string{"Helm 4": "../../../.tools/helm4", "Helm 3": "../../../.tools/helm3"}
 
-// The releases of Kubernetes to render for: the oldest in support and the newest.
+// kubeVersions are the Kubernetes versions to render the chart for: the oldest supported version and the newest.
 var kubeVersions = []string{"1.34.0", "1.37.0"}
 
 func TestMain(m *testing.M) {
 	for name, program := range helms {
 		if _, err := os.Stat(program); err != nil {
-			os.Stderr.WriteString(name + " is not there: run make tools\n")
+			os.Stderr.WriteString(name + " is missing: run make tools\n")
 			os.Exit(1)
 		}
 	}
 	os.Exit(m.Run())
 }
 
-// valuesFiles are the files of ../coordsvc/ci, by what they are called.
+// valuesFiles returns the paths of the chart's example values files by short name, such as "tls" for ci/tls-values.yaml.
 func valuesFiles(t testing.TB) map[string]string {
 	t.Helper()
 	files, err := filepath.Glob(chart + "/ci/*-values.yaml")
@@ -62,16 +61,16 @@ func valuesFiles(t testing.TB) map[string]string {
 	return named
 }
 
-// helmCommand returns a command of Helm that needs no cluster.
+// helmCommand prepares a Helm command that runs without a cluster.
 func helmCommand(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
-	// No cluster, no plugins and no settings of this machine.
+	// Keep Helm from using this machine's kubeconfig, plugins and settings.
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=/nonexistent", "KUBECONFIG=/nonexistent"}
-	cmd.Env = append(cmd.Env, "GOGC=400") // Helm ends sooner with fewer collections
+	cmd.Env = append(cmd.Env, "GOGC=400") // Helm runs faster with fewer garbage collections
 	return cmd
 }
 
-// helm runs a helmCommand.
+// helm runs a Helm command and returns its output.
 func helm(program string, args ...string) (stdout, stderr string, err error) {
 	cmd := helmCommand(program, args...)
 	var out, errs bytes.Buffer
@@ -80,7 +79,7 @@ func helm(program string, args ...string) (stdout, stderr string, err error) {
 	return out.String(), errs.String(), err
 }
 
-// render is what "helm template RELEASE" prints.
+// render returns the output of "helm template" for the chart. It fails the test if Helm fails.
 func render(t testing.TB, program, release string, args ...string) string {
 	t.Helper()
 	out, errs, err := helm(program, append([]string{"template", release, chart, "--namespace", "kafka-tools"}, args...)...)
@@ -88,22 +87,22 @@ func render(t testing.TB, program, release string, args ...string) string {
 	return out
 }
 
-// file writes values to a file and returns the arguments that name it. The name of the
-// test is in the path, so that it may hold no comma: Helm would see two files.
-func file(t testing.TB, values string) []string {
+// valuesArgs writes values to a temporary file, and returns the --values flag for that file. The path contains the test's
+// name, so that name must not contain a comma, or Helm would read the path as two files.
+func valuesArgs(t testing.TB, values string) []string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "values.yaml")
 	require.NoError(t, os.WriteFile(path, []byte(values), 0o600))
 	return []string{"--values", path}
 }
 
-// An object that the chart makes.
+// An object is any Kubernetes object that the chart renders.
 type object interface {
 	metav1.Object
 	runtime.Object
 }
 
-// decoder knows the kinds that the chart makes, and takes no field that they do not have.
+// decoder decodes the kinds of object that the chart renders, and rejects unknown fields.
 var decoder = func() *json.Serializer {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
@@ -119,7 +118,7 @@ var decoder = func() *json.Serializer {
 
 var separator = regexp.MustCompile(`(?m)^---.*\n`)
 
-// decode is the objects of a rendered chart.
+// decode parses the output of "helm template" into typed Kubernetes objects.
 func decode(t testing.TB, rendered string) []object {
 	t.Helper()
 	var objects []object
@@ -134,7 +133,7 @@ func decode(t testing.TB, rendered string) []object {
 	return objects
 }
 
-// all are the objects of a kind.
+// all returns the objects of type T.
 func all[T object](objects []object) []T {
 	var found []T
 	for _, o := range objects {
@@ -145,7 +144,7 @@ func all[T object](objects []object) []T {
 	return found
 }
 
-// one is the only object of a kind.
+// one returns the object of type T. It fails the test unless there is exactly one.
 func one[T object](t testing.TB, objects []object) T {
 	t.Helper()
 	found := all[T](objects)
@@ -153,7 +152,7 @@ func one[T object](t testing.TB, objects []object) T {
 	return found[0]
 }
 
-// named is the object of a kind with a name.
+// named returns the object of type T with the given name. It fails the test if there is none.
 func named[T object](t testing.TB, objects []object, name string) T {
 	t.Helper()
 	for _, o := range all[T](objects) {
@@ -166,7 +165,8 @@ func named[T object](t testing.TB, objects []object, name string) T {
 	return none
 }
 
-// eachFile runs a test for every values file, Helm and release of Kubernetes.
+// eachFile renders the chart for every combination of values file, Helm version and Kubernetes version, and runs test on
+// the objects.
 func eachFile(t *testing.T, test func(t *testing.T, objects []object)) {
 	t.Helper()
 	for name, path := range valuesFiles(t) {

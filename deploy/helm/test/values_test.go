@@ -24,56 +24,61 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// TestZeroAndFalse turns every boolean of values.yaml round and every number to zero. Each
-// must change what is rendered, or be refused: nothing is dropped for being empty.
-func TestZeroAndFalse(t *testing.T) {
+// Templates easily mistake 0 and false for "not set". So this test flips each boolean and sets each number to 0 (or to 1
+// if its default is 0). Each change must either alter the output, or be rejected with an error that names the value.
+func TestFlippedBooleansAndZeroNumbersAreNeverIgnored(t *testing.T) {
 	bases := valuesFiles(t)
 	program := helms["Helm 4"]
 	before := map[string]string{}
 	for _, base := range []string{"plain", "everything-on", "hpa"} {
 		before[base] = render(t, program, "release", "--values", bases[base])
 	}
-	podMonitor := file(t, `metrics: {serviceMonitor: {enabled: false}}`)
+	podMonitor := valuesArgs(t, `metrics: {serviceMonitor: {enabled: false}}`)
+
 	cases := 0
-	for path, zero := range zeros(t) {
+	for path, zero := range flippedValues(t) {
 		cases++
 		t.Run(path, func(t *testing.T) {
 			t.Parallel()
-			var said []string
+			var stderrs []string
 			for base, rendered := range before {
 				args := []string{"template", "release", chart, "--namespace", "kafka-tools", "--values", bases[base]}
 				if path == "metrics.podMonitor.enabled" {
 					args = append(args, podMonitor...)
 				}
-				if path == "metrics.podMonitor.honorLabels" { // no base has a PodMonitor
-					monitored := file(t, `metrics: {serviceMonitor: {enabled: false}, podMonitor: {enabled: true}}`)
+				if path == "metrics.podMonitor.honorLabels" { // honorLabels needs a PodMonitor, which these values files lack
+					monitored := valuesArgs(t, `metrics: {serviceMonitor: {enabled: false}, podMonitor: {enabled: true}}`)
 					args = append(args, monitored...)
 					rendered = render(t, program, "release", append([]string{"--values", bases[base]}, monitored...)...)
 				}
+
 				out, errs, err := helm(program, append(args, "--set", path+"="+zero)...)
 				if err == nil && out != rendered {
 					return
 				}
-				said = append(said, errs)
-				// The schema writes /a/b; a group that is switched on may lack what it needs.
+				stderrs = append(stderrs, errs)
+				// Helm may also reject the value. Schema errors write its path as /a/b. If the value enables a feature,
+				// the error may name another value that the feature needs.
 				group := strings.TrimSuffix(path, ".enabled")
 				if err != nil && (strings.Contains(errs, group) || strings.Contains(errs, strings.ReplaceAll(path, ".", "/"))) {
 					return
 				}
 			}
-			t.Fatalf("%s=%s has no effect: %s", path, zero, said)
+			t.Fatalf("%s=%s has no effect: %s", path, zero, stderrs)
 		})
 	}
 	require.Greater(t, cases, 50)
 }
 
-// zeros are the booleans and numbers among the values, and what to set each to.
-func zeros(t *testing.T) map[string]string {
+// flippedValues returns a test value for each boolean and number among the chart's values, by path: the opposite of a
+// boolean's default, and 0 for a number (or 1 if values.yaml already has 0).
+func flippedValues(t *testing.T) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile(chart + "/values.yaml")
 	require.NoError(t, err)
 	var values map[string]any
 	require.NoError(t, yaml.Unmarshal(text, &values))
+
 	found := map[string]string{}
 	var walk func(at string, v any)
 	walk = func(at string, v any) {
@@ -96,6 +101,7 @@ func zeros(t *testing.T) map[string]string {
 		}
 	}
 	walk("", values)
+
 	for s := range config.All() {
 		switch s.Type() {
 		case "boolean":
@@ -107,14 +113,15 @@ func zeros(t *testing.T) map[string]string {
 	return found
 }
 
-// TestEmpty takes each value of values.yaml away, and empties it. It must be refused with
-// its name, or render what Kubernetes takes; no template may trip over it.
-func TestEmpty(t *testing.T) {
+// This test sets each value of values.yaml to null, and each string or list also to empty. The chart must either render
+// valid objects, or fail with an error that names the value. No template may crash.
+func TestNullOrEmptyValueRendersOrIsRejectedByName(t *testing.T) {
 	text, err := os.ReadFile(chart + "/values.yaml")
 	require.NoError(t, err)
 	var values map[string]any
 	require.NoError(t, yaml.Unmarshal(text, &values))
-	empty := map[string]string{} // by path
+
+	empty := map[string]string{} // the empty JSON value for each path
 	var walk func(at string, v any)
 	walk = func(at string, v any) {
 		switch v.(type) {
@@ -133,39 +140,42 @@ func TestEmpty(t *testing.T) {
 	}
 	walk("", values)
 	delete(empty, "")
-	for path, nothing := range empty {
-		for _, nothing := range slices.Compact([]string{"null", nothing}) {
-			t.Run(path+"="+nothing, func(t *testing.T) {
+
+	for path, emptyValue := range empty {
+		for _, emptyValue := range slices.Compact([]string{"null", emptyValue}) {
+			t.Run(path+"="+emptyValue, func(t *testing.T) {
 				t.Parallel()
 				out, errs, err := helm(helms["Helm 4"], "template", "release", chart, "--namespace", "kafka-tools",
-					"--values", valuesFiles(t)["everything-on"], "--set-json", path+"="+nothing)
+					"--values", valuesFiles(t)["everything-on"], "--set-json", path+"="+emptyValue)
 				if err == nil {
 					decode(t, out)
 					return
 				}
-				require.NotContains(t, errs, "executing", "a template broke")
-				if path == "config" || strings.HasPrefix(path, "config.") { // everything-on needs what is in there
+
+				require.NotContains(t, errs, "executing", "a template crashed")
+				// Other values in the file depend on config, so the error may name a different setting.
+				if path == "config" || strings.HasPrefix(path, "config.") {
 					require.Regexp(t, `\n(  - config\.|- at '/config/)`, errs)
 					return
 				}
-				// The schema says: at '/a': missing property 'b'.
+
+				// A schema error names the parent and the key separately, as in: at '/a': missing property 'b'.
 				parent, name := "", path
 				if dot := strings.LastIndex(path, "."); dot > 0 {
 					parent, name = "/"+strings.ReplaceAll(path[:dot], ".", "/"), path[dot+1:]
 				}
-				told := strings.Contains(errs, path) || strings.Contains(errs, parent+"/"+name) ||
+				namesValue := strings.Contains(errs, path) || strings.Contains(errs, parent+"/"+name) ||
 					strings.Contains(errs, "'"+parent+"'") && strings.Contains(errs, "'"+name+"'")
-				require.True(t, told, "%s: nothing names %s", errs, path)
+				require.True(t, namesValue, "%s: the error does not name %s", errs, path)
 			})
 		}
 	}
 }
 
-// TestZeros looks at single zeros where Kubernetes sees them.
-func TestZeros(t *testing.T) {
+func TestZeroAndFalseValuesReachTheDeploymentAndSettings(t *testing.T) {
 	for _, program := range helms {
 		objects := decode(t, render(t, program, "release", "--values", valuesFiles(t)["everything-off"]))
-		require.Len(t, objects, 3, "ConfigMap, Service, Deployment")
+		require.Len(t, objects, 3, "want only a ConfigMap, a Service and a Deployment")
 		d := one[*appsv1.Deployment](t, objects)
 		require.EqualValues(t, 0, *d.Spec.Replicas)
 		require.EqualValues(t, 0, *d.Spec.RevisionHistoryLimit)
@@ -173,7 +183,7 @@ func TestZeros(t *testing.T) {
 		require.Nil(t, d.Spec.Template.Spec.Containers[0].Lifecycle)
 		require.Empty(t, d.Spec.Template.Spec.TopologySpreadConstraints)
 		require.Equal(t, "default", d.Spec.Template.Spec.ServiceAccountName)
-		require.EqualValues(t, 6, *d.Spec.Template.Spec.TerminationGracePeriodSeconds, "100 ms, rounded up, and five seconds")
+		require.EqualValues(t, 6, *d.Spec.Template.Spec.TerminationGracePeriodSeconds, "want the drain timeout of 100 ms, rounded up to 1 s, plus 5 s")
 		loaded := settingsOf(t, objects, d)
 		require.False(t, loaded.Kafka.DiscoverBrokers)
 		require.False(t, loaded.GRPC.Reflection)
@@ -185,12 +195,14 @@ func TestZeros(t *testing.T) {
 	}
 }
 
-// TestSchemaKnowsKubernetes holds the fields that values may have against those of the newest release.
-func TestSchemaKnowsKubernetes(t *testing.T) {
+// Where a value is a Kubernetes type, the chart's schema must list exactly the fields that the type has in the newest
+// Kubernetes version.
+func TestValuesSchemaHasTheSameFieldsAsKubernetesTypes(t *testing.T) {
 	text, err := os.ReadFile(chart + "/values.schema.json")
 	require.NoError(t, err)
 	var schema map[string]any
 	require.NoError(t, yaml.Unmarshal(text, &schema))
+
 	for path, kind := range map[string]any{
 		"podSecurityContext":                      corev1.PodSecurityContext{},
 		"securityContext":                         corev1.SecurityContext{},
@@ -218,6 +230,7 @@ func TestSchemaKnowsKubernetes(t *testing.T) {
 				at = items
 			}
 		}
+
 		var want []string
 		for field := range reflect.TypeOf(kind).Fields() {
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
@@ -227,11 +240,11 @@ func TestSchemaKnowsKubernetes(t *testing.T) {
 	}
 }
 
-// TestLargeNumbers: Helm holds numbers as floating point, and must not write them so.
-func TestLargeNumbers(t *testing.T) {
+// Helm stores numbers as floats, so a careless template would print a million as 1e+06.
+func TestLargeNumbersAreRenderedAsIntegers(t *testing.T) {
 	values := "config: {lookup: {max-keys: 1000000}, limits: {max-waiting-keys: 100000000}}\npodDisruptionBudget: {enabled: false}\nreplicaCount: 2000000"
 	for _, program := range helms {
-		objects := decode(t, render(t, program, "release", append([]string{"--values", valuesFiles(t)["plain"]}, file(t, values)...)...))
+		objects := decode(t, render(t, program, "release", append([]string{"--values", valuesFiles(t)["plain"]}, valuesArgs(t, values)...)...))
 		d := one[*appsv1.Deployment](t, objects)
 		require.EqualValues(t, 2000000, *d.Spec.Replicas)
 		require.Equal(t, 1000000, settingsOf(t, objects, d).Lookup.MaxKeys)
@@ -239,8 +252,8 @@ func TestLargeNumbers(t *testing.T) {
 	}
 }
 
-// TestDurations: the seconds that the templates make of Go's durations.
-func TestDurations(t *testing.T) {
+// The grace period is the drain timeout, rounded up to whole seconds, plus a margin of 5 seconds.
+func TestGracePeriodRoundsTheDrainTimeoutUpToSeconds(t *testing.T) {
 	for text, seconds := range map[string]int64{
 		"0s": 0, "5s": 5, "1m30s": 90, "1.5m": 90, "100ms": 1, "1s1ns": 2, "2m0.5s": 121, "1h": 3600, "0.1s": 1, "59m60s": 3600,
 		"1500000us": 2, "300ms700ms": 1, "1.s": 1,
@@ -248,18 +261,19 @@ func TestDurations(t *testing.T) {
 		_, err := time.ParseDuration(text)
 		require.NoError(t, err)
 		values := fmt.Sprintf(`{preStopSleepSeconds: 0, config: {shutdown: {drain-timeout: %q, drain-delay: 0s}}}`, text)
-		if text == "0s" { // too little for a timeout
+		if text == "0s" { // the drain timeout can't be zero, so only the drain delay tests "0s"
 			values = `{preStopSleepSeconds: 0, config: {shutdown: {drain-timeout: 1s, drain-delay: 0s}}}`
 			seconds = 1
 		}
-		out := render(t, helms["Helm 4"], "release", append([]string{"--values", valuesFiles(t)["plain"]}, file(t, values)...)...)
+		out := render(t, helms["Helm 4"], "release", append([]string{"--values", valuesFiles(t)["plain"]}, valuesArgs(t, values)...)...)
 		grace := one[*appsv1.Deployment](t, decode(t, out)).Spec.Template.Spec.TerminationGracePeriodSeconds
 		require.Equal(t, seconds+5, *grace, text)
 	}
 }
 
-// TestDurationsLikeGo holds the templates' reading of durations against Go's own, a thousand at a time.
-func TestDurationsLikeGo(t *testing.T) {
+// The template helper coordsvc.seconds must convert 1,000 random durations to the same number of seconds as Go, rounding
+// up.
+func TestTemplatesParseDurationsLikeGo(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var want []string
 	var template strings.Builder
@@ -275,8 +289,10 @@ func TestDurationsLikeGo(t *testing.T) {
 	}
 	values, err := yaml.Marshal(map[string]any{"extraObjects": []string{template.String()}})
 	require.NoError(t, err)
-	objects := decode(t, render(t, helms["Helm 4"], "release", slices.Concat([]string{"--values", valuesFiles(t)["plain"]}, file(t, string(values)))...))
+
+	objects := decode(t, render(t, helms["Helm 4"], "release", slices.Concat([]string{"--values", valuesFiles(t)["plain"]}, valuesArgs(t, string(values)))...))
 	data := named[*corev1.ConfigMap](t, objects, "durations-text").Data
+
 	var got []string
 	for _, key := range slices.Sorted(maps.Keys(data)) {
 		got = append(got, data[key])
@@ -284,19 +300,21 @@ func TestDurationsLikeGo(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// TestReleaseNames: names that YAML would read as something else, or that no Service may have.
-func TestReleaseNames(t *testing.T) {
-	long := strings.Repeat("r", 53) // Helm allows no longer one
+// Most of these release names are either not valid as the name of a Service, or YAML would read them as a boolean, a
+// number or null.
+func TestUnusualReleaseNamesGiveValidObjectNames(t *testing.T) {
+	long := strings.Repeat("r", 53) // the longest release name that Helm allows
 	for release, want := range map[string]string{
 		"y": "y-coordsvc", "on": "on-coordsvc", "no": "no-coordsvc", "true": "true-coordsvc", "null": "null-coordsvc",
 		"1": "coordsvc-1", "1e3": "coordsvc-1e3", "0x1f": "coordsvc-0x1f", "a.b": "a-b-coordsvc", "coordsvc": "coordsvc",
 		"my-coordsvc-2": "my-coordsvc-2", "2-coordsvc": "coordsvc-2-coordsvc", long: long,
-		"1" + long[:41] + "--a": "coordsvc-1" + long[:41], // cut within the dashes
+		"1" + long[:41] + "--a": "coordsvc-1" + long[:41], // truncation leaves trailing dashes, which must be removed
 	} {
 		for helmName, program := range helms {
 			t.Run(release+"/"+helmName, func(t *testing.T) {
 				t.Parallel()
-				objects := decode(t, render(t, program, release, "--values", valuesFiles(t)["plain"], "--values", everythingNamed(t)))
+				objects := decode(t, render(t, program, release, "--values", valuesFiles(t)["plain"], "--values", allObjectsEnabled(t)))
+
 				d := one[*appsv1.Deployment](t, objects)
 				require.Equal(t, want, d.Name)
 				require.Equal(t, release, d.Spec.Selector.MatchLabels["app.kubernetes.io/instance"])
@@ -311,10 +329,10 @@ func TestReleaseNames(t *testing.T) {
 	}
 }
 
-// everythingNamed switches on all objects that get a name of the release.
-func everythingNamed(t *testing.T) string {
+// allObjectsEnabled returns the path of a values file that enables all objects whose names derive from the release name.
+func allObjectsEnabled(t *testing.T) string {
 	t.Helper()
-	return file(t, `
+	return valuesArgs(t, `
 ingress: {http: {enabled: true, hosts: [a.example]}, grpc: {enabled: true, hosts: [b.example]}}
 gateway: {httpRoute: {enabled: true, parentRefs: [{name: a}]}, grpcRoute: {enabled: true, parentRefs: [{name: b}]}}
 metrics: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, dashboard: {enabled: true}}
@@ -324,10 +342,11 @@ policy: {rules: [{callers: ["token:a"], prefixes: [""]}]}
 `)[1]
 }
 
-// TestChecksum: changed settings make new Pods, a changed policy does not (it is followed).
-func TestChecksum(t *testing.T) {
+// A new checksum annotation restarts the Pods. Changed settings need that restart, but a changed policy doesn't, because
+// coordsvc reloads the policy file.
+func TestConfigChecksumChangesWithSettingsButNotWithPolicy(t *testing.T) {
 	checksum := func(values string) string {
-		out := render(t, helms["Helm 4"], "release", append([]string{"--values", valuesFiles(t)["mtls"]}, file(t, values)...)...)
+		out := render(t, helms["Helm 4"], "release", append([]string{"--values", valuesFiles(t)["mtls"]}, valuesArgs(t, values)...)...)
 		return one[*appsv1.Deployment](t, decode(t, out)).Spec.Template.Annotations["checksum/config"]
 	}
 	plain := checksum("{}")
@@ -337,25 +356,26 @@ func TestChecksum(t *testing.T) {
 	require.Equal(t, plain, checksum("replicaCount: 5"))
 }
 
-// TestDefaults are the promises of the chart's README for one value given.
-func TestDefaults(t *testing.T) {
+// This test sets only the brokers, and checks the defaults that the chart's README promises.
+func TestDefaultValuesGiveAHighlyAvailableDeployment(t *testing.T) {
 	for _, program := range helms {
 		objects := decode(t, render(t, program, "coordsvc", "--set", "config.kafka.brokers={kafka-0:9092,kafka-1:9092}"))
 		d := one[*appsv1.Deployment](t, objects)
 		require.EqualValues(t, 2, *d.Spec.Replicas)
 		require.Equal(t, []string{"kafka-0:9092", "kafka-1:9092"}, settingsOf(t, objects, d).Kafka.Brokers)
 		require.Len(t, all[*corev1.Service](objects), 2)
-		// The service keeps its heap below the limit that the container has.
+		// The container needs a memory limit, because coordsvc uses that limit to cap its heap.
 		require.False(t, d.Spec.Template.Spec.Containers[0].Resources.Limits.Memory().IsZero())
 		require.Len(t, d.Spec.Template.Spec.TopologySpreadConstraints, 2)
-		// The next Pod begins to drain once clients have resolved anew after the last one's drain delay.
+		// A rollout must wait for the drain delay plus 35 seconds before it stops the next Pod. gRPC clients resolve
+		// names at most every 30 seconds, so they have found the new Pod by then.
 		require.Equal(t, time.Duration(d.Spec.MinReadySeconds)*time.Second, settingsOf(t, objects, d).Shutdown.DrainDelay+35*time.Second)
 		require.Equal(t, "0", d.Spec.Strategy.RollingUpdate.MaxUnavailable.String())
 	}
 }
 
-// TestLint runs helm lint on every values file, and holds rendering to a second of CPU time each.
-func TestLint(t *testing.T) {
+// With each example values file, "helm lint" must pass, and rendering must take less than a second of CPU time.
+func TestChartPassesHelmLintAndRendersWithinASecond(t *testing.T) {
 	for name, path := range valuesFiles(t) {
 		for helmName, program := range helms {
 			t.Run(name+"/"+helmName, func(t *testing.T) {
@@ -371,8 +391,7 @@ func TestLint(t *testing.T) {
 	}
 }
 
-// TestPackage: the packaged chart holds all that it renders from, and none of its checks.
-func TestPackage(t *testing.T) {
+func TestPackagedChartRendersTheSameAsItsDirectory(t *testing.T) {
 	for _, program := range helms {
 		dir := t.TempDir()
 		_, errs, err := helm(program, "package", chart, "--destination", dir)
@@ -388,8 +407,8 @@ func TestPackage(t *testing.T) {
 	}
 }
 
-// TestSubchart: another chart can hold this one, with global values of its own.
-func TestSubchart(t *testing.T) {
+// A parent chart can include this chart, define global values, and disable the chart with a condition.
+func TestChartWorksAsASubchart(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.MkdirAll(dir+"/charts", 0o700))
 	absolute, err := filepath.Abs(chart)
@@ -407,9 +426,9 @@ func TestSubchart(t *testing.T) {
 	}
 }
 
-// TestReusedValues: "helm upgrade --reuse-values" from the first release gives the chart the values of that release,
-// and none of the newer ones.
-func TestReusedValues(t *testing.T) {
+// "helm upgrade --reuse-values" replaces the chart's defaults with the values of the installed version. So the chart must
+// render with the values.yaml of its first version, which lacks all values that were added later.
+func TestChartRendersWithReusedValuesOfItsFirstVersion(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS(chart)))
 	reused, err := os.ReadFile("testdata/first-release-values.yaml")
