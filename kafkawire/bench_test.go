@@ -8,8 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Encoding into a buffer with room allocates nothing.
-func TestEncodingAllocatesNothing(t *testing.T) {
+func TestEncodingIntoALargeEnoughBufferAllocatesNothing(t *testing.T) {
 	buffer := make([]byte, 0, 1<<20)
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		filled, _ := sample(t, m, v)
@@ -32,12 +31,12 @@ func TestEncodingAllocatesNothing(t *testing.T) {
 	}))
 }
 
-// Decoding a response allocates a few times, whatever the number of rows.
+// Decoding a FindCoordinator response takes at most eight allocations, however many coordinators it contains.
 func TestDecodingAllocatesLittle(t *testing.T) {
 	for v := FirstBatched; v <= Supported(APIKeyFindCoordinator).Max; v++ {
 		for _, rows := range []int{0, 1, 50, 10_000, 100_000} {
-			body := batchAnswer(t, rows, v)
-			require.LessOrEqual(t, allocations(t, rows, func() (*FindCoordinatorResponse, error) {
+			body := batchResponseBody(t, rows, v)
+			require.LessOrEqual(t, decodeAllocations(t, rows, func() (*FindCoordinatorResponse, error) {
 				answer := new(FindCoordinatorResponse)
 				return answer, answer.DecodeFor(body, v, rows)
 			}), 8.0, "v%d, %d rows", v, rows)
@@ -45,8 +44,9 @@ func TestDecodingAllocatesLittle(t *testing.T) {
 	}
 }
 
-// allocations is how often decode, which must find so many rows, allocates when it is not the first time.
-func allocations(t *testing.T, rows int, decode func() (*FindCoordinatorResponse, error)) float64 {
+// decodeAllocations returns the average number of allocations per call of decode, after one warm-up call. It fails the
+// test unless each response has the given number of rows.
+func decodeAllocations(t *testing.T, rows int, decode func() (*FindCoordinatorResponse, error)) float64 {
 	return testing.AllocsPerRun(5, func() {
 		if answer, err := decode(); err != nil || len(answer.Coordinators) != rows {
 			t.Fatal(len(answer.Coordinators), err)
@@ -62,8 +62,9 @@ func manyKeys(n int) []string {
 	return keys
 }
 
-// batchAnswer is what a broker answers to as many keys, all found.
-func batchAnswer(t testing.TB, rows int, v Version) []byte {
+// batchResponseBody returns an encoded FindCoordinator response with the given number of rows, none of which has an
+// error.
+func batchResponseBody(t testing.TB, rows int, v Version) []byte {
 	t.Helper()
 	answer := &FindCoordinatorResponse{}
 	for i, key := range manyKeys(rows) {
@@ -77,20 +78,22 @@ func batchAnswer(t testing.TB, rows int, v Version) []byte {
 
 func hostOf(node int32) string { return fmt.Sprintf("kafka-%d.kafka.svc.cluster.local", node) }
 
-// Compare within one run: go test -bench . -run '^$' ./kafkawire
+// These benchmarks compare kafkawire with franz-go's kmsg. Compare only numbers from the same run: go test -bench . -run
+// '^$' ./kafkawire
 //
-// "unsafe" are messages of kmsg whose strings are valid only as long as the frame is.
+// In the "unsafe" case, kmsg doesn't copy strings, so they are valid only until the input buffer is reused.
 
 func BenchmarkDecodeFindCoordinator(b *testing.B) {
 	for _, rows := range []int{1, 500, 10_000} {
-		body, keys := batchAnswer(b, rows, 6), manyKeys(rows)
+		body, keys := batchResponseBody(b, rows, 6), manyKeys(rows)
 		ours, theirs := new(FindCoordinatorResponse), kmsg.NewPtrFindCoordinatorResponse()
 		theirs.Version = 6
 		check := func(b *testing.B, i int, key string, node int32, host string) {
 			if want := int32(i%3) + 1; key != keys[i] || node != want || host != hostOf(want) {
-				b.Fatalf("wrong answer for %s: node %d at %q", key, node, host)
+				b.Fatalf("wrong coordinator for %s: node %d at %q", key, node, host)
 			}
 		}
+
 		for _, way := range []struct {
 			name   string
 			decode func() error
@@ -108,6 +111,7 @@ func BenchmarkDecodeFindCoordinator(b *testing.B) {
 						b.Fatal(err)
 					}
 				}
+
 				for i := range keys {
 					if way.kmsg {
 						row := &theirs.Coordinators[i]
@@ -135,6 +139,7 @@ func BenchmarkEncodeFindCoordinator(b *testing.B) {
 				}
 			}
 		})
+
 		b.Run(fmt.Sprintf("keys=%d/kmsg", keys), func(b *testing.B) {
 			request := kmsg.NewPtrFindCoordinatorRequest()
 			request.Version, request.CoordinatorKeys = 6, manyKeys(keys)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// largeMetadata returns a response with ten partitions per topic, and its body in v10.
+// largeMetadata returns a Metadata response with ten partitions per topic, and the same response encoded as v10.
 func largeMetadata(t testing.TB, topics int) (*MetadataResponse, []byte) {
 	t.Helper()
 	m := new(MetadataResponse)
@@ -32,12 +32,14 @@ func TestLargeMetadataAllocatesLittle(t *testing.T) {
 	require.Less(t, allocs, 150.0)
 }
 
-// Each ping of a broker before Kafka 0.10 returns all topics, so a copy of the body would double its cost.
+// Before Kafka 0.10, the Metadata request that pings a broker returns all topics. If DecodeBrokers copied that large
+// body, each ping would need twice the memory.
 func TestDecodeBrokersAllocatesLittle(t *testing.T) {
 	m, _ := largeMetadata(t, 5_000)
 	m.Brokers = []MetadataBroker{{NodeID: 1, Host: "kafka-1.example", Port: 9092}}
 	body, err := m.Encode(nil, 0)
 	require.NoError(t, err)
+
 	var got MetadataResponse
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -45,11 +47,12 @@ func TestDecodeBrokersAllocatesLittle(t *testing.T) {
 	runtime.ReadMemStats(&after)
 	require.NoError(t, err)
 	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(len(body)/10))
+
 	clear(body) // the caller reuses its buffer
 	require.Equal(t, m.Brokers, got.Brokers)
 }
 
-func TestAppendDoesNotOverwriteAnotherList(t *testing.T) {
+func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 	want, body := largeMetadata(t, 100)
 	got := new(MetadataResponse)
 	require.NoError(t, got.Decode(body, 10))
@@ -62,7 +65,9 @@ func TestAppendDoesNotOverwriteAnotherList(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-func TestBlockSizes(t *testing.T) {
+// The decoder cuts many short slices out of one allocation, called a block. A small message gets no spare room. Otherwise
+// a new block is a quarter as large as all slices so far, but no larger than the unread bytes can fill.
+func TestDecoderPreallocatesInProportionToTheMessageSize(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},
 		"large message":       {400, 4000, 99},

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Bodies that are wrong in one way, and what is said of each.
-func TestBadBodies(t *testing.T) {
+// Each body has exactly one defect. Some cases also check the exact error message.
+func TestDecodeRejectsMalformedBodies(t *testing.T) {
 	for name, c := range map[string]struct {
 		message Request
 		version Version
@@ -26,7 +26,7 @@ func TestBadBodies(t *testing.T) {
 		"more keys than bytes": {&FindCoordinatorRequest{}, 4, "00 ffffffff0f 0000", ErrTruncated,
 			"kafkawire: cannot decode FindCoordinatorRequest v4, CoordinatorKeys at byte 1: message is truncated: 4294967294 elements of at least 1 bytes, 2 bytes left"},
 		"host cut short": {&FindCoordinatorResponse{}, 4, "00000000 02 0161 00000001 056162 0000000000", ErrTruncated, ""},
-		"host longer than all": {&FindCoordinatorResponse{}, 4, "00000000 03 0261 00000001 036231 00002384 0000 01 00 0262 00000002 7f 61626364", ErrTruncated,
+		"host longer than the body": {&FindCoordinatorResponse{}, 4, "00000000 03 0261 00000001 036231 00002384 0000 01 00 0262 00000002 7f 61626364", ErrTruncated,
 			"kafkawire: cannot decode FindCoordinatorResponse v4, Coordinators[1].Host at byte 28: message is truncated: length is 126, 4 bytes left"},
 		"null row key": {&FindCoordinatorResponse{}, 4, "00000000 02 00 00000001 01 00002384 0000 01 00 00", ErrNull,
 			"kafkawire: cannot decode FindCoordinatorResponse v4, Coordinators[0].Key at byte 6: null in a field that is not nullable"},
@@ -72,8 +72,9 @@ func TestBadBodies(t *testing.T) {
 	}
 }
 
-// What is against the schema, or beyond what the package keeps, and read all the same.
-func TestToleratedBodies(t *testing.T) {
+// Each body either departs from the schema in a harmless way, or contains data that this package skips. Decode must
+// accept both.
+func TestDecodeAcceptsUnusualButHarmlessBodies(t *testing.T) {
 	missing := Coordinator{NodeID: NoNode, Port: -1, ErrorCode: ErrCoordinatorNotAvailable}
 	for name, c := range map[string]struct {
 		got, want Request
@@ -90,16 +91,16 @@ func TestToleratedBodies(t *testing.T) {
 			"00000000 02 01 ffffffff 00 ffffffff 000f 00 00 00"},
 		"tagged fields in every struct": {&FindCoordinatorResponse{}, &FindCoordinatorResponse{Coordinators: []Coordinator{missing, missing}}, 4,
 			"00000000 03 01 ffffffff 01 ffffffff 000f 01 01 00 03 616263  01 ffffffff 01 ffffffff 000f 01 02 05 00 8001 01 61  01 09 01 ff"},
-		"key type of tomorrow": {&FindCoordinatorRequest{}, &FindCoordinatorRequest{KeyType: 9, Keys: []string{"g"}}, 1, "0001 67 09"},
+		"unknown key type": {&FindCoordinatorRequest{}, &FindCoordinatorRequest{KeyType: 9, Keys: []string{"g"}}, 1, "0001 67 09"},
 		"features of the broker": {&APIVersionsResponse{}, &APIVersionsResponse{APIs: []APIVersionRange{{APIKeyFindCoordinator, 0, 6}}}, 3,
 			"0000 02 000a00000006 01 00 01 ff 00000000 02 00 03 010203 01 08 0000000000000001"},
-		"overlong varint":            {&SaslAuthenticateRequest{}, &SaslAuthenticateRequest{AuthBytes: []byte("a")}, 2, "8280808000 61 00"},
-		"null mechanisms":            {&SaslHandshakeResponse{}, &SaslHandshakeResponse{ErrorCode: ErrIllegalSaslState}, 1, "0022 ffffffff"},
-		"null bytes beside an error": {&SaslAuthenticateResponse{}, &SaslAuthenticateResponse{ErrorCode: ErrSaslAuthenticationFailed}, 0, "003a ffff ffffffff"},
-		"only half of whom to reach": {&APIVersionsRequest{}, &APIVersionsRequest{NodeID: 5}, 5, "01 01 00 00000005 00"},
-		"true by any byte":           {&MetadataRequest{}, &MetadataRequest{AllTopics: true, AllowAutoTopicCreation: true}, 4, "ffffffff 7f"},
-		"operations asked for":       {&MetadataRequest{}, &MetadataRequest{AllTopics: true, AllowAutoTopicCreation: true, ClusterOperations: true}, 8, "ffffffff 01 01 01"},
-		"operations answered": {&MetadataResponse{}, &MetadataResponse{ControllerID: 1, Topics: []MetadataTopic{{Name: "a"}}, ClusterOperations: 0xdf8}, 8,
+		"overlong varint":                    {&SaslAuthenticateRequest{}, &SaslAuthenticateRequest{AuthBytes: []byte("a")}, 2, "8280808000 61 00"},
+		"null mechanisms":                    {&SaslHandshakeResponse{}, &SaslHandshakeResponse{ErrorCode: ErrIllegalSaslState}, 1, "0022 ffffffff"},
+		"null SASL bytes with an error":      {&SaslAuthenticateResponse{}, &SaslAuthenticateResponse{ErrorCode: ErrSaslAuthenticationFailed}, 0, "003a ffff ffffffff"},
+		"node id without a cluster id":       {&APIVersionsRequest{}, &APIVersionsRequest{NodeID: 5}, 5, "01 01 00 00000005 00"},
+		"any nonzero byte is true":           {&MetadataRequest{}, &MetadataRequest{AllTopics: true, AllowAutoTopicCreation: true}, 4, "ffffffff 7f"},
+		"authorized operations in a request": {&MetadataRequest{}, &MetadataRequest{AllTopics: true, AllowAutoTopicCreation: true, ClusterOperations: true}, 8, "ffffffff 01 01 01"},
+		"authorized operations in a response": {&MetadataResponse{}, &MetadataResponse{ControllerID: 1, Topics: []MetadataTopic{{Name: "a"}}, ClusterOperations: 0xdf8}, 8,
 			"00000000 00000000 ffff 00000001 00000001 0000 0001 61 00 00000000 00000df8 00000df8"},
 		"smallest group": {&DescribeGroupsResponse{}, &DescribeGroupsResponse{Groups: make([]DescribedGroup, 2)}, 5,
 			"00000000 03 0000 01 01 01 01 01 80000000 00 0000 01 01 01 01 01 80000000 00 00"},
@@ -114,7 +115,7 @@ func TestToleratedBodies(t *testing.T) {
 	}
 }
 
-func TestErrorTexts(t *testing.T) {
+func TestEncodeAndDecodeErrorsNameTheMessageAndTheCause(t *testing.T) {
 	err := new(SaslHandshakeRequest).Decode([]byte{0, 1, 'a', 'b'}, 1)
 	require.EqualError(t, err, "kafkawire: cannot decode SaslHandshakeRequest v1 at byte 3: bytes are left after the message: 1")
 	_, _, err = DecodeResponseHeader([]byte{1}, APIKeyMetadata, 0)

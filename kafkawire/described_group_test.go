@@ -13,18 +13,20 @@ import (
 
 var groupAPIs = []APIKey{APIKeyDescribeGroups, APIKeyConsumerGroupDescribe, APIKeyShareGroupDescribe, APIKeyStreamsGroupDescribe}
 
-// describedGroups has the fields of each of the four responses.
+// describedGroups has the same fields as the response type of each API in groupAPIs, so it can be converted to any of
+// them.
 type describedGroups struct {
 	ThrottleMillis int32
 	Groups         []DescribedGroup
 }
 
-// groupsResponse returns the API's response, without the fields that the version lacks.
+// groupsResponse converts m to the response type of the given API, and clears the fields that version v doesn't have.
 func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 	classic := key == APIKeyDescribeGroups
 	if classic && v == 0 {
 		m.ThrottleMillis = 0
 	}
+
 	for i, g := range m.Groups {
 		if !classic && len(g.Members) > 0 {
 			m.Groups[i].Assignment = &GroupAssignment{Members: make([]MemberAssignment, len(g.Members))}
@@ -41,6 +43,7 @@ func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 			}
 		}
 	}
+
 	return map[APIKey]Request{
 		APIKeyDescribeGroups:        (*DescribeGroupsResponse)(&m),
 		APIKeyConsumerGroupDescribe: (*ConsumerGroupDescribeResponse)(&m),
@@ -49,8 +52,9 @@ func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 	}[key]
 }
 
-// withoutSums removes what an encoder cannot write back as it was.
-func withoutSums(m Request) Request {
+// withoutAssignments clears the Assignment of each group in m, so that messages can be compared. An Assignment is only a
+// summary, and may change when it is encoded and decoded again.
+func withoutAssignments(m Request) Request {
 	if value := reflect.ValueOf(m).Elem(); value.CanConvert(reflect.TypeFor[describedGroups]()) {
 		groups := value.FieldByName("Groups").Interface().([]DescribedGroup)
 		for i := range groups {
@@ -74,12 +78,14 @@ func (g generator) groupsResponse(key APIKey, v Version) Request {
 	})})
 }
 
-// groupsResponseToKmsg uses reflection, because kmsg has separate types for the four responses.
-// It calls prepare for each group and each member before it sets the fields that we keep.
+// groupsResponseToKmsg converts the response of an API in groupAPIs to kmsg's type. It uses reflection, because kmsg has
+// a separate type for each API. It calls prepare for each group and each member, and then sets the fields that kafkawire
+// has too.
 func groupsResponseToKmsg(m Request, prepare func(reflect.Value)) kmsgMessage {
 	ours := reflect.ValueOf(m).Elem().Convert(reflect.TypeFor[describedGroups]()).Interface().(describedGroups)
 	k := kmsg.ResponseForKey(int16(m.APIKey()))
 	k.(kmsg.SetThrottleResponse).SetThrottle(ours.ThrottleMillis)
+
 	set := func(s reflect.Value, fields map[string]any) {
 		prepare(s)
 		for name, value := range fields {
@@ -88,6 +94,7 @@ func groupsResponseToKmsg(m Request, prepare func(reflect.Value)) kmsgMessage {
 			}
 		}
 	}
+
 	groups := resize(reflect.ValueOf(k).Elem().FieldByName("Groups"), len(ours.Groups))
 	for i, g := range ours.Groups {
 		var assignor any = g.Assignor
@@ -113,7 +120,7 @@ func resize(slice reflect.Value, n int) reflect.Value {
 
 func setDefaults(s reflect.Value) { s.Addr().Interface().(interface{ Default() }).Default() }
 
-// fill puts random values into a value of kmsg. It leaves some pointers and slices nil.
+// fill sets all fields of a kmsg value to random values, recursively. It leaves some pointers and slices nil.
 func (g generator) fill(v reflect.Value) {
 	switch kind := v.Kind(); {
 	case v.Type() == reflect.TypeFor[kmsg.Tags]():
@@ -147,8 +154,9 @@ func (g generator) fill(v reflect.Value) {
 	}
 }
 
-// TestAgainstKmsg leaves the skipped fields empty. Here kmsg writes something into each of them.
-func TestGroupFieldsAreSkipped(t *testing.T) {
+// The decoders skip many fields of a described group. TestAgainstKmsg leaves those fields empty, so this test has kmsg
+// fill them with random values.
+func TestDecodeSkipsUnusedFieldsOfDescribedGroups(t *testing.T) {
 	for _, key := range groupAPIs {
 		m := messageNamed(t, messageName(key, "Response"))
 		for v := range Supported(key).Max + 1 {
@@ -158,9 +166,11 @@ func TestGroupFieldsAreSkipped(t *testing.T) {
 				theirs := groupsResponseToKmsg(want, g.fill)
 				theirs.SetVersion(int16(v))
 				body := theirs.AppendTo(nil)
+
 				got := m.new()
 				require.NoError(t, got.Decode(body, v))
-				require.Equal(t, withoutSums(want), withoutSums(got), "%s v%d", key, v)
+				require.Equal(t, withoutAssignments(want), withoutAssignments(got), "%s v%d", key, v)
+
 				for n := 0; i < 3 && n < len(body); n++ {
 					require.ErrorIs(t, got.Decode(body[:n:n], v), ErrTruncated, "%s v%d, first %d bytes", key, v, n)
 				}

@@ -14,9 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The codec that franz-go generates from the same schemas is the second opinion:
-// for random messages of every version both write the same bytes, and both read
-// the same from them.
+// The tests in this file compare kafkawire with kmsg, the codec that franz-go generates from Kafka's schemas.
 
 // A kmsgMessage is a request or response of kmsg.
 type kmsgMessage interface {
@@ -25,11 +23,13 @@ type kmsgMessage interface {
 	SetVersion(v int16)
 }
 
+// For random messages of every version, kafkawire must encode the same bytes as kmsg, and must decode kmsg's bytes back
+// to the original message.
 func TestAgainstKmsg(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		rng := rand.New(rand.NewPCG(uint64(m.key), uint64(v)))
 		for range 200 {
-			ours := random(rng, m, v)
+			ours := randomMessage(rng, m, v)
 			theirs := toKmsg(ours, v)
 			theirs.SetVersion(int16(v))
 			want := theirs.AppendTo(nil)
@@ -45,9 +45,8 @@ func TestAgainstKmsg(t *testing.T) {
 	})
 }
 
-// random makes a message with what the version carries, and with the default where
-// it carries nothing.
-func random(rng *rand.Rand, m message, v Version) Request {
+// randomMessage returns a message of m's type with random values. Fields that version v doesn't have keep their defaults.
+func randomMessage(rng *rand.Rand, m message, v Version) Request {
 	g := generator{rng}
 	switch m.new().(type) {
 	case *APIVersionsRequest:
@@ -150,7 +149,8 @@ func (g generator) int32() int32 { return int32(g.Uint32()) }
 func (g generator) int64() int64 { return int64(g.Uint64()) }
 func (g generator) bool() bool   { return g.Uint32()&1 == 0 }
 
-// length is mostly short, and now and then about where compact lengths grow.
+// length returns a random length. Most are short, but some are near 127 or 16,383, where the varint of a compact length
+// needs one more byte.
 func (g generator) length() int {
 	switch g.IntN(10) {
 	case 0:
@@ -175,7 +175,7 @@ func (g generator) bytes() []byte {
 	return b
 }
 
-// few makes a short list, or none.
+// few returns a list of zero to three elements, each made by the given function.
 func few[T any](g generator, one func() T) []T {
 	var list []T
 	for range g.IntN(4) {
@@ -378,6 +378,7 @@ func (g generator) metadataResponse(v Version) *MetadataResponse {
 	if v >= 3 {
 		m.ThrottleMillis = g.int32()
 	}
+
 	m.Brokers = few(g, func() MetadataBroker {
 		b := MetadataBroker{NodeID: g.int32(), Host: g.string(), Port: g.int32()}
 		if v >= 1 && g.bool() {
@@ -410,7 +411,7 @@ func (g generator) metadataTopic(v Version) MetadataTopic {
 	return t
 }
 
-// toKmsg says the same in the words of kmsg.
+// toKmsg converts a kafkawire message to the equivalent kmsg message.
 func toKmsg(m Request, v Version) kmsgMessage {
 	switch m := m.(type) {
 	case *APIVersionsRequest:
@@ -729,11 +730,13 @@ func metadataResponseToKmsg(m *MetadataResponse) kmsgMessage {
 	k := kmsg.NewPtrMetadataResponse()
 	k.ThrottleMillis, k.ClusterID, k.ControllerID = m.ThrottleMillis, nilIfEmpty(m.ClusterID), m.ControllerID
 	k.AuthorizedOperations = m.ClusterOperations.orNotAsked()
+
 	for _, b := range m.Brokers {
 		broker := kmsg.NewMetadataResponseBroker()
 		broker.NodeID, broker.Host, broker.Port, broker.Rack = b.NodeID, b.Host, b.Port, nilIfEmpty(b.Rack)
 		k.Brokers = append(k.Brokers, broker)
 	}
+
 	for _, t := range m.Topics {
 		topic := kmsg.NewMetadataResponseTopic()
 		topic.ErrorCode, topic.Topic, topic.TopicID, topic.IsInternal = int16(t.ErrorCode), nilIfEmpty(t.Name), t.TopicID, t.Internal
@@ -763,9 +766,9 @@ func emptyIfNil(s *string) string {
 	return *s
 }
 
-// The fuzz targets against kmsg take any bytes as a body: what this package takes,
-// kmsg must take, and read the same from it. What it refuses beyond kmsg, it
-// refuses for one of the reasons in stricter.
+// These fuzz targets decode arbitrary bytes with both kafkawire and kmsg. If both accept the bytes, the results must be
+// equal. If only kmsg accepts them, kafkawire's error must be in stricterErrors, or be about a count that overflows an
+// int32.
 
 func FuzzFindCoordinatorAgainstKmsg(f *testing.F) {
 	fuzzAgainstKmsg(f, messageNamed(f, "FindCoordinatorRequest"), messageNamed(f, "FindCoordinatorResponse"))
@@ -798,13 +801,13 @@ func fuzzAgainstKmsg(f *testing.F, request, response message) {
 	})
 }
 
-// stricter are the reasons to refuse what kmsg lets pass: it does not look at what
-// is left after the message, reads null as "", has no limit on strings, and takes a
-// count over 2,147,483,647 for a negative one, which it reads as null.
-var stricter = []error{ErrTrailingBytes, ErrNull, ErrInvalidLength, ErrInvalidVarint}
+// stricterErrors are the errors that kafkawire may return for input that kmsg accepts. kmsg ignores trailing bytes, reads
+// null as "", and has no limit on the length of strings. It also treats a count over 2,147,483,647 as negative, which
+// means null.
+var stricterErrors = []error{ErrTrailingBytes, ErrNull, ErrInvalidLength, ErrInvalidVarint}
 
-// overflowed reports whether a count was refused that does not fit an int32.
-func overflowed(err error) bool {
+// isCountOverflow reports whether err rejects an array because its element count doesn't fit into an int32.
+func isCountOverflow(err error) bool {
 	found := regexp.MustCompile(`: (\d+) elements`).FindStringSubmatch(err.Error())
 	if found == nil {
 		return false
@@ -817,39 +820,41 @@ func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 	layout := v
 	unsupported := m.name == "ApiVersionsResponse" && len(src) >= 2 && src[0] == 0 && src[1] == 35
 	if unsupported {
-		layout = 0 // franz-go looks at the code before it asks kmsg, too
+		layout = 0 // UNSUPPORTED_VERSION comes in the v0 format, which franz-go also handles outside kmsg
 	}
+
 	theirs := newKmsg(m)
 	theirs.SetVersion(int16(layout))
 	theirErr := theirs.ReadFrom(src)
 	ours := m.new()
 	err := ours.Decode(src, v)
+
 	switch {
 	case unsupported && theirErr == nil && len(theirs.AppendTo(nil)) < len(src):
-		// kmsg ignores trailing bytes. We distrust the rest of such a response, and keep only its error code.
+		// An UNSUPPORTED_VERSION response has trailing bytes. kmsg ignores them, whereas kafkawire distrusts the body and
+		// keeps only the error code.
 		require.NoError(t, err)
 		require.Equal(t, &APIVersionsResponse{ErrorCode: ErrUnsupportedVersion}, ours)
 	case err == nil && theirErr == nil:
 		require.Equal(t, fromKmsg(theirs, layout), ours)
 	case err == nil:
-		// Of the answers this package takes more: a null host, no throttle time, and
-		// any features in the tagged fields, which it skips. Written down anew they
-		// must be to the liking of kmsg.
-		require.True(t, m.response, "only kmsg refuses it: %v", theirErr)
+		// kafkawire accepts some responses that kmsg rejects: it allows a null host and a missing throttle time, and it
+		// skips the features in the tagged fields. Once kafkawire has encoded such a response again, kmsg must accept it.
+		require.True(t, m.response, "kafkawire accepts a request that kmsg rejects: %v", theirErr)
 		again, err := ours.Encode(nil, v)
 		require.NoError(t, err)
 		require.NoError(t, theirs.ReadFrom(again))
 		require.Equal(t, fromKmsg(theirs, layout), ours)
 	case theirErr == nil:
-		for _, reason := range stricter {
+		for _, reason := range stricterErrors {
 			if errors.Is(err, reason) {
 				return
 			}
 		}
-		if overflowed(err) {
+		if isCountOverflow(err) {
 			return
 		}
-		t.Errorf("only kmsg takes it; here: %v", err)
+		t.Errorf("kmsg accepts a body that kafkawire rejects: %v", err)
 	}
 }
 
@@ -867,7 +872,7 @@ func newKmsg(m message) kmsgMessage {
 	panic(m.name)
 }
 
-// fromKmsg is the way back from toKmsg.
+// fromKmsg converts a kmsg message of ApiVersions or FindCoordinator to the equivalent kafkawire message.
 func fromKmsg(k kmsgMessage, v Version) Request {
 	switch k := k.(type) {
 	case *kmsg.ApiVersionsRequest:

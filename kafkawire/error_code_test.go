@@ -10,21 +10,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// The table is that of Apache Kafka 4.4.0, line by line.
-func TestErrorCodesAreKafkas(t *testing.T) {
+// testdata/error_codes.tsv lists the error codes of Apache Kafka 4.4.0. This package's table must match it line by line.
+func TestErrorCodesMatchApacheKafka(t *testing.T) {
 	want, err := os.ReadFile("testdata/error_codes.tsv")
 	require.NoError(t, err)
 	var got strings.Builder
 	for i, row := range errorCodes {
-		require.Equal(t, ErrorCode(i-1), row.code, "in order, none left out")
+		require.Equal(t, ErrorCode(i-1), row.code, "the codes must be in order, without gaps")
 		fmt.Fprintf(&got, "%d\t%s\t%t\n", row.code, row.code.Name(), row.code.Retriable())
 	}
 	require.Equal(t, string(want), got.String())
 }
 
-// A second witness: the table of franz-go. Where the two differ, Apache Kafka 4.4.0
-// is right (see TestErrorCodesAreKafkas), and the difference is named here.
-func TestErrorCodesAgainstKerr(t *testing.T) {
+// This test checks the error codes against a second source, franz-go's kerr package. The known differences are listed
+// below. In those cases we follow Apache Kafka 4.4.0 (see TestErrorCodesMatchApacheKafka).
+func TestErrorCodesMatchFranzGo(t *testing.T) {
 	type row struct {
 		name      string
 		retriable bool
@@ -36,6 +36,7 @@ func TestErrorCodesAgainstKerr(t *testing.T) {
 		122: {"SHARE_SESSION_NOT_FOUND", false},
 		123: {"INVALID_SHARE_SESSION_EPOCH", false},
 	}
+
 	for code := ErrorCode(-200); code < 500; code++ {
 		known := kerr.TypedErrorForCode(int16(code))
 		switch {
@@ -57,7 +58,7 @@ func TestErrorCodesAgainstKerr(t *testing.T) {
 	}
 }
 
-func TestErrorCodeConstants(t *testing.T) {
+func TestErrorCodeConstantsHaveTheRightNames(t *testing.T) {
 	for code, name := range map[ErrorCode]string{
 		ErrUnknownServerError: "UNKNOWN_SERVER_ERROR", ErrNone: "NONE",
 		ErrUnknownTopicOrPartition: "UNKNOWN_TOPIC_OR_PARTITION", ErrLeaderNotAvailable: "LEADER_NOT_AVAILABLE",
@@ -77,7 +78,7 @@ func TestErrorCodeConstants(t *testing.T) {
 	}
 }
 
-func TestErrorCodeMeanings(t *testing.T) {
+func TestEveryErrorCodeHasItsOwnDescription(t *testing.T) {
 	seen := make(map[string]ErrorCode)
 	for _, row := range errorCodes {
 		meaning := row.code.Meaning()
@@ -88,7 +89,7 @@ func TestErrorCodeMeanings(t *testing.T) {
 	}
 }
 
-func TestUnknownErrorCode(t *testing.T) {
+func TestUnknownErrorCodeGetsAGenericNameAndIsNotRetriable(t *testing.T) {
 	for _, code := range []ErrorCode{-2, -32768, 137, 32767} {
 		require.False(t, code.Known())
 		require.False(t, code.Retriable())

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A hostile broker may send far more rows than keys were asked for.
-func TestRowsPerKeyAreLimited(t *testing.T) {
+// A hostile broker may return far more coordinators than the request had keys. The limit is two per key, plus one.
+func TestResponseWithFarMoreCoordinatorsThanKeysIsRejected(t *testing.T) {
 	keys := []string{"a", "b", "c"}
 	row := Coordinator{Key: "a", NodeID: 1, Host: "b1", Port: 9092}
 	for rows, refused := range map[int]bool{0: false, 3: false, 7: false, 8: true, 1000: true} {
@@ -18,6 +18,7 @@ func TestRowsPerKeyAreLimited(t *testing.T) {
 		}
 		body, err := want.Encode(nil, 6)
 		require.NoError(t, err)
+
 		for name, decode := range map[string]func(*FindCoordinatorResponse) error{
 			"DecodeFor":     func(m *FindCoordinatorResponse) error { return m.DecodeFor(body, 6, len(keys)) },
 			"DecodeSharing": func(m *FindCoordinatorResponse) error { return m.DecodeSharing(body, 6, keys, nil) },
@@ -33,12 +34,13 @@ func TestRowsPerKeyAreLimited(t *testing.T) {
 			require.NoError(t, err, "%s, %d rows", name, rows)
 			require.Equal(t, want, got)
 		}
+
 		require.NoError(t, new(FindCoordinatorResponse).Decode(body, 6), "Decode has no limit")
 	}
 }
 
-// Programs that call DecodeSharing still get the key of a response that does not repeat it.
-func TestDecodeSharingSetsTheKeyBelowV4(t *testing.T) {
+// Before v4, a FindCoordinator response doesn't contain the key, so DecodeSharing fills it in from the request's keys.
+func TestDecodeSharingFillsInTheRequestedKeyBeforeV4(t *testing.T) {
 	row := Coordinator{NodeID: 1, Host: "b1", Port: 9092}
 	for v := Version(0); v < FirstBatched; v++ {
 		body, err := (&FindCoordinatorResponse{Coordinators: []Coordinator{row}}).Encode(nil, v)

@@ -9,11 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// One fuzz target a decoder. Each takes a version and a body, and checks that the
-// decoder neither panics nor allocates out of proportion, that an error leaves the
-// message empty and lies inside the body, and that what was decoded survives being
-// encoded and decoded again. Run them with -fuzzminimizetime 200x: without it most
-// of a short run goes into making interesting inputs smaller.
+// Each decoder has a fuzz target, which takes a version and a body. The decoder must not panic, or allocate far more than
+// the size of the body. After an error, the message must be empty and the error's offset must be within the body. After a
+// success, encoding and decoding again must give the same message.
+//
+// Run the targets with -fuzzminimizetime 200x. Otherwise a short run spends most of its time minimizing inputs.
 
 func FuzzAPIVersionsRequest(f *testing.F)           { fuzzMessage(f, "ApiVersionsRequest") }
 func FuzzAPIVersionsResponse(f *testing.F)          { fuzzMessage(f, "ApiVersionsResponse") }
@@ -89,30 +89,29 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 	var err error
 	checkAllocation(t, len(src), func() { err = first.Decode(src, v) })
 	if err != nil {
-		require.Equal(t, m.new(), first, "a failed decode leaves nothing behind")
+		require.Equal(t, m.new(), first, "a failed Decode must leave the message empty")
 		checkDecodeError(t, err, m.name, v, len(src))
 		return
 	}
-	encoded, err := withoutSums(first).Encode(nil, v)
+	encoded, err := withoutAssignments(first).Encode(nil, v)
 	if errors.Is(err, ErrKeyType) || errors.Is(err, ErrNotExpressible) {
-		return // read for a broker to refuse, never sent
+		return // Decode accepts such a request so that a test broker can reject it, but Encode doesn't
 	}
 	require.NoError(t, err)
-	second, _ := sample(t, m, v) // what it held must not shine through
+	second, _ := sample(t, m, v) // Decode must overwrite all of the sample's values
 	require.NoError(t, second.Decode(encoded, v))
-	require.Equal(t, first, withoutSums(second))
+	require.Equal(t, first, withoutAssignments(second))
 	again, err := second.Encode(nil, v)
 	require.NoError(t, err)
 	require.Equal(t, encoded, again)
 }
 
-// checkAllocation fails where decode allocates out of proportion to the bytes that
-// it was given. The runtime counts small allocations late, and those of the test
-// itself too, hence the margin: it is meant to catch an allocation by a length
-// that was not checked, which is of megabytes.
+// checkAllocation fails the test if decode allocates far more than the size of its input. The margin is generous, because
+// the runtime's counter is imprecise for small allocations. It still catches an unchecked length field, which allocates
+// megabytes.
 //
-// The counter covers the whole process, including the fuzzer's own goroutines. A
-// decoder allocates the same amount each time, so only a repeated excess is its fault.
+// The counter covers the whole process, including the fuzzer's own goroutines. A decoder allocates the same amount each
+// time, so the test fails only if three attempts all exceed the limit.
 func checkAllocation(t testing.TB, bytes int, decode func()) {
 	var grown uint64
 	for range 3 {
@@ -145,6 +144,7 @@ func FuzzRequestHeader(f *testing.F) {
 			f.Add(frame[sizeLength:])
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, frame []byte) {
 		key, h, body, err := DecodeRequestHeader(frame)
 		if err != nil {
@@ -156,7 +156,8 @@ func FuzzRequestHeader(f *testing.F) {
 		if !Supported(key).Contains(h.Version) {
 			return
 		}
-		again, err := AppendRequest(nil, h, verbatim{key, body})
+
+		again, err := AppendRequest(nil, h, rawMessage{key, body})
 		require.NoError(t, err)
 		key2, h2, body2, err := DecodeRequestHeader(again[sizeLength:])
 		require.NoError(t, err)
@@ -178,6 +179,7 @@ func FuzzResponseHeader(f *testing.F) {
 			f.Add(int16(m.key), int16(v), frame[sizeLength:])
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, k, v int16, frame []byte) {
 		key, version := APIKey(k), Version(v)
 		id, body, err := DecodeResponseHeader(frame, key, version)
@@ -190,7 +192,8 @@ func FuzzResponseHeader(f *testing.F) {
 		if !Supported(key).Contains(version) {
 			return
 		}
-		again, err := AppendResponse(nil, id, version, verbatim{key, body})
+
+		again, err := AppendResponse(nil, id, version, rawMessage{key, body})
 		require.NoError(t, err)
 		id2, body2, err := DecodeResponseHeader(again[sizeLength:], key, version)
 		require.NoError(t, err)
@@ -199,15 +202,15 @@ func FuzzResponseHeader(f *testing.F) {
 	})
 }
 
-// verbatim is a body of given bytes.
-type verbatim struct {
+// A rawMessage is a message whose Encode writes the given body unchanged.
+type rawMessage struct {
 	key  APIKey
 	body []byte
 }
 
-func (m verbatim) APIKey() APIKey                               { return m.key }
-func (m verbatim) Encode(dst []byte, _ Version) ([]byte, error) { return append(dst, m.body...), nil }
-func (m verbatim) Decode([]byte, Version) error                 { panic("not for decoding") }
+func (m rawMessage) APIKey() APIKey                               { return m.key }
+func (m rawMessage) Encode(dst []byte, _ Version) ([]byte, error) { return append(dst, m.body...), nil }
+func (m rawMessage) Decode([]byte, Version) error                 { panic("not for decoding") }
 
 func FuzzSharePartition(f *testing.F) {
 	for _, key := range []string{"sg:nT3i4OXyR0mr0my1RZx9pQ:0", "a:b:nT3i4OXyR0mr0my1RZx9pQ:2147483647", "::", "", " :nT3i4OXyR0mr0my1RZx9pQ:1"} {

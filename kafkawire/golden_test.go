@@ -15,8 +15,7 @@ func unhex(t testing.TB, s string) []byte {
 	return b
 }
 
-// The smallest request of FindCoordinator v6 with one key, byte by byte.
-func TestWorkedExampleRequest(t *testing.T) {
+func TestMinimalFindCoordinatorRequestHasTheExpectedBytes(t *testing.T) {
 	want := unhex(t, "0000000f"+ // size: 15
 		"000a"+"0006"+ // FindCoordinator v6
 		"00000000"+ // correlation id
@@ -40,8 +39,7 @@ func TestWorkedExampleRequest(t *testing.T) {
 	require.Equal(t, request, decoded)
 }
 
-// The smallest response of FindCoordinator v6 with one row, byte by byte.
-func TestWorkedExampleResponse(t *testing.T) {
+func TestMinimalFindCoordinatorResponseHasTheExpectedBytes(t *testing.T) {
 	want := unhex(t, "00000019"+ // size: 25
 		"00000000"+ // correlation id
 		"00"+ // tagged fields of the header
@@ -63,8 +61,8 @@ func TestWorkedExampleResponse(t *testing.T) {
 	require.Equal(t, response, decoded)
 }
 
-// Frames from an encoder that was written on its own and reproduces published ones.
-func TestGoldenRequests(t *testing.T) {
+// The expected frames come from an independently written encoder, which was checked against published frames.
+func TestFindCoordinatorRequestsMatchGoldenFrames(t *testing.T) {
 	for name, c := range map[string]struct {
 		version Version
 		keyType KeyType
@@ -100,7 +98,7 @@ func TestGoldenRequests(t *testing.T) {
 	}
 }
 
-func TestGoldenResponses(t *testing.T) {
+func TestGoldenFindCoordinatorResponsesDecodeCorrectly(t *testing.T) {
 	found := Coordinator{Key: "g1", NodeID: 1, Host: "b1", Port: 9092}
 	missing := Coordinator{Key: "g2", NodeID: NoNode, Port: -1, ErrorCode: ErrCoordinatorNotAvailable}
 	for name, c := range map[string]struct {
@@ -120,6 +118,7 @@ func TestGoldenResponses(t *testing.T) {
 			var got FindCoordinatorResponse
 			require.NoError(t, got.Decode(body, c.version))
 			require.Equal(t, c.want, got)
+
 			again, err := got.Encode(nil, c.version)
 			require.NoError(t, err)
 			require.Equal(t, c.lossless, string(body) == string(again))
@@ -127,7 +126,7 @@ func TestGoldenResponses(t *testing.T) {
 	}
 }
 
-func TestCompactLengthEdges(t *testing.T) {
+func TestCompactLengthsAreEncodedCorrectlyAtVarintBoundaries(t *testing.T) {
 	for length, prefix := range map[int]string{126: "7f", 127: "8001", 128: "8101", MaxKeyLength: "808002"} {
 		request := &FindCoordinatorRequest{Keys: []string{strings.Repeat("k", length)}}
 		got, err := request.Encode(nil, 4)
@@ -145,8 +144,9 @@ func TestCompactLengthEdges(t *testing.T) {
 	}
 }
 
-// Cases of ApiVersions that no schema tells of: see the comment on the message.
-func TestAPIVersionsUnsupported(t *testing.T) {
+// A broker sends UNSUPPORTED_VERSION in the v0 format, whichever version of ApiVersions was requested. Kafka's schema
+// doesn't show this; see the doc comment of APIVersionsResponse.
+func TestAPIVersionsResponseWithUnsupportedVersionUsesV0Format(t *testing.T) {
 	for name, c := range map[string]struct {
 		body string
 		want []APIVersionRange
@@ -160,6 +160,7 @@ func TestAPIVersionsUnsupported(t *testing.T) {
 			got := new(APIVersionsResponse)
 			require.NoError(t, got.Decode(unhex(t, c.body), v), "%s v%d", name, v)
 			require.Equal(t, &APIVersionsResponse{ErrorCode: ErrUnsupportedVersion, APIs: c.want}, got)
+
 			if name == "null list" {
 				continue
 			}
@@ -170,7 +171,7 @@ func TestAPIVersionsUnsupported(t *testing.T) {
 	}
 }
 
-func TestAPIVersionsWithoutThrottle(t *testing.T) {
+func TestAPIVersionsResponseMayOmitTheThrottleTime(t *testing.T) {
 	body := unhex(t, "0000 00000001 000300020001")
 	want := &APIVersionsResponse{APIs: []APIVersionRange{{APIKeyMetadata, 2, 1}}}
 	for v := Version(0); v <= 2; v++ {
@@ -178,10 +179,10 @@ func TestAPIVersionsWithoutThrottle(t *testing.T) {
 		require.NoError(t, got.Decode(body, v))
 		require.Equal(t, want, got)
 	}
-	require.Error(t, new(APIVersionsResponse).Decode(append(body, 0, 0, 0), 1), "a part of the throttle time")
+	require.Error(t, new(APIVersionsResponse).Decode(append(body, 0, 0, 0), 1), "an incomplete throttle time must be rejected")
 }
 
-func TestAPIVersionsRange(t *testing.T) {
+func TestAPIVersionsResponseReturnsTheVersionRangeOfAnAPI(t *testing.T) {
 	m := &APIVersionsResponse{APIs: []APIVersionRange{{APIKeyMetadata, 1, 12}, {APIKeyFindCoordinator, 0, 6}}}
 	got, ok := m.Range(APIKeyFindCoordinator)
 	require.True(t, ok)

@@ -9,29 +9,30 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func TestAssignmentOfAClassicGroup(t *testing.T) {
+func TestDecodeSummarizesTheAssignmentOfAClassicGroup(t *testing.T) {
 	subscription := (&kmsg.ConsumerMemberMetadata{Version: 3, Topics: []string{"orders", "refunds"}, UserData: []byte("sticky")}).AppendTo(nil)
 	assigned := func(partitions ...int32) []byte {
 		return (&kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: partitions}}}).AppendTo(nil)
 	}
-	sum := func(partitions, highest int32, owned ...int32) *GroupAssignment {
+	summary := func(partitions, highest int32, owned ...int32) *GroupAssignment {
 		return &GroupAssignment{
 			Members: []MemberAssignment{{Partitions: partitions}}, Topics: []GroupTopic{{"orders", highest}, {"refunds", 0}},
 			Owned: map[string][]int32{"orders": owned, "refunds": nil},
 		}
 	}
+
 	for name, c := range map[string]struct {
 		protocol                 string
 		subscription, assignment []byte
 		want                     *GroupAssignment
 	}{
-		"stable":            {"consumer", subscription, assigned(4, 1), sum(2, 5, 1, 4)},
-		"left out":          {"consumer", subscription, nil, sum(0, 0)},
-		"absurd partition":  {"consumer", subscription, assigned(math.MaxInt32), sum(1, math.MaxInt32, math.MaxInt32)},
-		"rebalancing":       {"consumer", nil, nil, nil},
-		"cut subscription":  {"consumer", subscription[:9], assigned(1), nil},
-		"cut assignment":    {"consumer", subscription, assigned(1)[:17], nil},
-		"not for consumers": {"connect", subscription, assigned(1), nil},
+		"stable":                       {"consumer", subscription, assigned(4, 1), summary(2, 5, 1, 4)},
+		"member without an assignment": {"consumer", subscription, nil, summary(0, 0)},
+		"huge partition number":        {"consumer", subscription, assigned(math.MaxInt32), summary(1, math.MaxInt32, math.MaxInt32)},
+		"rebalancing":                  {"consumer", nil, nil, nil},
+		"truncated subscription":       {"consumer", subscription[:9], assigned(1), nil},
+		"truncated assignment":         {"consumer", subscription, assigned(1)[:17], nil},
+		"not the consumer protocol":    {"connect", subscription, assigned(1), nil},
 	} {
 		member := []kmsg.DescribeGroupsResponseGroupMember{{ProtocolMetadata: c.subscription, MemberAssignment: c.assignment}}
 		healthy := []kmsg.DescribeGroupsResponseGroupMember{{ProtocolMetadata: subscription, MemberAssignment: assigned(0)}}
@@ -39,15 +40,16 @@ func TestAssignmentOfAClassicGroup(t *testing.T) {
 			theirs := kmsg.DescribeGroupsResponse{Version: v, Groups: []kmsg.DescribeGroupsResponseGroup{
 				{ProtocolType: c.protocol, Members: member}, {ProtocolType: "consumer", Members: healthy},
 			}}
+
 			var got DescribeGroupsResponse
 			require.NoError(t, got.Decode(theirs.AppendTo(nil), Version(v)), name)
 			require.Equal(t, c.want, got.Groups[0].Assignment, name)
-			require.Equal(t, sum(1, 1, 0), got.Groups[1].Assignment, "the group after %q", name)
+			require.Equal(t, summary(1, 1, 0), got.Groups[1].Assignment, "the group after %q", name)
 		}
 	}
 }
 
-func TestSubscriptionsOfAClassicGroup(t *testing.T) {
+func TestDecodeDetectsMismatchedSubscriptionsInAClassicGroup(t *testing.T) {
 	member := func(assigned string, topics ...string) kmsg.DescribeGroupsResponseGroupMember {
 		assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: assigned, Partitions: []int32{0}}, {Topic: "unused"}}}
 		return kmsg.DescribeGroupsResponseGroupMember{
@@ -55,19 +57,21 @@ func TestSubscriptionsOfAClassicGroup(t *testing.T) {
 		}
 	}
 	type members = []kmsg.DescribeGroupsResponseGroupMember
+
 	for name, c := range map[string]struct {
 		members members
 		differ  bool
 		stray   *StrayAssignment
 	}{
-		"the same in another order":   {members{member("a", "a", "b"), member("b", "b", "a", "a")}, false, nil},
-		"different, rightly assigned": {members{member("a", "a"), member("b", "b")}, true, nil},
-		"one has more":                {members{member("a", "a", "b"), member("a", "a"), member("b", "a", "b")}, true, nil},
-		"the leader spreads its own":  {members{member("a", "a"), member("a", "b"), member("a", "c")}, true, &StrayAssignment{Member: 1, Topic: "a"}},
+		"same topics in another order":         {members{member("a", "a", "b"), member("b", "b", "a", "a")}, false, nil},
+		"different topics, assigned correctly": {members{member("a", "a"), member("b", "b")}, true, nil},
+		"one member has fewer topics":          {members{member("a", "a", "b"), member("a", "a"), member("b", "a", "b")}, true, nil},
+		"the leader assigns its topic to all":  {members{member("a", "a"), member("a", "b"), member("a", "c")}, true, &StrayAssignment{Member: 1, Topic: "a"}},
 	} {
 		theirs := kmsg.DescribeGroupsResponse{Groups: []kmsg.DescribeGroupsResponseGroup{
 			{ProtocolType: "consumer", Members: c.members}, {ProtocolType: "consumer", Members: members{member("z", "z")}},
 		}}
+
 		var got DescribeGroupsResponse
 		require.NoError(t, got.Decode(theirs.AppendTo(nil), 0), name)
 		require.Equal(t, c.differ, got.Groups[0].Assignment.SubscriptionsDiffer, name)
@@ -77,7 +81,7 @@ func TestSubscriptionsOfAClassicGroup(t *testing.T) {
 	}
 }
 
-func TestAssignmentOfAConsumerGroup(t *testing.T) {
+func TestDecodeSummarizesTheAssignmentOfAConsumerGroup(t *testing.T) {
 	of := func(partitions ...int32) kmsg.Assignment {
 		return kmsg.Assignment{TopicPartitions: []kmsg.AssignmentTopicPartition{{Topic: "orders", Partitions: partitions}}}
 	}
@@ -92,15 +96,17 @@ func TestAssignmentOfAConsumerGroup(t *testing.T) {
 		}},
 		{Members: []kmsg.ConsumerGroupDescribeResponseGroupMember{{SubscribedTopics: many}}},
 	}}
+
 	var got ConsumerGroupDescribeResponse
 	require.NoError(t, got.Decode(theirs.AppendTo(nil), 0))
+
 	want := &GroupAssignment{Epoch: 7, Members: []MemberAssignment{{6, 3, 1}, {EpochLeft, 0, 2}}, Topics: []GroupTopic{{"orders", 3}}, Pattern: "ord.*"}
 	require.Equal(t, want, got.Groups[0].Assignment)
 	require.Len(t, got.Groups[1].Assignment.Topics, maxGroupTopics)
 	require.True(t, got.Groups[1].Assignment.MoreTopics)
 }
 
-func TestEncodersMakeUpAnAssignment(t *testing.T) {
+func TestGroupAssignmentSummarySurvivesEncodeAndDecode(t *testing.T) {
 	topics := []GroupTopic{{"orders", 3}, {"refunds", 0}}
 	for key, want := range map[APIKey]*GroupAssignment{
 		APIKeyDescribeGroups:        {Members: []MemberAssignment{{Partitions: 3}, {}}, Topics: topics, Owned: map[string][]int32{"orders": {0, 1, 2}, "refunds": nil}},
@@ -120,7 +126,7 @@ func TestEncodersMakeUpAnAssignment(t *testing.T) {
 	}
 }
 
-func TestSharedPartitionsAreKeptOnce(t *testing.T) {
+func TestPartitionAssignedToManyMembersIsStoredOnce(t *testing.T) {
 	shared := []int32{0, 2, 4, math.MaxInt32}
 	member := kmsg.DescribeGroupsResponseGroupMember{
 		ProtocolMetadata: (&kmsg.ConsumerMemberMetadata{Topics: []string{"a"}}).AppendTo(nil),

@@ -8,13 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A message is one row of the table that the tests of bad input and the fuzz
-// targets run over.
+// A message describes one request or response type. The tests and fuzz targets loop over the table of all these types.
 type message struct {
 	name     string
 	key      APIKey
 	response bool
-	new      func() Request // an empty message; the methods of Response are the same
+	new      func() Request // returns an empty message; Request has the same methods as Response, so it covers both
 }
 
 var messages = []message{
@@ -77,14 +76,14 @@ func eachVersion(t *testing.T, test func(t *testing.T, m message, v Version)) {
 	}
 }
 
-func TestMessagesKnowTheirAPI(t *testing.T) {
+func TestEveryMessageReturnsItsAPIKey(t *testing.T) {
 	for _, m := range messages {
 		require.Equal(t, m.key, m.new().APIKey(), m.name)
 	}
-	require.Len(t, messages, 2*len(apis), "every API of the table has a request and a response here")
+	require.Len(t, messages, 2*len(apis), "messages must list a request and a response for every API")
 }
 
-// sample returns a message of the version that has something in every field.
+// sample returns an example of the message for version v, with its fields filled in, and the example's encoding.
 func sample(t testing.TB, m message, v Version) (Request, []byte) {
 	t.Helper()
 	filled := samples[m.name](v)
@@ -288,6 +287,7 @@ func sampleMetadata(v Version) *MetadataResponse {
 			}},
 		},
 	}
+
 	offsets := &m.Topics[1]
 	if v >= 1 {
 		m.Brokers[0].Rack, m.ControllerID, offsets.Internal = "r1", 2, true
@@ -310,26 +310,27 @@ func sampleMetadata(v Version) *MetadataResponse {
 	if v >= 10 {
 		offsets.TopicID = [16]byte{1, 2, 15: 16}
 	}
+
 	return m
 }
 
-func TestRoundTrip(t *testing.T) {
+func TestEveryMessageSurvivesEncodeAndDecode(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		want, encoded := sample(t, m, v)
 		got := m.new()
 		src := append([]byte(nil), encoded...)
 		require.NoError(t, got.Decode(src, v))
-		clear(src) // what was decoded must not depend on the caller's buffer
+		clear(src) // the decoded message must not depend on the caller's buffer
 		require.Equal(t, want, got)
 
-		// Into a message that held something else.
+		// Decoding into a message that is already filled in must replace all of its values.
 		other, _ := sample(t, m, Supported(m.key).Max)
 		require.NoError(t, other.Decode(encoded, v))
 		require.Equal(t, want, other)
 	})
 }
 
-func TestEncodeAppends(t *testing.T) {
+func TestEncodeAppendsToTheGivenBuffer(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		filled, encoded := sample(t, m, v)
 		got, err := filled.Encode([]byte("before"), v)
@@ -338,13 +339,13 @@ func TestEncodeAppends(t *testing.T) {
 	})
 }
 
-// Every message cut short anywhere is an error and leaves nothing behind.
-func TestTruncated(t *testing.T) {
+// Wherever the body is cut off, Decode must return ErrTruncated and leave the message empty.
+func TestDecodeRejectsTruncatedMessages(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		_, encoded := sample(t, m, v)
 		for n := range encoded {
 			if m.name == "ApiVersionsResponse" && (v == 1 || v == 2) && n == len(encoded)-4 {
-				continue // the throttle time may be missing: see TestAPIVersionsWithoutThrottle
+				continue // the throttle time may be missing: see TestAPIVersionsResponseMayOmitTheThrottleTime
 			}
 			got, _ := sample(t, m, v)
 			err := got.Decode(encoded[:n:n], v)
@@ -365,7 +366,7 @@ func checkDecodeError(t *testing.T, err error, name string, v Version, length in
 	require.LessOrEqual(t, decode.Offset, length)
 }
 
-func TestTrailingBytes(t *testing.T) {
+func TestDecodeRejectsTrailingBytes(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		_, encoded := sample(t, m, v)
 		got := m.new()
@@ -376,7 +377,7 @@ func TestTrailingBytes(t *testing.T) {
 	})
 }
 
-func TestVersionOutside(t *testing.T) {
+func TestEncodeAndDecodeRejectUnsupportedVersions(t *testing.T) {
 	for _, m := range messages {
 		for _, v := range []Version{-1, Supported(m.key).Max + 1, 32767, -32768} {
 			filled, encoded := sample(t, m, Supported(m.key).Min)
@@ -390,8 +391,8 @@ func TestVersionOutside(t *testing.T) {
 	}
 }
 
-// withTags puts tagged fields at the end of the outermost struct, whose last byte
-// says that there are none.
+// withTags returns a copy of an encoded message with the given tagged fields at its end. They replace the last byte,
+// which is the count of zero tagged fields.
 func withTags(encoded []byte, tags string) []byte {
 	return append(append([]byte(nil), encoded[:len(encoded)-1]...), tags...)
 }
@@ -424,9 +425,9 @@ func TestUnknownTaggedFieldsAreSkipped(t *testing.T) {
 	})
 }
 
-// No field but a length may make a decoder allocate: whatever four or five bytes
-// are overwritten with the largest length, little is allocated.
-func TestHugeLengths(t *testing.T) {
+// The test writes a huge length at every offset of every message. Decode must not trust such a length and allocate memory
+// for it.
+func TestHugeLengthFieldsDoNotCauseLargeAllocations(t *testing.T) {
 	huge := []string{"\x7f\xff\xff\xff", "\xff\xff\xff\xff\x07", "\xff\xff\xff\xff\x0f", "\x7f\xff", "\x80\x00", "\xff\xff\xff\xfe", "\x80\x80\x04"}
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		_, encoded := sample(t, m, v)
@@ -440,10 +441,10 @@ func TestHugeLengths(t *testing.T) {
 	})
 }
 
-// A struct that an array element decodes into is at most some times as large as
-// its bytes, so that what is allocated stays in proportion to what came. The decoders of
-// ListedGroup, LogDirTopic and ReassignedTopic limit the number of elements instead.
-func TestElementsStayInProportion(t *testing.T) {
+// A decoded array element may be at most ten times as large as its smallest encoding, so that a small response can't use
+// much memory. ListedGroup, LogDirTopic and ReassignedTopic are exempt, because their decoders limit the number of
+// elements instead.
+func TestDecodedElementsAreAtMostTenTimesTheirWireSize(t *testing.T) {
 	const most = 10
 	for name, size := range map[string]struct {
 		element any
@@ -471,7 +472,7 @@ func TestElementsStayInProportion(t *testing.T) {
 	}
 }
 
-func TestTooManyTopics(t *testing.T) {
+func TestDecodeRejectsMoreThanAMillionTopics(t *testing.T) {
 	topics := append([]byte{0xc2, 0x84, 0x3d}, make([]byte, 3*(maxTopics+1))...)
 	err := new(ListPartitionReassignmentsResponse).Decode(append(unhex(t, "00000000 0000 00"), topics...), 0)
 	require.ErrorContains(t, err, "Topics at byte 7: invalid length: 1000001 topics; no cluster has more than 1000000")
@@ -479,7 +480,7 @@ func TestTooManyTopics(t *testing.T) {
 	require.ErrorContains(t, err, "Results[0].Topics at byte 8: invalid length: 1000001 topics")
 }
 
-func TestTooManyGroups(t *testing.T) {
+func TestDecodeRejectsMoreThanAMillionGroups(t *testing.T) {
 	body := append([]byte{0, 0, 0, 0x0f, 0x42, 0x41}, make([]byte, 4*(maxListedGroups+1))...)
 	err := new(ListGroupsResponse).Decode(body, 0)
 	require.EqualError(t, err, "kafkawire: cannot decode ListGroupsResponse v0, Groups at byte 2: invalid length: 1000001 groups; no broker has more than 1000000")

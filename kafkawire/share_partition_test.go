@@ -29,7 +29,7 @@ func TestParseSharePartition(t *testing.T) {
 	require.Equal(t, "sg:AAECAwQFBgcICQoLDA0O_w:1", got.String())
 }
 
-func TestParseSharePartitionRefuses(t *testing.T) {
+func TestParseSharePartitionRejectsMalformedKeys(t *testing.T) {
 	for key, why := range map[string]string{
 		"":                                        "has no colon",
 		"my-share-group":                          "has no colon",
@@ -61,6 +61,7 @@ func TestParseSharePartitionRefuses(t *testing.T) {
 		require.Equal(t, SharePartition{}, got, key)
 		require.Less(t, len(err.Error()), 500)
 	}
+
 	_, err := ParseSharePartition("my-share-group")
 	require.EqualError(t, err, `key "my-share-group" has no colon: not a share partition, which is groupId:topicId:partition`)
 }

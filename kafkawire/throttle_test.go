@@ -8,14 +8,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Each response with a throttle time says from which version on the client must wait. The table of kmsg is the second
-// opinion.
-func TestThrottleAgainstKmsg(t *testing.T) {
+// In old API versions the broker delays a throttled response itself, and in newer ones the client must wait (KIP-219).
+// Throttle must return the time only if the client must wait, and kmsg tells us in which versions that is.
+func TestThrottleTimeAppliesInTheSameVersionsAsInFranzGo(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		ours := m.new()
 		field := reflect.ValueOf(ours).Elem().FieldByName("ThrottleMillis")
 		throttled, ok := ours.(ThrottledResponse)
-		require.Equal(t, field.IsValid(), ok, "ThrottleMillis and Throttle belong together")
+		require.Equal(t, field.IsValid(), ok, "a message must have both ThrottleMillis and Throttle, or neither")
 		if !ok {
 			return
 		}

@@ -14,7 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// An exchange is one line of testdata/brokers.jsonl: see testdata/README.md.
+// An exchange is a recorded request to a real broker, with its response. It is one line of a .jsonl file that
+// testdata/README.md describes.
 type exchange struct {
 	Broker   string   `json:"broker"`
 	State    string   `json:"state"`
@@ -43,9 +44,9 @@ func (x exchange) key() APIKey {
 	panic(x.API)
 }
 
-// answered is the version that the answer is in. Kafka 0.8.2 takes every
-// FindCoordinator for v0.
-func (x exchange) answered() Version {
+// responseVersion returns the API version of the response. That is the request's version, except that Kafka 0.8.2 treats
+// every FindCoordinator request as v0.
+func (x exchange) responseVersion() Version {
 	if x.Broker == "Apache Kafka 0.8.2.2" {
 		return 0
 	}
@@ -73,7 +74,7 @@ func exchangesIn(t testing.TB, name string) []exchange {
 	return all
 }
 
-// A recordedBody is a body to start a fuzz target from.
+// A recordedBody is the body of a recorded request or response. The fuzz targets use these bodies as seeds.
 type recordedBody struct {
 	version Version
 	bytes   []byte
@@ -89,16 +90,16 @@ func recordedBodies(t testing.TB, m message) []recordedBody {
 			require.NoError(t, err)
 			bodies = append(bodies, recordedBody{h.Version, body})
 		case x.Response != nil:
-			_, body, err := DecodeResponseHeader(x.Response[sizeLength:], m.key, x.answered())
+			_, body, err := DecodeResponseHeader(x.Response[sizeLength:], m.key, x.responseVersion())
 			require.NoError(t, err)
-			bodies = append(bodies, recordedBody{x.answered(), body})
+			bodies = append(bodies, recordedBody{x.responseVersion(), body})
 		}
 	}
 	return bodies
 }
 
-// What the recording holds, so that a row cannot get lost unseen.
-func TestRecordingIsComplete(t *testing.T) {
+// This test counts the exchanges in testdata/brokers.jsonl, so that we notice if a line is deleted by accident.
+func TestRecordedBrokerTrafficIsComplete(t *testing.T) {
 	type count struct{ answered, closed, silent int }
 	want := map[string]count{
 		"Apache Kafka 0.8.2.2":                          {answered: 90, closed: 10}, // answers every FindCoordinator as if it were v0
@@ -111,6 +112,7 @@ func TestRecordingIsComplete(t *testing.T) {
 		"Apache Kafka 4.4.0":                            {answered: 74, closed: 7},
 		"Apache Kafka 4.4.0, DESCRIBE on secret denied": {answered: 13},
 	}
+
 	total := 0
 	got := make(map[string]count)
 	for _, x := range recordedExchanges(t) {
@@ -123,28 +125,31 @@ func TestRecordingIsComplete(t *testing.T) {
 		case x.Outcome == "" && x.Response != nil:
 			c.answered++
 		default:
-			t.Errorf("%s: outcome %q with an answer of %d bytes", x.Broker, x.Outcome, len(x.Response))
+			t.Errorf("%s: outcome %q with a response of %d bytes", x.Broker, x.Outcome, len(x.Response))
 		}
 		got[x.Broker] = c
 		total++
 	}
+
 	require.Equal(t, want, got)
 	require.Equal(t, 557, total)
 }
 
-// Every recorded answer decodes, and encodes to the same bytes again unless it
-// holds what the package skips.
-func TestRecordedAnswers(t *testing.T) {
+// Every recorded response must decode. It must also encode to the same bytes again, unless it contains something that
+// Decode doesn't keep: the broker's features, or a null error message.
+func TestRecordedResponsesDecodeAndEncodeAgain(t *testing.T) {
 	var decoded, identical, features, nullMessage int
 	codes := make(map[ErrorCode]int)
 	for _, x := range recordedExchanges(t) {
 		if x.Response == nil {
 			continue
 		}
-		v := x.answered()
+
+		v := x.responseVersion()
 		id, body, err := DecodeResponseHeader(x.Response[sizeLength:], x.key(), v)
 		require.NoError(t, err)
 		require.EqualValues(t, 7, id)
+
 		var m Response
 		if x.key() == APIKeyAPIVersions {
 			answer := new(APIVersionsResponse)
@@ -158,6 +163,7 @@ func TestRecordedAnswers(t *testing.T) {
 			m = answer
 		}
 		decoded++
+
 		again, err := AppendResponse(nil, id, v, m)
 		require.NoError(t, err)
 		switch {
@@ -165,20 +171,21 @@ func TestRecordedAnswers(t *testing.T) {
 			identical++
 		case x.key() == APIKeyAPIVersions && v >= 3:
 			features++
-		case x.Broker == "Apache Kafka 1.1.1" && v == 1: // null messages come back as ""
+		case x.Broker == "Apache Kafka 1.1.1" && v == 1: // a null error message is encoded again as ""
 			require.Len(t, again, len(x.Response))
 			nullMessage++
 		default:
 			require.Equal(t, []byte(x.Response), again, "%s %s v%d", x.Broker, x.API, v)
 		}
 	}
+
 	require.Equal(t, 351, decoded)
 	require.Equal(t, 338, identical)
 	require.Equal(t, 5, features)
 	require.Equal(t, 8, nullMessage)
 	require.Equal(t, map[ErrorCode]int{
 		ErrNone:                               179,
-		ErrUnknownServerError:                 6, // Kafka 2.4 to a key type that it does not know
+		ErrUnknownServerError:                 6, // Kafka 2.4 returns this for an unknown key type
 		ErrCoordinatorNotAvailable:            149,
 		ErrGroupAuthorizationFailed:           7,
 		ErrUnsupportedVersion:                 15,
@@ -189,13 +196,13 @@ func TestRecordedAnswers(t *testing.T) {
 
 func checkCoordinators(t *testing.T, x exchange, answer *FindCoordinatorResponse, codes map[ErrorCode]int) {
 	t.Helper()
-	if x.answered() >= FirstBatched {
+	if x.responseVersion() >= FirstBatched {
 		require.Len(t, answer.Coordinators, len(x.Keys))
 	}
 	for i, row := range answer.Coordinators {
 		codes[row.ErrorCode]++
 		require.True(t, row.ErrorCode.Known())
-		if x.answered() >= FirstBatched {
+		if x.responseVersion() >= FirstBatched {
 			require.Equal(t, x.Keys[i], row.Key)
 		}
 		if row.ErrorCode == ErrNone {
@@ -208,9 +215,9 @@ func checkCoordinators(t *testing.T, x exchange, answer *FindCoordinatorResponse
 	}
 }
 
-// Every recorded request that the package would send is reproduced byte for byte;
-// the others are refused, for the reason one would expect.
-func TestRecordedRequests(t *testing.T) {
+// AppendRequest must reproduce each valid recorded request byte for byte. The recording also has requests with an
+// unsupported version or key type, which AppendRequest must reject.
+func TestRecordedRequestsAreEncodedIdenticallyOrRejected(t *testing.T) {
 	header := RequestHeader{CorrelationID: 7, ClientID: "coordsvc"}
 	var reproduced, refusedVersion, refusedType int
 	for _, x := range recordedExchanges(t) {
@@ -219,6 +226,7 @@ func TestRecordedRequests(t *testing.T) {
 		if x.key() == APIKeyAPIVersions {
 			m = &APIVersionsRequest{ClientSoftwareName: "coordsvc", ClientSoftwareVersion: "1.0.0", NodeID: NoNode}
 		}
+
 		got, err := AppendRequest(nil, header, m)
 		switch {
 		case x.Version > Supported(x.key()).Max:
@@ -237,12 +245,13 @@ func TestRecordedRequests(t *testing.T) {
 			require.Nil(t, got)
 		}
 	}
+
 	require.Equal(t, 395, reproduced)
 	require.Equal(t, 55, refusedVersion)
 	require.Equal(t, 107, refusedType)
 }
 
-// checkRecordedRequest reads a request as a broker would.
+// checkRecordedRequest decodes a recorded request, as a broker would, and checks its header and any keys.
 func checkRecordedRequest(t *testing.T, x exchange, want Request) {
 	t.Helper()
 	key, h, body, err := DecodeRequestHeader(x.Request[sizeLength:])
@@ -259,8 +268,9 @@ func checkRecordedRequest(t *testing.T, x exchange, want Request) {
 	require.NoError(t, new(APIVersionsRequest).Decode(body, h.Version))
 }
 
-// The recorded clusters have known contents, so every version must say the same.
-func TestRecordedClusters(t *testing.T) {
+// We know which brokers, topics and groups the recorded clusters had, so we can check the decoded responses of every API
+// version against those facts.
+func TestRecordedResponsesDecodeToTheKnownClusterState(t *testing.T) {
 	answered := 0
 	for _, x := range append(exchangesIn(t, "testdata/clusters.jsonl"), exchangesIn(t, "testdata/stops.jsonl")...) {
 		name := fmt.Sprintf("%s %s v%d", x.Broker, x.API, x.Version)
@@ -271,6 +281,7 @@ func TestRecordedClusters(t *testing.T) {
 		again, err := AppendRequest(nil, h, request)
 		require.NoError(t, err, name)
 		require.Equal(t, []byte(x.Request), again, name)
+
 		if x.Response == nil {
 			require.Equal(t, "closed without an answer", x.Outcome, name)
 			continue
@@ -282,6 +293,7 @@ func TestRecordedClusters(t *testing.T) {
 		require.NoError(t, response.Decode(body, x.Version), name)
 		checkCluster(t, response, x.Version, name)
 	}
+
 	require.Equal(t, 57+13, answered)
 }
 
@@ -323,7 +335,7 @@ func checkCluster(t *testing.T, response Response, v Version, name string) {
 	case *DescribeACLsResponse:
 		require.Equal(t, ErrSecurityDisabled, m.ErrorCode, name)
 	case *DescribeLogDirsResponse:
-		require.Len(t, m.Dirs[0].Topics, 1, name) // not __cluster_metadata
+		require.Len(t, m.Dirs[0].Topics, 1, name) // Kafka doesn't list __cluster_metadata
 		require.Equal(t, "__consumer_offsets", m.Dirs[0].Topics[0].Name, name)
 		require.ElementsMatch(t, []int32{0, 1}, m.Dirs[0].Topics[0].Partitions, name)
 	case *ListPartitionReassignmentsResponse:
