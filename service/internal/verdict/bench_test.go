@@ -12,7 +12,7 @@ import (
 
 const (
 	manyTopics = 10_000
-	maxEntries = 256 // of each list in a request
+	maxEntries = 256 // the maximum length of each list in a request
 )
 
 func numbered(format string, count int) (list []string) {
@@ -22,7 +22,8 @@ func numbered(format string, count int) (list []string) {
 	return list
 }
 
-// No pattern matches a topic, and each fails late.
+// This benchmark measures the worst case for --ignore-topic: no pattern matches any topic. In most cases, the mismatch
+// shows only after many characters have been compared.
 func BenchmarkIgnoreTopics(b *testing.B) {
 	a := func(n int) string { return strings.Repeat("a", n) }
 	for _, shape := range []struct{ name, topic, pattern string }{
@@ -39,13 +40,13 @@ func BenchmarkIgnoreTopics(b *testing.B) {
 				changes = append(changes, topic(name, "123", "123", 2))
 			}
 			for b.Loop() {
-				judge(two, changes...)
+				judge(broker2, changes...)
 			}
 		})
 	}
 }
 
-// largeCluster has 100 brokers and 200,000 partitions.
+// largeCluster gives the test cluster 100 brokers and 200,000 partitions.
 func largeCluster(c *cluster) {
 	const brokers = 100
 	c.view.Brokers = nil
@@ -73,8 +74,8 @@ func ignoreAbsentBrokers(c *cluster) {
 	}
 }
 
-// ListPartitions has a verdict for each broker.
-func BenchmarkEveryBroker(b *testing.B) {
+// This benchmark computes an ok-to-stop verdict for every broker of a large cluster, as ListPartitions does.
+func BenchmarkVerdictForEveryBroker(b *testing.B) {
 	for name, changes := range map[string][]change{
 		"no exceptions":   {largeCluster},
 		"ignored brokers": {largeCluster, ignoreAbsentBrokers},

@@ -9,11 +9,11 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func TestIndexChangesNoVerdict(t *testing.T) {
+func TestIndexingPartitionsByBrokerDoesNotChangeAnyVerdict(t *testing.T) {
 	r := rand.New(rand.NewPCG(31, 1))
 	summarized := 0
 	for range 1000 {
-		m := drawModel(r)
+		m := randomModel(r)
 		facts := m.facts()
 		options := Options{IgnoreTopics: []string{"topic-2"}[:r.IntN(2)]}
 		plain := judgeOf(facts, options)
@@ -29,5 +29,5 @@ func TestIndexChangesNoVerdict(t *testing.T) {
 			summarized += indexed.resilient[place].topics
 		}
 	}
-	require.Greater(t, summarized, 300, "the layouts must have sound topics")
+	require.Greater(t, summarized, 300, "the random clusters must include topics that the index only counts")
 }

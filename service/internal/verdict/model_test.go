@@ -13,11 +13,12 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A model is a cluster as sets of bits, one bit for each node. It shares no code with the rules.
+// A model is a simplified cluster that serves as a reference for the verdicts, and shares no logic with the Judge. Each
+// set of nodes is a bit mask with one bit per node.
 type model struct {
 	running, voters, current uint
 	capped                   bool
-	partitions               []modelPartition // the first one is internal
+	partitions               []modelPartition // the first partition belongs to an internal topic
 }
 
 type modelPartition struct {
@@ -25,7 +26,7 @@ type modelPartition struct {
 	minimum                  int
 }
 
-const modelBrokers, modelNodes = 5, 8 // the other nodes are only controllers
+const modelBrokers, modelNodes = 5, 8 // nodes 0 to 4 are brokers, and nodes 5 to 7 can only be controllers
 
 func members(set uint) (list []int32) {
 	for node := range int32(modelNodes) {
@@ -38,8 +39,8 @@ func members(set uint) (list []int32) {
 
 func size(set uint) int { return len(members(set)) }
 
-// draw returns a subset that has each member with probability p.
-func draw(r *rand.Rand, set uint, p float64) (subset uint) {
+// randomSubset returns a subset that includes each member of the set with probability p.
+func randomSubset(r *rand.Rand, set uint, p float64) (subset uint) {
 	for _, node := range members(set) {
 		if r.Float64() < p {
 			subset |= 1 << node
@@ -48,14 +49,14 @@ func draw(r *rand.Rand, set uint, p float64) (subset uint) {
 	return subset
 }
 
-func drawModel(r *rand.Rand) model {
+func randomModel(r *rand.Rand) model {
 	const brokers, all = 1<<modelBrokers - 1, 1<<modelNodes - 1
-	m := model{running: draw(r, brokers, 0.95), voters: draw(r, all, 0.6), capped: r.IntN(2) == 0}
-	m.current = draw(r, m.voters&(m.running|^uint(brokers)), 0.95)
+	m := model{running: randomSubset(r, brokers, 0.95), voters: randomSubset(r, all, 0.6), capped: r.IntN(2) == 0}
+	m.current = randomSubset(r, m.voters&(m.running|^uint(brokers)), 0.95)
 	for range 1 + r.IntN(3) {
-		p := modelPartition{replicas: draw(r, brokers, 0.7) | 1<<r.IntN(modelBrokers), minimum: 1 + r.IntN(2)}
-		p.inSync = draw(r, p.replicas&m.running, 0.85)
-		p.adding = draw(r, p.replicas&^p.inSync, 0.3)
+		p := modelPartition{replicas: randomSubset(r, brokers, 0.7) | 1<<r.IntN(modelBrokers), minimum: 1 + r.IntN(2)}
+		p.inSync = randomSubset(r, p.replicas&m.running, 0.85)
+		p.adding = randomSubset(r, p.replicas&^p.inSync, 0.3)
 		m.partitions = append(m.partitions, p)
 	}
 	return m
@@ -68,7 +69,8 @@ func (m model) writable(p modelPartition) bool {
 	return size(p.inSync) >= p.minimum
 }
 
-// stop applies the stop, and looks at what is left.
+// stop returns the model's verdict on stopping the given nodes. It removes them from the quorum and from each ISR, and
+// checks what still works.
 func (m model) stop(nodes uint) Verdict {
 	verdict := Safe
 	if m.voters != 0 && 2*size(m.current&^nodes) <= size(m.voters) || m.running&^nodes == 0 {
@@ -88,7 +90,7 @@ func (m model) stop(nodes uint) Verdict {
 	return verdict
 }
 
-// healed returns the cluster after everything has caught up.
+// healed returns a copy of the cluster in which all brokers are running, and all replicas and voters have caught up.
 func (m model) healed() model {
 	m.running, m.current, m.partitions = 1<<modelBrokers-1, m.voters, slices.Clone(m.partitions)
 	for i := range m.partitions {
@@ -103,6 +105,7 @@ func (m model) facts() *inspect.Facts {
 		Survey: &inspect.Survey{Counts: map[kafkawire.KeyType]*inspect.Count{kafkawire.KeyTypeGroup: {}}},
 		Moves:  inspect.Moves{ByTopic: map[string]map[int32]kafkawire.Reassignment{}},
 	}
+
 	reader := &partitions.Reader{Release: partitions.Release{Metadata: 10, CapsMinInSync: m.capped}}
 	for i, p := range m.partitions {
 		name := fmt.Sprint("topic-", i)
@@ -118,18 +121,20 @@ func (m model) facts() *inspect.Facts {
 		t.MinInSync = int32(p.minimum)
 		f.UserTopics = append(f.UserTopics, t)
 	}
+
 	return f
 }
 
-func TestVerdictAgreesWithAModel(t *testing.T) {
+func TestVerdictsMatchAReferenceModelOnRandomClusters(t *testing.T) {
 	r := rand.New(rand.NewPCG(29, 1))
 	seen := map[Verdict]int{}
 	for range 20_000 {
-		m := drawModel(r)
-		stopping := draw(r, m.running|m.voters>>modelBrokers<<modelBrokers, 0.15)
+		m := randomModel(r)
+		stopping := randomSubset(r, m.running|m.voters>>modelBrokers<<modelBrokers, 0.15)
 		if stopping == 0 || m.running&^stopping == 0 {
 			continue
 		}
+
 		judge := judgeOf(m.facts(), Options{})
 		got := judge.Stop(members(stopping))
 		seen[got.Verdict]++
@@ -137,15 +142,18 @@ func TestVerdictAgreesWithAModel(t *testing.T) {
 		if got.Verdict != Safe {
 			require.Equal(t, m.healed().stop(stopping) == Safe, got.WaitingHelps, "%+v: %s %s", m, got.Message, got.Advice)
 		}
+
 		checkSummary(t, got)
 		checkSummary(t, judge.Whole(nil, nil))
+
 		healed := m.healed()
 		someFail := slices.ContainsFunc(healed.partitions, func(p modelPartition) bool { return !healed.writable(p) })
 		whole := judgeOf(healed.facts(), Options{}).Whole(nil, nil)
 		require.Equal(t, !someFail, whole.Verdict == Safe, "%+v", m)
 		require.False(t, whole.WaitingHelps, "%+v", m)
 	}
+
 	for _, verdict := range []Verdict{Safe, Wait, NotSafe} {
-		require.Greater(t, seen[verdict], 1000, "the layouts must reach each verdict")
+		require.Greater(t, seen[verdict], 1000, "the random clusters must produce each verdict often")
 	}
 }

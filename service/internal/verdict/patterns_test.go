@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func TestPatternsMatchAsPathDoes(t *testing.T) {
+func TestIgnoreTopicPatternsAgreeWithPathMatch(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	texts := func(count int, letters string, maxLength int) (list []string) {
 		runes := []rune(letters)
@@ -27,6 +27,7 @@ func TestPatternsMatchAsPathDoes(t *testing.T) {
 		}
 		return list
 	}
+
 	for range 1_000 {
 		facts := &inspect.Facts{View: &inspect.View{Topics: []inspect.Topic{{Name: "__ab"}}}}
 		patterns := texts(4, "aaab__c**??", 8)
@@ -43,6 +44,7 @@ func TestPatternsMatchAsPathDoes(t *testing.T) {
 				}
 			}
 		}
+
 		expect("__ab", func(pattern string, matches bool) bool { return matches && strings.HasPrefix(pattern, "__") })
 		for _, name := range texts(random.IntN(3*maxMatcherNames), "aaaaaabbbb__é/", 1+random.IntN(12)) {
 			facts.UserTopics = append(facts.UserTopics, inspect.NewUserTopic(&kafkawire.MetadataTopic{Name: name}, nil))
@@ -53,13 +55,14 @@ func TestPatternsMatchAsPathDoes(t *testing.T) {
 		for _, name := range hidden {
 			expect(name, func(pattern string, _ bool) bool { return pattern == everyTopic || pattern == name && maySee(name) })
 		}
+
 		j := judgeOf(facts, Options{IgnoreTopics: patterns, MaySee: maySee})
 		require.Equal(t, ignored, j.ignored, patterns)
 		require.Equal(t, used, j.used, patterns)
 	}
 }
 
-func TestAnInterruptionLeavesNoJudge(t *testing.T) {
+func TestNewJudgeStopsAndReturnsTheErrorWhenInterrupted(t *testing.T) {
 	facts := &inspect.Facts{View: &inspect.View{Evidence: new(partitions.Evidence)}, UserTopics: make([]inspect.UserTopic, 10*maxMatcherNames)}
 	late := errors.New("late")
 	calls := 0

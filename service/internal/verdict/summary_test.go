@@ -10,7 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// checkSummary checks what must hold for every summary.
+// checkSummary checks the rules that every report's summary must follow. The headline is short and contains the cause.
+// There is an action unless the verdict is Safe, and the action starts with "Wait" only if waiting helps.
 func checkSummary(t *testing.T, r *Report) {
 	t.Helper()
 	s := r.Summary()
@@ -22,7 +23,7 @@ func checkSummary(t *testing.T, r *Report) {
 	}
 }
 
-func TestSummaries(t *testing.T) {
+func TestSummaryGivesTheHeadlineCauseEffectsAndNextAction(t *testing.T) {
 	ignoreMuch := func(c *cluster) {
 		c.options.IgnoreQuorum = true
 		c.options.IgnorePartitionCount = true
@@ -37,7 +38,7 @@ func TestSummaries(t *testing.T) {
 		c.parts[0].ISR = []int32{1, 2}
 		c.parts[0].OfflineReplicas = []int32{3}
 	}
-	withDisk := newJudge(failedDisk, minInSync(1), oneLoads)
+	withDisk := newJudge(failedDisk, minInSync(1), broker1IsLoading)
 	withDisk.facts.Topics[0].Partitions[0].OnFailedDisk = []int32{3}
 	const (
 		noMoves     = "Without a quorum, Kafka can't elect leaders or update the ISR."
@@ -49,12 +50,12 @@ func TestSummaries(t *testing.T) {
 		got  *Report
 		want Summary
 	}{
-		"the question is the cause": {judge([]int32{1, 2}, noQuorum), Summary{
+		"stopping two brokers at once needs no further cause": {judge([]int32{1, 2}, noQuorum), Summary{
 			Headline: "It is not safe to stop brokers 1 and 2 together.",
 			Effects:  []string{"3,000 groups would be unable to commit."},
 			Action:   "Stop them one at a time, and run this check before each stop.",
 		}},
-		"a repair comes before waiting": {withDisk.Stop(two), Summary{
+		"a repair comes before waiting": {withDisk.Stop(broker2), Summary{
 			Headline: "Do not stop broker 2 yet, because a disk has failed on broker 3.", Cause: "a disk has failed on broker 3",
 			Effects: []string{
 				"1 partition of topic __consumer_offsets is already under-replicated, with broker 3 out of the ISR.",
@@ -63,23 +64,23 @@ func TestSummaries(t *testing.T) {
 			Action: "Check the server log of broker 3 to see which disk failed. Repair the disk, and restart the broker. " +
 				"If any partition is offline, don't wipe the disk, because it may hold that partition's only complete copy.",
 		}},
-		"a known fault is no doubt": {judge(two, named, silentQuorum), Summary{
+		"a silent quorum is reported as a fault": {judge(broker2, named, silentQuorum), Summary{
 			Headline: "Do not stop broker 2 in cluster payments-production-europe-west yet, because the controller quorum is not responding.",
 			Cause:    "the controller quorum is not responding", Effects: []string{noMoves}, Action: checkVoters,
 		}},
-		"the id makes room for the cause": {judge(two, withID, quorumNotSeenBy(wasReset)), Summary{
+		"a long headline drops the cluster id": {judge(broker2, withID, quorumNotSeenBy(wasReset)), Summary{
 			Headline: "coordsvc cannot tell whether it is safe to stop broker 2, because it could not check the controller quorum.",
 			Cause:    "it could not check the controller quorum", Effects: []string{"The connection was reset."}, Action: askProxy,
 		}},
-		"a name stays": {judge(two, named, quorumNotSeenBy(wasReset)), Summary{
+		"a long headline keeps the cluster name": {judge(broker2, named, quorumNotSeenBy(wasReset)), Summary{
 			Headline: "coordsvc cannot tell whether it is safe to stop broker 2 in cluster payments-production-europe-west.",
 			Effects:  []string{"It could not check the controller quorum.", "The connection was reset."}, Action: askProxy,
 		}},
-		"a good answer keeps the id and its limit": {judge(two, withID, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Summary{
+		"a safe verdict keeps the cluster id and the caveat": {judge(broker2, withID, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Summary{
 			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA, but coordsvc could not check everything.",
 			Effects:  []string{"coordsvc could not check the controller quorum (no API)."},
 		}},
-		"what the caller ignores is no failed check": {judge(two, withID, ignoreMuch), Summary{
+		"an ignored check is not reported as failed": {judge(broker2, withID, ignoreMuch), Summary{
 			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA, but the --ignore flags limited this check.",
 			Effects:  []string{"This check ignored the controller quorum and the internal topics' partition count."},
 		}},
@@ -88,11 +89,12 @@ func TestSummaries(t *testing.T) {
 	}
 }
 
-// Another reason comes first here, because waiting doesn't help against it.
-func TestEveryAdviceToStartMentionsAHungProcess(t *testing.T) {
+// Broker 4 is down and may be hung. That is only the second problem in this report: topic "b" has a single replica, which
+// comes first because waiting can't fix it. The advice about broker 4 must still be complete.
+func TestAdviceToStartABrokerAlsoSaysToRestartItIfHung(t *testing.T) {
 	j := newJudge(topic("a", "24", "2", 1), topic("b", "2", "2", 1))
 	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, Remedy: partitions.StartOrRestart})
-	r := j.Stop(two)
+	r := j.Stop(broker2)
 	const want = "Start broker 4. If broker 4 is still running, its process is hung, so restart it."
 	require.Contains(t, r.Summary().Action, want)
 	require.Contains(t, r.Advice, want)

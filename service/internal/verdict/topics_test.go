@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// nodes reads "231" as the brokers 2, 3 and 1.
+// nodes turns a string of digits into node ids, so "231" means the nodes 2, 3 and 1.
 func nodes(digits string) (list []int32) {
 	for _, digit := range digits {
 		list = append(list, digit-'0')
@@ -21,7 +21,8 @@ func nodes(digits string) (list []int32) {
 	return list
 }
 
-// topic adds a topic with one partition. Its first in-sync replica leads, if it runs.
+// topic adds a user topic with one partition. The first in-sync replica is the leader, unless its id is above 3, which
+// stands for a broker that is down. A minInSync of 0 means that ACLs hide the topic's configs.
 func topic(name, replicas, inSync string, minInSync int32) change {
 	return func(c *cluster) {
 		p := kafkawire.MetadataPartition{Leader: nodes(inSync)[0], Replicas: nodes(replicas), ISR: nodes(inSync)}
@@ -54,21 +55,21 @@ func voters(all, lagging string) change {
 	return func(c *cluster) { c.Quorum = &inspect.Quorum{Leader: 1, Voters: nodes(all), Lagging: nodes(lagging)} }
 }
 
-const askAgain = "The connection was reset. Try again. If this persists, check the broker and any proxy in front of it."
+const resetAdvice = "The connection was reset. Try again. If this persists, check the broker and any proxy in front of it."
 
 func quorumNotSeenBy(cause inspect.Cause) change {
 	return func(c *cluster) { c.Quorum = &inspect.Quorum{NotSeen: cause} }
 }
 
-func strict(c *cluster)     { c.options.Strict = true }
-func unclean(c *cluster)    { c.UserTopics[0].Unclean = true }
-func ignoreFour(c *cluster) { c.options.IgnoreBrokers = []int32{4} }
+func strict(c *cluster)        { c.options.Strict = true }
+func unclean(c *cluster)       { c.UserTopics[0].Unclean = true }
+func ignoreBroker4(c *cluster) { c.options.IgnoreBrokers = []int32{4} }
 
 const (
-	safe     = "It is safe to stop broker 2: 1,000 groups will move to another coordinator."
-	notSafe  = "It is not safe to stop broker 2: "
-	asFarAs  = "It is safe to stop broker 2 as far as coordsvc can tell: coordsvc could not check "
-	excepted = "It is safe to stop broker 2, but this check ignored "
+	safe             = "It is safe to stop broker 2: 1,000 groups will move to another coordinator."
+	notSafe          = "It is not safe to stop broker 2: "
+	safeButUnchecked = "It is safe to stop broker 2 as far as coordsvc can tell: coordsvc could not check "
+	safeButIgnored   = "It is safe to stop broker 2, but this check ignored "
 )
 
 var (
@@ -76,51 +77,52 @@ var (
 	noACL    = inspect.Cause{Text: "grant coordsvc DESCRIBE on CLUSTER", MissingACL: inspect.ACL{Operation: "DESCRIBE"}}
 )
 
-func TestRulesForTopics(t *testing.T) {
+func TestStopVerdictReflectsTheReplicasOfUserTopics(t *testing.T) {
 	const (
 		accept     = ", or add --ignore-topic a to accept the risk."
 		waitForOne = "Wait until replicas on broker 1 are back in sync."
 		writesFail = notSafe + `1 partition of topic "a" would have too few in-sync replicas for writes.`
 		offline    = notSafe + `1 partition of topic "a" would go offline.`
 	)
-	checkRulings(t, map[string]ruling{
-		"all in sync":              {judge(two, topic("a", "231", "231", 2)), Safe, "", false, safe, ""},
-		"another broker lags":      {judge(two, topic("a", "231", "23", 2)), NotSafe, "WRITES_FAIL", true, writesFail, waitForOne},
-		"the broker only follows":  {judge(two, topic("a", "321", "32", 2)), NotSafe, "WRITES_FAIL", true, writesFail, waitForOne},
-		"only the broker lags":     {judge(two, topic("a", "231", "31", 2)), Safe, "", false, safe, ""},
-		"a topic on other brokers": {judge(two, topic("a", "13", "1", 2)), Safe, "", false, safe, ""},
-		"lag above the minimum": {judge(two, topic("a", "231", "23", 1)), Wait, "REPLICAS_LAGGING", true,
+	checkReports(t, map[string]reportCase{
+		"all in sync":              {judge(broker2, topic("a", "231", "231", 2)), Safe, "", false, safe, ""},
+		"another broker lags":      {judge(broker2, topic("a", "231", "23", 2)), NotSafe, "WRITES_FAIL", true, writesFail, waitForOne},
+		"the broker only follows":  {judge(broker2, topic("a", "321", "32", 2)), NotSafe, "WRITES_FAIL", true, writesFail, waitForOne},
+		"only the broker lags":     {judge(broker2, topic("a", "231", "31", 2)), Safe, "", false, safe, ""},
+		"a topic on other brokers": {judge(broker2, topic("a", "13", "1", 2)), Safe, "", false, safe, ""},
+		"lag above the minimum": {judge(broker2, topic("a", "231", "23", 1)), Wait, "REPLICAS_LAGGING", true,
 			`Do not stop broker 2 yet: replicas on broker 1 are not in sync in 1 partition of topic "a".`, waitForOne},
-		"already below the minimum": {judge(two, topic("a", "321", "3", 2)), Wait, "ALREADY_FAILING", true,
+		"already below the minimum": {judge(broker2, topic("a", "321", "3", 2)), Wait, "ALREADY_FAILING", true,
 			`Do not stop broker 2 yet: 1 partition of topic "a" already has no leader or too few in-sync replicas.`,
 			"Wait until replicas on brokers 1 and 2 are back in sync. Brokers 1 and 2 lag only in partitions that broker 3 leads. " +
 				"If they don't catch up, check that they can connect to broker 3."},
-		"one replica": {judge(two, topic("a", "2", "2", 2)), NotSafe, "TOPICS_OFFLINE", false, offline, `Raise the replication factor of topic "a"` + accept},
-		"as many replicas as needed": {judge(two, topic("a", "12", "12", 2)), NotSafe, "WRITES_FAIL", false, writesFail,
+		"one replica": {judge(broker2, topic("a", "2", "2", 2)), NotSafe, "TOPICS_OFFLINE", false, offline, `Raise the replication factor of topic "a"` + accept},
+		"replication factor equals min.insync.replicas": {judge(broker2, topic("a", "12", "12", 2)), NotSafe, "WRITES_FAIL", false, writesFail,
 			`Set a replication factor higher than min.insync.replicas for topic "a"` + accept},
-		"unclean election": {judge(two, topic("a", "21", "2", 1), unclean), NotSafe, "RECORDS_LOST", true,
+		"unclean election": {judge(broker2, topic("a", "21", "2", 1), unclean), NotSafe, "RECORDS_LOST", true,
 			notSafe + `1 partition of topic "a" would lose acknowledged records in an unclean leader election.`, waitForOne},
-		"the only replica moves away": {judge(two, topic("a", "12", "2", 2), moving("a", "1", "2")), NotSafe, "TOPICS_OFFLINE", true, offline, waitForOne},
-		"a replica is added":          {judge(two, topic("a", "123", "12", 1), moving("a", "3", "")), Safe, "", false, safe, ""},
-		"ZooKeeper still lists a dead broker": {judge(two, topic("a", "234", "234", 2), func(c *cluster) { c.Quorum = &inspect.Quorum{ZooKeeper: true} }),
+		"the only replica moves away": {judge(broker2, topic("a", "12", "2", 2), moving("a", "1", "2")), NotSafe, "TOPICS_OFFLINE", true, offline, waitForOne},
+		"a replica is added":          {judge(broker2, topic("a", "123", "12", 1), moving("a", "3", "")), Safe, "", false, safe, ""},
+		"ZooKeeper still lists a dead broker": {judge(broker2, topic("a", "234", "234", 2), func(c *cluster) { c.Quorum = &inspect.Quorum{ZooKeeper: true} }),
 			NotSafe, "WRITES_FAIL", true, writesFail, "Start broker 4. Wait until replicas on broker 4 are back in sync."},
-		"a silent broker has only topics of users": {judge(two, noTopic, noQuorum, topic("a", "23", "23", 1), threeIsSilent), Unknown, "BROKER_SILENT", true,
+		"a silent broker has only user topics": {judge(broker2, noTopic, noQuorum, topic("a", "23", "23", 1), broker3IsSilent), Unknown, "BROKER_SILENT", true,
 			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
 			"Check broker 3: start it if it has stopped, or restart it if it is hung."},
 
-		"an ignored topic": {judge(two, topic("ab", "2", "2", 1), topic("b", "231", "231", 2), ignoreTopics("a?")), Safe, "", false, excepted + `topic "ab".`, ""},
-		"a star keeps the groups": {judge(two, inSync(1, 2, 3), ignoreTopics("*", "*offsets")), NotSafe, "COMMITS_FAIL", true,
+		"an ignored topic": {judge(broker2, topic("ab", "2", "2", 1), topic("b", "231", "231", 2), ignoreTopics("a?")), Safe, "", false, safeButIgnored + `topic "ab".`, ""},
+		"a star does not ignore __consumer_offsets": {judge(broker2, inSync(1, 2, 3), ignoreTopics("*", "*offsets")), NotSafe, "COMMITS_FAIL", true,
 			notSafe + "1,000 groups would be unable to commit.", waitForOne},
-		"an ignored internal topic": {judge(two, replicas(1, 2), ignoreTopics("__*")), Safe, "", false, excepted + "topic __consumer_offsets.", ""},
-		"an ignored broker":         {judge(two, topic("a", "234", "23", 1), ignoreFour), Safe, "", false, excepted + "broker 4.", ""},
-		"it had the last replica":   {judge(two, topic("a", "42", "4", 1), ignoreFour), Safe, "", false, excepted + "broker 4.", ""},
-		"it does not make writes work": {judge(two, topic("a", "234", "23", 2), ignoreFour), NotSafe, "WRITES_FAIL", false, writesFail,
+		"an ignored internal topic":                      {judge(broker2, replicas(1, 2), ignoreTopics("__*")), Safe, "", false, safeButIgnored + "topic __consumer_offsets.", ""},
+		"an ignored broker":                              {judge(broker2, topic("a", "234", "23", 1), ignoreBroker4), Safe, "", false, safeButIgnored + "broker 4.", ""},
+		"an ignored broker had the last in-sync replica": {judge(broker2, topic("a", "42", "4", 1), ignoreBroker4), Safe, "", false, safeButIgnored + "broker 4.", ""},
+		"ignoring a broker does not make writes work": {judge(broker2, topic("a", "234", "23", 2), ignoreBroker4), NotSafe, "WRITES_FAIL", false, writesFail,
 			`Move the replicas of topic "a" away from the ignored brokers` + accept},
 	})
 }
 
-// Tiered storage keeps its metadata in a topic that Kafka does not mark as internal.
-func TestOnlyUnderscoresIgnoreKafkasOwnTopics(t *testing.T) {
+// Tiered storage keeps its metadata in __remote_log_metadata, which Kafka doesn't mark as internal. As with the internal
+// topics, only a pattern that starts with two underscores may ignore it, so that "*" can't do so by accident.
+func TestIgnoringTheTieredStorageTopicNeedsADoubleUnderscorePattern(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"
 		offline = notSafe + `1 partition of topic "` + name + `" would go offline.`
@@ -135,116 +137,119 @@ func TestOnlyUnderscoresIgnoreKafkasOwnTopics(t *testing.T) {
 	starAndName := ignoreTopics("*", name)
 	policy := func(c *cluster) { c.options.MaySee = func(string) bool { return false } }
 	noList := func(c *cluster) { c.TopicsNotSeen = wasReset }
-	checkRulings(t, map[string]ruling{
-		"a star":          {judge(two, atRisk, star), NotSafe, "TOPICS_OFFLINE", false, offline, advice},
-		"other patterns":  {judge(two, atRisk, ignoreTopics("*metadata", "_*", "?_remote*")), NotSafe, "TOPICS_OFFLINE", false, offline, advice},
-		"two underscores": {judge(two, atRisk, ignoreTopics("__r*")), Safe, "", false, excepted + ignored, ""},
-		"the advice":      {judge(two, atRisk, starAndName), Safe, "", false, excepted + "all user topics and " + ignored, ""},
+	checkReports(t, map[string]reportCase{
+		"a star":                    {judge(broker2, atRisk, star), NotSafe, "TOPICS_OFFLINE", false, offline, advice},
+		"other patterns":            {judge(broker2, atRisk, ignoreTopics("*metadata", "_*", "?_remote*")), NotSafe, "TOPICS_OFFLINE", false, offline, advice},
+		"two underscores":           {judge(broker2, atRisk, ignoreTopics("__r*")), Safe, "", false, safeButIgnored + ignored, ""},
+		"a star and the exact name": {judge(broker2, atRisk, starAndName), Safe, "", false, safeButIgnored + "all user topics and " + ignored, ""},
 
-		"a user's topic and a star":    {judge(two, topic("__mine", "2", "2", 1), star), Safe, "", false, excepted + "all user topics.", ""},
-		"a user's topic and a pattern": {judge(two, topic("__mine", "2", "2", 1), ignoreTopics("*mine")), Safe, "", false, excepted + `topic "__mine".`, ""},
+		"a user's topic and a star":    {judge(broker2, topic("__mine", "2", "2", 1), star), Safe, "", false, safeButIgnored + "all user topics.", ""},
+		"a user's topic and a pattern": {judge(broker2, topic("__mine", "2", "2", 1), ignoreTopics("*mine")), Safe, "", false, safeButIgnored + `topic "__mine".`, ""},
 
-		"a policy":                {judge(two, atRisk, star, policy), NotSafe, "TOPICS_OFFLINE", false, offline, advice},
-		"a policy and the advice": {judge(two, atRisk, starAndName, policy), Safe, "", false, excepted + "all user topics and " + ignored, ""},
+		"a policy hides the name":     {judge(broker2, atRisk, star, policy), NotSafe, "TOPICS_OFFLINE", false, offline, advice},
+		"a policy and the exact name": {judge(broker2, atRisk, starAndName, policy), Safe, "", false, safeButIgnored + "all user topics and " + ignored, ""},
 
-		"hidden by ACLs": {judge(two, hidden, star, strict), Unknown, "TOPICS_NOT_SEEN", false, unknown + "it could not check topic " + name + ".", grant},
-		"hidden, but ignored": {judge(two, hidden, ignoreTopics("*", "__r*"), strict), Safe, "", false,
-			excepted + `all user topics and topics "` + name + `" and 1 more.`, ""},
-		"ACLs may hide any topic": {judge(two, visibility(inspect.Visibility{Unlisted: noACL}), star, strict), Safe, "", false, excepted + "all user topics.", ""},
-		"hidden configs": {judge(two, topic(name, "12", "12", 0), star), Safe, "", false,
-			asFarAs + `min.insync.replicas of topic "` + name + `" (grant more), and this check ignored all user topics.`, ""},
+		"hidden by ACLs": {judge(broker2, hidden, star, strict), Unknown, "TOPICS_NOT_SEEN", false, unknown + "it could not check topic " + name + ".", grant},
+		"hidden, but ignored": {judge(broker2, hidden, ignoreTopics("*", "__r*"), strict), Safe, "", false,
+			safeButIgnored + `all user topics and topics "` + name + `" and 1 more.`, ""},
+		"ACLs may hide any topic": {judge(broker2, visibility(inspect.Visibility{Unlisted: noACL}), star, strict), Safe, "", false, safeButIgnored + "all user topics.", ""},
+		"hidden configs": {judge(broker2, topic(name, "12", "12", 0), star), Safe, "", false,
+			safeButUnchecked + `min.insync.replicas of topic "` + name + `" (grant more), and this check ignored all user topics.`, ""},
 
-		"no list of topics": {judge(two, noList, star), Safe, "", false,
-			asFarAs + "whether topic " + name + " exists (the connection was reset), and this check ignored all user topics.", ""},
-		"no list, strict": {judge(two, noList, star, strict), Unknown, "TOPICS_NOT_SEEN", true,
-			unknown + "it could not check whether topic " + name + " exists.", askAgain},
-		"no list, but ignored": {judge(two, noList, starAndName, strict), Safe, "", false, excepted + "all user topics.", ""},
+		"no list of topics": {judge(broker2, noList, star), Safe, "", false,
+			safeButUnchecked + "whether topic " + name + " exists (the connection was reset), and this check ignored all user topics.", ""},
+		"no list, strict": {judge(broker2, noList, star, strict), Unknown, "TOPICS_NOT_SEEN", true,
+			unknown + "it could not check whether topic " + name + " exists.", resetAdvice},
+		"no list, but ignored": {judge(broker2, noList, starAndName, strict), Safe, "", false, safeButIgnored + "all user topics.", ""},
 	})
 }
 
-func TestRulesForHiddenFacts(t *testing.T) {
+func TestStopVerdictMentionsTopicsAndConfigsThatCouldNotBeRead(t *testing.T) {
 	const accept = " To proceed anyway, drop --strict. If you know which topics coordsvc isn't authorized to describe, you can keep --strict and list them in --ignore-topic."
 	hidden := visibility(inspect.Visibility{Hidden: []string{"x", "y"}})
-	checkRulings(t, map[string]ruling{
-		"hidden topics and quorum": {judge(two, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
-			asFarAs + "2 topics hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *) and the controller quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
-		"the same, strict": {judge(two, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
+
+	checkReports(t, map[string]reportCase{
+		"hidden topics and quorum": {judge(broker2, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
+			safeButUnchecked + "2 topics hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *) and the controller quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
+		"hidden topics and quorum, strict": {judge(broker2, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
 			unknown + "it could not check 2 topics hidden by ACLs, and it could not check the controller quorum.",
 			"Grant coordsvc DESCRIBE on TOPIC *, and check that no DENY ACL overrides it." + accept +
 				" Grant coordsvc DESCRIBE on CLUSTER, or add --ignore-quorum to accept the risk."},
-		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
+		"a WAIT verdict also mentions hidden topics": {judge(broker2, hidden, broker1IsLoading), Wait, "LOADING", true,
 			"Do not stop broker 2 yet: broker 1 is still loading group or transaction state, and coordsvc could not check 2 topics hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *).",
 			"Wait until broker 1 has finished loading."},
-		"a pattern does not probe hidden names": {judge(two, hidden, ignoreTopics("x", "y*")), Safe, "", false,
-			asFarAs + "1 topic hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *), and this check ignored 1 topic.", ""},
-		"a star accepts them": {judge(two, hidden, strict, ignoreTopics("*")), Safe, "", false, excepted + "all user topics.", ""},
-		"only a DENY can hide a topic": {judge(two, visibility(inspect.Visibility{Unlisted: noACL, Likely: true}), strict), Safe, "", false,
-			asFarAs + "topics that a DENY ACL may hide (grant coordsvc DESCRIBE on CLUSTER).", ""},
-		"a hidden minimum": {judge(two, topic("a", "12", "12", 0)), Safe, "", false, asFarAs + `min.insync.replicas of topic "a" (grant more).`, ""},
-		"a hidden minimum, strict": {judge(two, topic("a", "12", "12", 0), strict), Unknown, "TOPICS_NOT_SEEN", false,
+		"a pattern does not probe hidden names": {judge(broker2, hidden, ignoreTopics("x", "y*")), Safe, "", false,
+			safeButUnchecked + "1 topic hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *), and this check ignored 1 topic.", ""},
+		"a star ignores hidden topics": {judge(broker2, hidden, strict, ignoreTopics("*")), Safe, "", false, safeButIgnored + "all user topics.", ""},
+		"only a DENY can hide a topic": {judge(broker2, visibility(inspect.Visibility{Unlisted: noACL, Likely: true}), strict), Safe, "", false,
+			safeButUnchecked + "topics that a DENY ACL may hide (grant coordsvc DESCRIBE on CLUSTER).", ""},
+		"hidden min.insync.replicas": {judge(broker2, topic("a", "12", "12", 0)), Safe, "", false, safeButUnchecked + `min.insync.replicas of topic "a" (grant more).`, ""},
+		"hidden min.insync.replicas, strict": {judge(broker2, topic("a", "12", "12", 0), strict), Unknown, "TOPICS_NOT_SEEN", false,
 			unknown + `it could not check min.insync.replicas of topic "a".`, "Grant more." + accept},
-		"the default of a broker": {judge(two, func(c *cluster) { c.DefaultsNotSeen = wasReset }), Unknown, "TOPICS_NOT_SEEN", true,
+		"a broker's default config is unreadable": {judge(broker2, func(c *cluster) { c.DefaultsNotSeen = wasReset }), Unknown, "TOPICS_NOT_SEEN", true,
 			unknown + "it could not check the default min.insync.replicas of every broker.",
-			askAgain},
-		"an overdue request": {judge(two, func(c *cluster) { c.TopicsNotSeen = inspect.Cause{Text: "it is overdue", Failed: true, Overdue: true} }),
+			resetAdvice},
+		"an overdue request": {judge(broker2, func(c *cluster) { c.TopicsNotSeen = inspect.Cause{Text: "it is overdue", Failed: true, Overdue: true} }),
 			Unknown, "TOPICS_NOT_SEEN", true, unknown + "it could not check the user topics.",
 			"It is overdue. If this persists, check the broker's log and its disks, and any proxy in front of it."},
-		"no list of topics": {judge(two, func(c *cluster) { c.TopicsNotSeen = wasReset }), Unknown, "TOPICS_NOT_SEEN", true,
+		"no list of topics": {judge(broker2, func(c *cluster) { c.TopicsNotSeen = wasReset }), Unknown, "TOPICS_NOT_SEEN", true,
 			unknown + "it could not check the user topics.",
-			askAgain},
+			resetAdvice},
 	})
 }
 
-func TestRulesForTheQuorum(t *testing.T) {
+func TestStopVerdictProtectsTheControllerQuorumsMajority(t *testing.T) {
 	const accept = ", or add --ignore-quorum to accept the risk."
 	const tooFew = notSafe + "only 1 of 3 voters would be left, and the controller quorum needs 2."
-	checkRulings(t, map[string]ruling{
-		"a voter lags":      {judge(two, voters("129", "9")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controller 9 is up and has caught up."},
-		"the broker lags":   {judge(two, voters("129", "2")), Safe, "", false, safe, ""},
-		"it has no vote":    {judge(two, voters("189", "9")), Safe, "", false, safe, ""},
-		"already lost":      {judge(two, voters("189", "89")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controllers 8 and 9 are up and have caught up."},
-		"an ignored voter":  {judge(two, voters("124", "4"), ignoreFour), NotSafe, "NO_MAJORITY", false, tooFew, "Replace the ignored voters" + accept},
-		"an ignored quorum": {judge(two, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, excepted + "the controller quorum.", ""},
-		"no request":        {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Safe, "", false, asFarAs + "the controller quorum (no API).", ""},
-		"no request, strict": {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"}), strict), Unknown, "QUORUM_NOT_SEEN", false,
+
+	checkReports(t, map[string]reportCase{
+		"a voter lags":                 {judge(broker2, voters("129", "9")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controller 9 is up and has caught up."},
+		"the broker lags":              {judge(broker2, voters("129", "2")), Safe, "", false, safe, ""},
+		"the broker is not a voter":    {judge(broker2, voters("189", "9")), Safe, "", false, safe, ""},
+		"the majority is already lost": {judge(broker2, voters("189", "89")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controllers 8 and 9 are up and have caught up."},
+		"an ignored voter":             {judge(broker2, voters("124", "4"), ignoreBroker4), NotSafe, "NO_MAJORITY", false, tooFew, "Replace the ignored voters" + accept},
+		"an ignored quorum":            {judge(broker2, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, safeButIgnored + "the controller quorum.", ""},
+		"no API for the quorum":        {judge(broker2, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Safe, "", false, safeButUnchecked + "the controller quorum (no API).", ""},
+		"no API for the quorum, strict": {judge(broker2, quorumNotSeenBy(inspect.Cause{Text: "no API"}), strict), Unknown, "QUORUM_NOT_SEEN", false,
 			unknown + "it could not check the controller quorum.", "Check the controllers manually, and then rerun with --ignore-quorum."},
-		"two voters": {judge(two, voters("12", "")), NotSafe, "NO_MAJORITY", false,
+		"two voters": {judge(broker2, voters("12", "")), NotSafe, "NO_MAJORITY", false,
 			notSafe + "only 1 of 2 voters would be left, and the controller quorum needs 2.", "Run at least three controllers" + accept},
 		"a controller needs no topics": {judge(nodes("9"), voters("189", ""), notSeen(inspect.GapPartitions)), Safe, "", false,
 			"It is safe to stop controller 9: the controller quorum will keep its majority.", ""},
 		"two controllers": {judge(nodes("89"), voters("189", "")), NotSafe, "NO_MAJORITY", false,
 			"It is not safe to stop controllers 8 and 9 together: only 1 of 3 voters would be left, and the controller quorum needs 2.", "Stop fewer controllers at the same time."},
-		"silent": {judge(two, quorumNotSeenBy(wasReset), func(c *cluster) {
+		"the quorum is not responding": {judge(broker2, quorumNotSeenBy(wasReset), func(c *cluster) {
 			c.Quorum.Silent = true
 			c.view.Evidence = &partitions.Evidence{Frozen: true}
 		}), Unknown, "QUORUM_SILENT", true,
 			"Do not stop broker 2 yet, because the controller quorum is not responding, so Kafka may be unable to elect leaders.",
 			"Check that a majority of the controllers are running."},
-		"a request has failed": {judge(two, quorumNotSeenBy(wasReset)), Unknown, "QUORUM_SILENT", true,
+		"a request has failed": {judge(broker2, quorumNotSeenBy(wasReset)), Unknown, "QUORUM_SILENT", true,
 			unknown + "it could not check the controller quorum.", "Try again. If this persists, check the broker and any proxy in front of it."},
-		"a release without times": {judge(two, voters("129", ""), func(c *cluster) { c.Quorum.ByOffsets = true }), Safe, "", false,
-			asFarAs + "whether controller 9 is running (this Kafka version doesn't report when a voter last caught up).", ""},
+		"Kafka doesn't report catch-up times": {judge(broker2, voters("129", ""), func(c *cluster) { c.Quorum.ByOffsets = true }), Safe, "", false,
+			safeButUnchecked + "whether controller 9 is running (this Kafka version doesn't report when a voter last caught up).", ""},
 	})
 }
 
-// Pasted flags would also accept the damage that a smaller stop avoids.
-func TestNoFlagsWhileTooManyStop(t *testing.T) {
+// If stopping fewer brokers would avoid some of the damage, the advice must not suggest an --ignore flag. A user who
+// copied the flag would accept the avoidable damage too.
+func TestAdviceSuggestsStoppingFewerBrokersInsteadOfIgnoreFlags(t *testing.T) {
 	const fewer = "Stop fewer brokers at the same time."
 	roomy := []change{noTopic, voters("189", ""), func(c *cluster) { c.view.Brokers = nodes("1235") }}
 	for name, c := range map[string]struct {
 		changes []change
 		want    string
 	}{
-		"one topic has one replica": {[]change{topic("a", "2", "2", 1), topic("b", "23", "23", 1)}, fewer},
-		"it has another effect":     {[]change{topic("a", "2", "2", 1), topic("b", "123", "123", 2)}, `Raise the replication factor of topic "a". ` + fewer},
-		"a broker is ignored":       {[]change{topic("a", "1234", "123", 2), ignoreFour}, fewer},
-		"a voter is ignored":        {[]change{voters("123459", "4"), ignoreFour}, fewer},
+		"one topic has one replica":         {[]change{topic("a", "2", "2", 1), topic("b", "23", "23", 1)}, fewer},
+		"the topics fail in different ways": {[]change{topic("a", "2", "2", 1), topic("b", "123", "123", 2)}, `Raise the replication factor of topic "a". ` + fewer},
+		"a broker is ignored":               {[]change{topic("a", "1234", "123", 2), ignoreBroker4}, fewer},
+		"a voter is ignored":                {[]change{voters("123459", "4"), ignoreBroker4}, fewer},
 	} {
 		require.Equal(t, c.want+" Waiting will not help.", judge(nodes("23"), slices.Concat(roomy, c.changes)...).Advice, name)
 	}
 }
 
-func TestRuleForChangedPartitions(t *testing.T) {
+func TestStopIsUnsafeIfTheOffsetsTopicsPartitionCountChanged(t *testing.T) {
 	const changed = "the number of partitions of __consumer_offsets has probably changed, so restarting a broker would make consumer groups lose their offsets."
 	const fact = "whether the number of partitions of __consumer_offsets has changed"
 	const advice = "To repair the topic, first stop the consumers and save the offsets of all groups. Then delete the groups, " +
@@ -257,24 +262,25 @@ func TestRuleForChangedPartitions(t *testing.T) {
 		}
 	}
 	grown := resize(inspect.Resize{Changed: true})
-	checkRulings(t, map[string]ruling{
-		"stop":             {judge(two, grown), NotSafe, "PARTITIONS_CHANGED", false, notSafe + changed, advice},
-		"an ignored topic": {judge(two, grown, ignoreTopics("__*")), NotSafe, "PARTITIONS_CHANGED", false, notSafe + changed, advice},
-		"whole":            {newJudge(grown).Whole(nil, nil), Wait, "PARTITIONS_CHANGED", false, "The cluster is not healthy: " + changed, advice},
-		"accepted": {judge(two, grown, func(c *cluster) { c.options.IgnorePartitionCount = true }), Safe, "", false,
-			excepted + "the internal topics' partition count.", ""},
-		"denied, strict":   {judge(two, resize(inspect.Resize{NotSeen: noACL}), strict), Safe, "", false, asFarAs + fact + " (" + noACL.Text + ").", ""},
-		"only for brokers": {judge(two, resize(inspect.Resize{NotSeen: inspect.Cause{Text: "no ACL helps"}})), Safe, "", false, safe, ""},
-		"no response": {judge(two, resize(inspect.Resize{NotSeen: wasReset})), Unknown, "TOPICS_NOT_SEEN", true, unknown + "it could not check " + fact + ".",
-			askAgain},
+
+	checkReports(t, map[string]reportCase{
+		"ok-to-stop":       {judge(broker2, grown), NotSafe, "PARTITIONS_CHANGED", false, notSafe + changed, advice},
+		"an ignored topic": {judge(broker2, grown, ignoreTopics("__*")), NotSafe, "PARTITIONS_CHANGED", false, notSafe + changed, advice},
+		"is-whole":         {newJudge(grown).Whole(nil, nil), Wait, "PARTITIONS_CHANGED", false, "The cluster is not healthy: " + changed, advice},
+		"the partition count is ignored": {judge(broker2, grown, func(c *cluster) { c.options.IgnorePartitionCount = true }), Safe, "", false,
+			safeButIgnored + "the internal topics' partition count.", ""},
+		"denied, strict":               {judge(broker2, resize(inspect.Resize{NotSeen: noACL}), strict), Safe, "", false, safeButUnchecked + fact + " (" + noACL.Text + ").", ""},
+		"no ACL would allow the check": {judge(broker2, resize(inspect.Resize{NotSeen: inspect.Cause{Text: "no ACL helps"}})), Safe, "", false, safe, ""},
+		"no response": {judge(broker2, resize(inspect.Resize{NotSeen: wasReset})), Unknown, "TOPICS_NOT_SEEN", true, unknown + "it could not check " + fact + ".",
+			resetAdvice},
 	})
 }
 
-func TestWhole(t *testing.T) {
+func TestClusterHealthVerdictCoversBrokersReplicasAndVoters(t *testing.T) {
 	const notWhole = "The cluster is not healthy: "
 	whole := func(changes ...change) *Report { return newJudge(changes...).Whole(nil, nil) }
-	checkRulings(t, map[string]ruling{
-		"too few replicas are no damage": {whole(topic("a", "2", "2", 2), func(c *cluster) { c.options.Cluster = "prod" }), Safe, "", false,
+	checkReports(t, map[string]reportCase{
+		"a low replication factor is still healthy": {whole(topic("a", "2", "2", 2), func(c *cluster) { c.options.Cluster = "prod" }), Safe, "", false,
 			"Cluster prod is healthy: all 3 brokers are up, and all replicas are in sync.", ""},
 		"under-replicated": {whole(topic("a", "231", "31", 1)), Wait, "REPLICAS_LAGGING", true,
 			notWhole + `replicas on broker 2 are not in sync in 1 partition of topic "a".`, "Wait until replicas on broker 2 are back in sync."},
@@ -282,42 +288,43 @@ func TestWhole(t *testing.T) {
 			notWhole + `broker 4 is not running, and 1 partition of topic "a" already has no leader or too few in-sync replicas.`,
 			"Start broker 4. Wait until every broker is up. Wait until every partition has a leader, and reassignments have finished." +
 				" You can add --ignore-broker 4 to proceed without broker 4. Any affected partitions will then stay offline or under-replicated."},
-		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy, but this check ignored broker 4.", ""},
+		"the broker that is down is ignored": {whole(topic("a", "4", "4", 1), ignoreBroker4), Safe, "", false, "The cluster is healthy, but this check ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
 			notWhole + "broker 4 is not running.", "Wait until every broker is up. Or check the id, because coordsvc sees no replicas on broker 4."},
 		"a voter lags": {newJudge(voters("189", "9")).Whole(nodes("8"), nil), Wait, "VOTERS_LAGGING", true,
 			notWhole + "controller 9 is down or lagging behind the quorum leader.", "Wait until controller 9 is up and has caught up."},
-		"a broker has just died": {whole(threeIsSilent), Unknown, "BROKER_SILENT", true,
+		"a broker has just died": {whole(broker3IsSilent), Unknown, "BROKER_SILENT", true,
 			"The cluster is not healthy, because there is no response from broker 3, which Kafka still lists.",
 			"Check broker 3: start it if it has stopped, or restart it if it is hung."},
 	})
 }
 
-func TestWorstTopicsComeFirst(t *testing.T) {
+func TestReportListsTheWorstAffectedTopicsFirst(t *testing.T) {
 	var changes []change
 	for n := range 30 {
 		changes = append(changes, topic(fmt.Sprint("lag-", n), "231", "23", 1))
 	}
-	topics := judge(two, append(changes, topic("z", "2", "2", 1), topic("zz", "231", "231", 1))...).Topics
+	topics := judge(broker2, append(changes, topic("z", "2", "2", 1), topic("zz", "231", "231", 1))...).Topics
 	require.Equal(t, []int{32, 31, 1, 20}, []int{topics.Checked, topics.Affected, topics.AtRisk, len(topics.Worst)})
 	require.Equal(t, []string{"z", "lag-0"}, []string{topics.Worst[0].Name, topics.Worst[1].Name})
 	lagging, _ := topics.Total(Lagging)
 	require.Equal(t, 30, lagging)
 }
 
-func TestAdviceIgnoresExactlyTheTopic(t *testing.T) {
+func TestSuggestedIgnoreTopicFlagOmitsUnsafeTopicNames(t *testing.T) {
 	for name, want := range map[string]string{
 		"a.b_c-1": " a.b_c-1", "-a": "=-a",
 		"*": " PATTERN", "a?": " PATTERN", "a,b": " PATTERN", "a b": " PATTERN", "a;id": " PATTERN", "$(id)": " PATTERN", "a\u202e": " PATTERN",
 	} {
-		require.Contains(t, judge(two, topic(name, "2", "2", 1)).Advice, " --ignore-topic"+want+" to accept")
+		require.Contains(t, judge(broker2, topic(name, "2", "2", 1)).Advice, " --ignore-topic"+want+" to accept")
 	}
 }
 
-// A guess at a name that the caller may not see must not change the answer.
-func TestPatternsDoNotRevealNames(t *testing.T) {
+// If a policy hides a topic's name from the caller, a pattern that matches the name must give the same result as a
+// pattern that doesn't. Otherwise the caller could guess the name. Only "*" may ignore the topic.
+func TestIgnorePatternsDoNotRevealHiddenTopicNames(t *testing.T) {
 	ask := func(pattern string) *Report {
-		return judge(two, topic("secret", "2", "2", 1), ignoreTopics(pattern), func(c *cluster) {
+		return judge(broker2, topic("secret", "2", "2", 1), ignoreTopics(pattern), func(c *cluster) {
 			c.options.MaySee = func(topic string) bool { return strings.HasPrefix(topic, "public") }
 		})
 	}
@@ -332,7 +339,7 @@ func TestPatternsDoNotRevealNames(t *testing.T) {
 	require.Empty(t, ask("*").Ignored.Topics.Names)
 }
 
-func TestWarnings(t *testing.T) {
+func TestReportWarnsAboutTheActiveControllerRacksAndIgnoredBrokers(t *testing.T) {
 	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
 	require.Equal(t, []string{
 		"Broker 1 is the active controller. Restart it last, so that the controller fails over only once.",

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A cluster has three brokers, which are also its voters, and three internal partitions. Broker n
-// leads partition n-1, which has 500 n groups.
+// A cluster holds the input for a Judge. By default, it has three brokers, which are also the quorum's voters, and three
+// partitions of __consumer_offsets. Brokers 1, 2 and 3 lead partitions 0, 1 and 2, with 500, 1,000 and 1,500 groups.
 type cluster struct {
 	inspect.Facts
 
@@ -24,6 +24,7 @@ type cluster struct {
 	options Options
 }
 
+// A change modifies the default cluster for one test case.
 type change func(*cluster)
 
 var silent = partitions.Broker{State: partitions.BrokerSilent, Cause: "connection refused", Remedy: partitions.CheckProcess}
@@ -48,7 +49,8 @@ func newJudge(changes ...change) *Judge {
 	return judgeOf(&c.Facts, c.options)
 }
 
-// judgeOf counts each node with a replica as down unless Metadata lists it.
+// judgeOf returns a Judge for the facts. It first marks a broker as down if it has a replica but is missing from
+// facts.Brokers.
 func judgeOf(facts *inspect.Facts, options Options) *Judge {
 	facts.Evidence = cmp.Or(facts.Evidence, new(partitions.Evidence))
 	note := func(p partitions.Partition) {
@@ -59,6 +61,7 @@ func judgeOf(facts *inspect.Facts, options Options) *Judge {
 			facts.Evidence.Set(node, partitions.Broker{State: partitions.BrokerDown})
 		}
 	}
+
 	for _, topic := range facts.Topics {
 		for _, p := range topic.Partitions {
 			note(p)
@@ -69,10 +72,12 @@ func judgeOf(facts *inspect.Facts, options Options) *Judge {
 			note(p)
 		}
 	}
+
 	j, _ := NewJudge(facts, options, func() error { return nil })
 	return j
 }
 
+// judge applies the changes to the default cluster, and returns the report on stopping the given nodes.
 func judge(nodes []int32, changes ...change) *Report { return newJudge(changes...).Stop(nodes) }
 
 func inSync(partition int, nodes ...int32) change {
@@ -95,10 +100,10 @@ func notSeen(kind inspect.GapKind) change {
 	}
 }
 
-func oneLoads(c *cluster)      { c.survey.Loading = []int32{1} }
-func threeIsSilent(c *cluster) { c.Evidence.Set(3, silent) }
-func noQuorum(c *cluster)      { c.Quorum = &inspect.Quorum{} }
-func noTopic(c *cluster)       { c.view.Topics[0].State, c.parts = inspect.Missing, nil }
+func broker1IsLoading(c *cluster) { c.survey.Loading = []int32{1} }
+func broker3IsSilent(c *cluster)  { c.Evidence.Set(3, silent) }
+func noQuorum(c *cluster)         { c.Quorum = &inspect.Quorum{} }
+func noTopic(c *cluster)          { c.view.Topics[0].State, c.parts = inspect.Missing, nil }
 
 func lastReplicaIsDown(c *cluster) {
 	c.parts[2].Leader, c.parts[2].ISR, c.parts[2].OfflineReplicas = kafkawire.NoNode, []int32{3}, []int32{3}
@@ -110,8 +115,8 @@ func hideGroups(c *cluster) {
 	c.survey.Counts[kafkawire.KeyTypeGroup].Gaps = []inspect.Gap{{Kind: inspect.GapKeys}}
 }
 
-// A ruling has a report and what it must say.
-type ruling struct {
+// A reportCase is a test case: an actual report, followed by the values that the report must have.
+type reportCase struct {
 	got             *Report
 	verdict         Verdict
 	reasons         string
@@ -119,9 +124,9 @@ type ruling struct {
 	message, advice string
 }
 
-func checkRulings(t *testing.T, rulings map[string]ruling) {
+func checkReports(t *testing.T, cases map[string]reportCase) {
 	t.Helper()
-	for name, c := range rulings {
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			require.Equal(t, c.reasons, join(c.got.Reasons, " ", func(r Reason) string { return r.Name }))
 			require.Equal(t, c.verdict, c.got.Verdict)
@@ -138,72 +143,72 @@ func checkRulings(t *testing.T, rulings map[string]ruling) {
 
 const unknown = "coordsvc cannot tell whether it is safe to stop broker 2, because "
 
-var two = []int32{2}
+var broker2 = []int32{2}
 
-func TestRules(t *testing.T) {
+func TestStopVerdictReflectsTheStateOfCoordinatorPartitions(t *testing.T) {
 	const accept = ", or add --ignore-topic __consumer_offsets to accept the risk."
-	checkRulings(t, map[string]ruling{
+	checkReports(t, map[string]reportCase{
 		"everything works": {judge([]int32{2, 2}), Safe, "", false,
 			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
-		"nothing moves": {judge(two, func(c *cluster) { c.parts[1].Leader = 1 }), Safe, "", false,
+		"nothing moves": {judge(broker2, func(c *cluster) { c.parts[1].Leader = 1 }), Safe, "", false,
 			"It is safe to stop broker 2: no coordinator will change.", ""},
-		"hidden keys do not decide": {judge(two, hideGroups), Safe, "", false,
+		"groups hidden by ACLs don't change the verdict": {judge(broker2, hideGroups), Safe, "", false,
 			"It is safe to stop broker 2: at least 1,000 groups will move to another coordinator.", ""},
-		"no topic": {judge(two, noTopic), Safe, "", false,
+		"no topic": {judge(broker2, noTopic), Safe, "", false,
 			"It is safe to stop broker 2: it doesn't coordinate any groups or transactions.", ""},
-		"no topic and no controller": {judge(two, noTopic, notSeen(inspect.GapNextLeaders)), Unknown, "NO_CONTROLLER", true,
+		"no topic and no controller": {judge(broker2, noTopic, notSeen(inspect.GapNextLeaders)), Unknown, "NO_CONTROLLER", true,
 			"Do not stop broker 2 yet, because the cluster has no active controller, so Kafka can't elect leaders.", "Wait until the cluster has elected a controller."},
-		"the last broker": {judge(two, noTopic, func(c *cluster) { c.view.Brokers = two }), NotSafe, "NO_BROKER_REMAINS", false,
+		"the last broker": {judge(broker2, noTopic, func(c *cluster) { c.view.Brokers = broker2 }), NotSafe, "NO_BROKER_REMAINS", false,
 			"It is not safe to stop broker 2: no broker would remain.", "Start another broker first."},
-		"lag and load": {judge(two, inSync(0, 1, 2), minInSync(1), oneLoads), Wait, "REPLICAS_LAGGING LOADING", true,
+		"lagging replicas and a loading coordinator": {judge(broker2, inSync(0, 1, 2), minInSync(1), broker1IsLoading), Wait, "REPLICAS_LAGGING LOADING", true,
 			"Do not stop broker 2 yet: replicas on broker 3 are not in sync in 1 partition of topic __consumer_offsets, and broker 1 is still loading group or transaction state.",
 			"Wait until replicas on broker 3 are back in sync. Wait until broker 1 has finished loading."},
-		"UNKNOWN is worse than WAIT": {judge(two, threeIsSilent, oneLoads), Unknown, "BROKER_SILENT LOADING", true,
+		"UNKNOWN is worse than WAIT": {judge(broker2, broker3IsSilent, broker1IsLoading), Unknown, "BROKER_SILENT LOADING", true,
 			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
 			"Check broker 3: start it if it has stopped, or restart it if it is hung."},
-		"NOT_SAFE is worse than UNKNOWN": {judge(two, inSync(0, 1, 2), inSync(1, 2), threeIsSilent), NotSafe, "NO_COORDINATOR COMMITS_FAIL BROKER_SILENT", true,
+		"NOT_SAFE is worse than UNKNOWN": {judge(broker2, inSync(0, 1, 2), inSync(1, 2), broker3IsSilent), NotSafe, "NO_COORDINATOR COMMITS_FAIL BROKER_SILENT", true,
 			"It is not safe to stop broker 2: 1,000 groups would have no coordinator, and 500 groups would be unable to commit.",
 			"Check broker 3: start it if it has stopped, or restart it if it is hung. Wait until replicas on brokers 1 and 3 are back in sync."},
-		"too many together, whatever lags": {judge([]int32{3, 2}, inSync(0, 1, 2), noQuorum), NotSafe, "COMMITS_FAIL", false,
+		"too many brokers at once, even without lag": {judge([]int32{3, 2}, inSync(0, 1, 2), noQuorum), NotSafe, "COMMITS_FAIL", false,
 			"It is not safe to stop brokers 2 and 3 together: 3,000 groups would be unable to commit.", "Stop fewer brokers at the same time."},
-		"one replica, whatever lags": {judge(two, replicas(1, 2), inSync(0, 1, 2)), NotSafe, "NO_COORDINATOR COMMITS_FAIL", false,
+		"a single replica is unsafe even without lag": {judge(broker2, replicas(1, 2), inSync(0, 1, 2)), NotSafe, "NO_COORDINATOR COMMITS_FAIL", false,
 			"It is not safe to stop broker 2: 1,000 groups would have no coordinator, and 500 groups would be unable to commit.",
 			"Raise the replication factor of topic __consumer_offsets" + accept},
-		"as many replicas as needed": {judge(two, replicas(0, 1, 2)), NotSafe, "COMMITS_FAIL", false,
+		"replication factor equals min.insync.replicas": {judge(broker2, replicas(0, 1, 2)), NotSafe, "COMMITS_FAIL", false,
 			"It is not safe to stop broker 2: 500 groups would be unable to commit.",
 			"Set a replication factor higher than min.insync.replicas for topic __consumer_offsets" + accept},
-		"too few replicas, and one is down": {judge(two, replicas(1, 2, 3), inSync(1, 2), down(3), noQuorum),
+		"too few replicas, and one is down": {judge(broker2, replicas(1, 2, 3), inSync(1, 2), down(3), noQuorum),
 			NotSafe, "NO_COORDINATOR", false, "It is not safe to stop broker 2: 1,000 groups would have no coordinator.",
 			"Start broker 3. Set a replication factor higher than min.insync.replicas for topic __consumer_offsets" + accept},
-		"brokers that are not involved": {judge(two, replicas(0, 1), replicas(1, 2, 1), replicas(2, 3), minInSync(1), threeIsSilent, noQuorum), Safe, "", false,
+		"brokers that are not involved": {judge(broker2, replicas(0, 1), replicas(1, 2, 1), replicas(2, 3), minInSync(1), broker3IsSilent, noQuorum), Safe, "", false,
 			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
-		"a gap without a rule": {judge(two, func(c *cluster) {
+		"an unknown kind of failed check": {judge(broker2, func(c *cluster) {
 			c.view.Gaps = []inspect.Gap{{Kind: "NEW", Fact: "the racks", Cause: inspect.Cause{Text: "upgrade Kafka"}}}
 		}), Unknown, "FACT_NOT_SEEN", false, unknown + "coordsvc could not check the racks.", "Upgrade Kafka."},
-		"no leader, and the stop changes nothing": {judge(two, lastReplicaIsDown), Wait, "ALREADY_FAILING", true,
+		"no leader, and the stop changes nothing": {judge(broker2, lastReplicaIsDown), Wait, "ALREADY_FAILING", true,
 			"Do not stop broker 2 yet: 1 partition of topic __consumer_offsets already has no leader or too few in-sync replicas.",
 			"Start broker 3. Wait until every partition has a leader, and reassignments have finished. You can add --ignore-broker 3 to proceed without broker 3. Any affected partitions will then stay offline or under-replicated."},
-		"no leader yet": {judge(two, inSync(1, 2), func(c *cluster) {
+		"no leader yet": {judge(broker2, inSync(1, 2), func(c *cluster) {
 			c.parts[1].Leader, c.survey.Counts[kafkawire.KeyTypeGroup].Keys = kafkawire.NoNode, nil
 		}), NotSafe, "NO_LEADER", true,
 			"It is not safe to stop broker 2: the clients of 1 coordinator partition would still have no coordinator.", "Wait until every partition has a leader, and reassignments have finished."},
-		"a broker does not wait for itself": {judge(two, inSync(0, 1, 3), func(c *cluster) { c.survey.Loading = two }), Safe, "", false,
+		"the stopping broker itself lags and is loading": {judge(broker2, inSync(0, 1, 3), func(c *cluster) { c.survey.Loading = broker2 }), Safe, "", false,
 			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
-		"the next leader is missing the listener": {judge(two, func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }), NotSafe, "NO_COORDINATOR", false,
+		"the next leader is missing the listener": {judge(broker2, func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }), NotSafe, "NO_COORDINATOR", false,
 			"It is not safe to stop broker 2: 1,000 groups would have no coordinator.",
 			"Configure broker 3 with the listener that coordsvc uses, or point coordsvc at a listener that every broker has."},
-		"hidden topic": {judge(two, notSeen(inspect.GapPartitions)), Unknown, "PARTITIONS_NOT_SEEN", false,
+		"hidden topic": {judge(broker2, notSeen(inspect.GapPartitions)), Unknown, "PARTITIONS_NOT_SEEN", false,
 			unknown + "coordsvc can't read the metadata of __consumer_offsets.",
 			"Grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on all three internal topics, even if Kafka hasn't created them yet."},
-		"hidden setting": {judge(two, minInSync(0), notSeen(inspect.GapMinInSync)), Unknown, "MIN_IN_SYNC_NOT_SEEN", false,
+		"hidden min.insync.replicas": {judge(broker2, minInSync(0), notSeen(inspect.GapMinInSync)), Unknown, "MIN_IN_SYNC_NOT_SEEN", false,
 			unknown + "coordsvc can't read min.insync.replicas for __consumer_offsets.",
 			"Grant coordsvc DESCRIBE_CONFIGS on each internal topic."},
-		"Redpanda": {judge(two, noTopic, func(c *cluster) { c.view.Redpanda = true }), Unknown, "REDPANDA", false,
+		"Redpanda": {judge(broker2, noTopic, func(c *cluster) { c.view.Redpanda = true }), Unknown, "REDPANDA", false,
 			unknown + "this cluster is Redpanda, which chooses coordinators differently from Kafka.", "Check the cluster with Redpanda's own tools."},
 	})
 }
 
-func TestOutcomes(t *testing.T) {
+func TestReportSaysWhatAStopWouldDoToEachCoordinatorPartition(t *testing.T) {
 	type row struct {
 		fate            partitions.Fate
 		next            int32
@@ -216,18 +221,20 @@ func TestOutcomes(t *testing.T) {
 		}
 		return list
 	}
+
 	require.Equal(t, []row{
 		{partitions.NoCoordinator, 0, "no leader now", "the clients of 1 coordinator partition", false},
 		{partitions.CommitsFail, 0, "1 left in sync, 2 needed", "500 groups", true},
 		{partitions.Moves, 3, "", "1,000 groups", true},
 	}, rows(inSync(0, 1, 2), lastReplicaIsDown))
+
 	require.Equal(t, []row{
 		{partitions.NoCoordinator, 0, "", "at least 1,000 groups", false},
 		{partitions.Stays, 0, "", "the clients of 1 coordinator partition", false},
 	}, rows(inSync(1, 2), lastReplicaIsDown))
 }
 
-func TestGaps(t *testing.T) {
+func TestReportListsWhatCouldNotBeCheckedAndWhy(t *testing.T) {
 	require.Equal(t, "[whether broker 1 is healthy: connection refused groups in __consumer_offsets-2: Kafka can't list them while this partition has no leader]",
-		fmt.Sprint(judge(two, lastReplicaIsDown, func(c *cluster) { c.Evidence.Set(1, silent) }).Gaps))
+		fmt.Sprint(judge(broker2, lastReplicaIsDown, func(c *cluster) { c.Evidence.Set(1, silent) }).Gaps))
 }
