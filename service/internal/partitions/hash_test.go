@@ -12,9 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// testdata/hashes.tsv has the results of String.hashCode in Java 17, and the partitions
-// that follow from them. A real Kafka 4.4.0 cluster agreed with the column for 50.
-func TestPartitionsAgreeWithJava(t *testing.T) {
+// testdata/hashes.tsv lists keys with their String.hashCode in Java 17, and the resulting partition for four partition
+// counts. A real Kafka 4.4.0 cluster confirmed the column for 50 partitions.
+func TestKeysHashToTheSamePartitionsAsInJava(t *testing.T) {
 	table, err := os.ReadFile("testdata/hashes.tsv")
 	require.NoError(t, err)
 	rows := strings.Split(strings.TrimSpace(string(table)), "\n")[1:]
@@ -37,12 +37,12 @@ func TestPartitionsAgreeWithJava(t *testing.T) {
 	require.EqualValues(t, 38, Of(kafkawire.KeyTypeGroup, longest, 50))
 }
 
-func TestSharePartitionsCountInCanonicalForm(t *testing.T) {
+func TestSharePartitionKeysAreNormalizedBeforeHashing(t *testing.T) {
 	for key, want := range map[string]int32{
 		"orders:nT3i4OXyR0mr0my1RZx9pQ:0":         41,
 		"orders:nT3i4OXyR0mr0my1RZx9pQ:1":         42,
 		"orders:nT3i4OXyR0mr0my1RZx9pQ:001":       42,
-		"orders:nT3i4OXyR0mr0my1RZx9pR:0":         41, // the last character has spare bits
+		"orders:nT3i4OXyR0mr0my1RZx9pR:0":         41, // the same topic id, because base64 ignores the last four bits
 		"a:b:nT3i4OXyR0mr0my1RZx9pQ:3":            30,
 		"sg-\U0001f600:nT3i4OXyR0mr0my1RZx9pQ:7":  21,
 		"sg-\U0001f600:nT3i4OXyR0mr0my1RZx9pQ:07": 21,
@@ -52,12 +52,12 @@ func TestSharePartitionsCountInCanonicalForm(t *testing.T) {
 	}
 }
 
-func TestNoPartitionWithoutACount(t *testing.T) {
+func TestKeyHasNoPartitionUnlessThePartitionCountIsPositive(t *testing.T) {
 	require.EqualValues(t, -1, Of(kafkawire.KeyTypeGroup, "orders", 0))
 	require.EqualValues(t, -1, Of(kafkawire.KeyTypeGroup, "orders", -3))
 }
 
-func TestTopics(t *testing.T) {
+func TestTopicReturnsTheInternalTopicOfEachKeyType(t *testing.T) {
 	require.Equal(t, "__consumer_offsets", Topic(kafkawire.KeyTypeGroup))
 	require.Equal(t, "__transaction_state", Topic(kafkawire.KeyTypeTransaction))
 	require.Equal(t, "__share_group_state", Topic(kafkawire.KeyTypeShare))

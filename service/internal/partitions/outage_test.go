@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestOrderOfAdvice(t *testing.T) {
+func TestOutageAdviceListsTheRepairStepsInTheRightOrder(t *testing.T) {
 	const (
 		controllersFirst = "Check that a majority of the controllers are running, and start those that are down, because no broker can start without them. "
 		checkTwo         = "heck broker 2: start it if it has stopped, or restart it if it is hung."
@@ -15,6 +15,7 @@ func TestOrderOfAdvice(t *testing.T) {
 	dead := Broker{State: BrokerDown, Remedy: Start}
 	silent := Broker{State: BrokerSilent, Remedy: CheckProcess}
 	type brokers = map[int32]Broker
+
 	for name, c := range map[string]struct {
 		brokers                 brokers
 		voters, behind, ignored Nodes
@@ -23,14 +24,14 @@ func TestOrderOfAdvice(t *testing.T) {
 	}{
 		"nothing fails": {},
 		"a dead broker": {brokers: brokers{3: dead}, want: "Start broker 3."},
-		"a dead broker comes before a restart": {
+		"start a dead broker before a restart": {
 			brokers: brokers{2: silent, 3: dead}, want: "Start broker 3. Once every other node is up, c" + checkTwo,
 		},
-		"unless it is ignored": {brokers: brokers{2: silent, 3: dead}, ignored: Nodes{3}, want: "C" + checkTwo},
-		"so does a dead controller": {
+		"an ignored dead broker is left out": {brokers: brokers{2: silent, 3: dead}, ignored: Nodes{3}, want: "C" + checkTwo},
+		"start a dead controller before a restart": {
 			brokers: brokers{2: silent}, voters: Nodes{2, 8, 9}, behind: Nodes{2, 9}, want: "Start controller 9 if it is down. Once every other node is up, c" + checkTwo,
 		},
-		"and a broker that is cut off": {
+		"reconnect a broker before a restart": {
 			brokers: brokers{2: silent, 3: {State: BrokerCutOff}},
 			want:    "Check the network between broker 3 and the controllers. Once every other node is up, c" + checkTwo,
 		},
@@ -61,7 +62,7 @@ func TestOrderOfAdvice(t *testing.T) {
 	}
 }
 
-func TestBrokerThatWasJustUnfencedIsNotBlamed(t *testing.T) {
+func TestJustUnfencedBrokerIsNotReportedAsCutOff(t *testing.T) {
 	e := &Evidence{Current: Nodes{1, 2}, Behind: Nodes{3}}
 
 	require.NotContains(t, e.CutOffClause([]int32{2}), "cut off")

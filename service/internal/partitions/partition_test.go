@@ -10,9 +10,9 @@ import (
 
 const none = kafkawire.NoNode
 
-// one reads a response of version v that has a single partition, and brokers with the
-// given ids.
-func one(t *testing.T, v kafkawire.Version, p kafkawire.MetadataPartition, brokers ...int32) Partition {
+// readPartition builds a Metadata response with the partition p and the given brokers, and returns what Read makes of the
+// partition in version v.
+func readPartition(t *testing.T, v kafkawire.Version, p kafkawire.MetadataPartition, brokers ...int32) Partition {
 	t.Helper()
 	m := &kafkawire.MetadataResponse{Topics: []kafkawire.MetadataTopic{
 		{Name: "orders"}, {Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{p}},
@@ -26,12 +26,13 @@ func one(t *testing.T, v kafkawire.Version, p kafkawire.MetadataPartition, broke
 	return list[0]
 }
 
-func TestFateIfBrokersStop(t *testing.T) {
+func TestIfStoppedPredictsTheNextLeaderAndWhetherCommitsWork(t *testing.T) {
 	three := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2, 3}}
 	alone := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2}, ISR: []int32{2}}
 	behind := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{2, 1}}
-	unheard := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2, 3}, OfflineReplicas: []int32{3}}
+	withoutListener := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2, 3}, OfflineReplicas: []int32{3}}
 	leaderless := kafkawire.MetadataPartition{ErrorCode: kafkawire.ErrLeaderNotAvailable, Leader: none, Replicas: []int32{2, 3, 1}, ISR: []int32{2}, OfflineReplicas: []int32{2}}
+
 	for name, c := range map[string]struct {
 		partition kafkawire.MetadataPartition
 		version   kafkawire.Version
@@ -40,35 +41,36 @@ func TestFateIfBrokersStop(t *testing.T) {
 		leader    int32
 		fate      Fate
 	}{
-		"a follower stops":                        {three, 10, []int32{3}, 1, 2, Stays},
-		"no replica stops":                        {three, 10, []int32{4}, 3, 2, Stays},
-		"the leader stops":                        {three, 10, []int32{2}, 2, 3, Moves},
-		"the leader and its successor stop":       {three, 10, []int32{2, 3}, 1, 1, Moves},
-		"all stop":                                {three, 10, []int32{1, 2, 3}, 1, none, NoCoordinator},
-		"the successor is not in sync":            {behind, 10, []int32{2}, 1, 1, Moves},
-		"the only replica stops":                  {alone, 10, []int32{2}, 1, none, NoCoordinator},
-		"too few in sync after the leader":        {three, 10, []int32{2}, 3, 3, CommitsFail},
-		"too few in sync after a follower":        {three, 10, []int32{3}, 3, 2, CommitsFail},
-		"min.insync.replicas is not known":        {three, 10, []int32{2, 3}, 0, 1, Moves},
-		"the successor lacks the listener":        {unheard, 10, []int32{2}, 1, 3, NoCoordinator},
-		"there is no leader already":              {leaderless, 10, []int32{1}, 1, none, NoCoordinator},
-		"no leader, and a stopping broker -1":     {leaderless, 10, []int32{none}, 1, none, NoCoordinator},
-		"before 0.10, the order of the in-sync":   {three, 0, []int32{2}, 1, 1, Moves},
-		"0.10 sorts the replicas":                 {kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{1, 2, 3}, ISR: []int32{2, 3, 1}}, 2, []int32{2}, 1, 3, Moves},
-		"0.11 does not":                           {three, 4, []int32{2}, 1, 3, Moves},
-		"one replica, and more would be required": {alone, 10, []int32{1}, 2, 2, Stays},
-		"the same before 3.7":                     {alone, 9, []int32{1}, 2, 2, CommitsFail},
+		"a follower stops":                    {three, 10, []int32{3}, 1, 2, Stays},
+		"no replica stops":                    {three, 10, []int32{4}, 3, 2, Stays},
+		"the leader stops":                    {three, 10, []int32{2}, 2, 3, Moves},
+		"the leader and its successor stop":   {three, 10, []int32{2, 3}, 1, 1, Moves},
+		"all stop":                            {three, 10, []int32{1, 2, 3}, 1, none, NoCoordinator},
+		"the successor is not in sync":        {behind, 10, []int32{2}, 1, 1, Moves},
+		"the only replica stops":              {alone, 10, []int32{2}, 1, none, NoCoordinator},
+		"too few in sync after the leader":    {three, 10, []int32{2}, 3, 3, CommitsFail},
+		"too few in sync after a follower":    {three, 10, []int32{3}, 3, 2, CommitsFail},
+		"min.insync.replicas is not known":    {three, 10, []int32{2, 3}, 0, 1, Moves},
+		"the successor lacks the listener":    {withoutListener, 10, []int32{2}, 1, 3, NoCoordinator},
+		"there is no leader already":          {leaderless, 10, []int32{1}, 1, none, NoCoordinator},
+		"no leader, and a stopping broker -1": {leaderless, 10, []int32{none}, 1, none, NoCoordinator},
+		"before 0.10, the ISR order decides":  {three, 0, []int32{2}, 1, 1, Moves},
+		"0.10 sorts the replicas":             {kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{1, 2, 3}, ISR: []int32{2, 3, 1}}, 2, []int32{2}, 1, 3, Moves},
+		"0.11 keeps the assignment order":     {three, 4, []int32{2}, 1, 3, Moves},
+		"min.insync.replicas is capped":       {alone, 10, []int32{1}, 2, 2, Stays},
+		"no cap on the minimum before 3.7":    {alone, 9, []int32{1}, 2, 2, CommitsFail},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := one(t, c.version, c.partition, 1, 2, 3)
+			p := readPartition(t, c.version, c.partition, 1, 2, 3)
 			leader, fate := p.IfStopped(c.stopping, c.minInSync)
 			require.Equal(t, []any{c.leader, c.fate}, []any{leader, fate})
 		})
 	}
 }
 
-// Kafka 2.0 to 2.6 returns LISTENER_NOT_FOUND for a dead leader, too.
-func TestHiddenLeader(t *testing.T) {
+// Partition.Hidden means that the leader is running, but lacks the listener that coordsvc uses. The error
+// LISTENER_NOT_FOUND alone doesn't prove this, because Kafka 2.0 to 2.6 also returns it for a dead leader.
+func TestLeaderWithoutTheListenerIsDistinguishedFromADeadLeader(t *testing.T) {
 	for name, c := range map[string]struct {
 		version kafkawire.Version
 		code    kafkawire.ErrorCode
@@ -81,7 +83,7 @@ func TestHiddenLeader(t *testing.T) {
 		"2.4, listener missing": {9, kafkawire.ErrListenerNotFound, nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := one(t, c.version, kafkawire.MetadataPartition{
+			p := readPartition(t, c.version, kafkawire.MetadataPartition{
 				ErrorCode: c.code, Leader: none, Replicas: []int32{2}, ISR: []int32{2}, OfflineReplicas: c.offline,
 			}, 1)
 			require.Equal(t, c.hidden, p.Hidden)
@@ -90,23 +92,23 @@ func TestHiddenLeader(t *testing.T) {
 	}
 }
 
-// Below v5, a broker that is missing from the list of brokers is offline.
-func TestOfflineBeforeV5(t *testing.T) {
-	p := one(t, 2, kafkawire.MetadataPartition{Leader: 1, Replicas: []int32{2, 1, 3}, ISR: []int32{1}}, 1, 3)
+// Metadata responses before v5 have no field for offline replicas.
+func TestReplicaOnAnUnlistedBrokerIsOfflineBeforeMetadataV5(t *testing.T) {
+	p := readPartition(t, 2, kafkawire.MetadataPartition{Leader: 1, Replicas: []int32{2, 1, 3}, ISR: []int32{1}}, 1, 3)
 	require.Equal(t, []int32{2}, p.Offline)
 	require.Equal(t, []int32{2, 3}, p.Lagging())
 }
 
-func TestToStart(t *testing.T) {
-	p := one(t, 10, kafkawire.MetadataPartition{Leader: none, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 3}, OfflineReplicas: []int32{2, 3}}, 1)
+func TestToStartPicksTheBrokersThatCanRestoreALeader(t *testing.T) {
+	p := readPartition(t, 10, kafkawire.MetadataPartition{Leader: none, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 3}, OfflineReplicas: []int32{2, 3}}, 1)
 	require.Equal(t, []int32{3}, p.ToStart())
-	p = one(t, 10, kafkawire.MetadataPartition{Leader: none, Replicas: []int32{2, 3}, OfflineReplicas: []int32{2, 3}}, 1)
+	p = readPartition(t, 10, kafkawire.MetadataPartition{Leader: none, Replicas: []int32{2, 3}, OfflineReplicas: []int32{2, 3}}, 1)
 	require.Equal(t, []int32{2, 3}, p.ToStart())
-	p = one(t, 10, kafkawire.MetadataPartition{Leader: none, Replicas: []int32{1, 2, 3}, OfflineReplicas: []int32{2}}, 1, 3)
-	require.Equal(t, []int32{2}, p.ToStart(), "brokers 1 and 3 run, but their replicas are not complete")
+	p = readPartition(t, 10, kafkawire.MetadataPartition{Leader: none, Replicas: []int32{1, 2, 3}, OfflineReplicas: []int32{2}}, 1, 3)
+	require.Equal(t, []int32{2}, p.ToStart(), "brokers 1 and 3 are running, but their replicas are not in sync")
 }
 
-func TestReadSortsAndReportsTheTopic(t *testing.T) {
+func TestReadSortsPartitionsAndReturnsTheTopicsErrorCode(t *testing.T) {
 	m := &kafkawire.MetadataResponse{Topics: []kafkawire.MetadataTopic{
 		{Name: "a", Partitions: []kafkawire.MetadataPartition{{Partition: 2}, {Partition: 0}, {Partition: 1}}},
 		{Name: "b", ErrorCode: kafkawire.ErrTopicAuthorizationFailed},

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestLossLinksToRepairThatCanWork(t *testing.T) {
+func TestAdviceForALostBrokerOrDiskLinksToTheRightRepairGuide(t *testing.T) {
 	broker := Loss{Brokers: []int32{3}}
 	disk := Loss{Brokers: []int32{3}, OnlyDisks: true, Leaderless: true}
 	for name, c := range map[string]struct {
