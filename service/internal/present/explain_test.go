@@ -11,13 +11,14 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func TestExplanationTexts(t *testing.T) {
+func TestExplainGivesTheExpectedMessageAdviceAndCommand(t *testing.T) {
 	group := &inspect.Topic{Name: "__consumer_offsets", MinInSync: 2, Partitions: make([]partitions.Partition, 50), Evidence: new(partitions.Evidence)}
 	group.Evidence.Set(2, partitions.Broker{State: partitions.BrokerDown})
 	at := func(node int32, code kafkawire.ErrorCode) *inspect.Found {
 		return &inspect.Found{Coordinator: kafkawire.Coordinator{NodeID: node, ErrorCode: code}, Addr: "kafka-1.example:9092"}
 	}
 	dead := &partitions.Partition{Leader: kafkawire.NoNode, Replicas: []int32{2, 3, 1}, InSync: []int32{2}, Offline: []int32{2}}
+
 	for name, c := range map[string]struct {
 		explanation              inspect.Explanation
 		message, advice, command string
@@ -39,7 +40,7 @@ func TestExplanationTexts(t *testing.T) {
 			"If the stopped brokers make up the difference, start a client with this id. " +
 				"Otherwise start more brokers. If the cluster is meant to stay this small, set offsets.topic.replication.factor to 2 on every broker and restart them instead. " +
 				"The topic keeps that replication factor even if you add brokers later.", ""},
-		"own trouble": {inspect.Explanation{Finding: inspect.Unreachable, Topic: group, Found: at(2, 0),
+		"coordsvc cannot check the coordinator": {inspect.Explanation{Finding: inspect.Unreachable, Topic: group, Found: at(2, 0),
 			Coordinator: partitions.Broker{State: partitions.BrokerNotChecked, Cause: "unknown broker", Advice: "Turn discovery on."}},
 			`Broker 2 is the coordinator for group "billing's", but coordsvc could not check any further: unknown broker.`, "Turn discovery on.", ""},
 		"commits fail": {inspect.Explanation{Finding: inspect.CommitsFail, Topic: group, Found: at(1, 0),
@@ -54,8 +55,9 @@ func TestExplanationTexts(t *testing.T) {
 	}
 }
 
-// Every finding has a message, and advice unless everything works.
-func TestEveryFindingHasWords(t *testing.T) {
+// A finding is the diagnosis that the explain command reaches for a key. Every finding needs a message, and all except
+// Serving also need a cause and advice.
+func TestEveryExplainResultHasAMessageAndEveryProblemHasAdvice(t *testing.T) {
 	p := &partitions.Partition{Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1, 2}}
 	for _, finding := range []inspect.Finding{
 		inspect.BrokerStarting, inspect.NotAllowed, inspect.TopicCannotBeCreated, inspect.TopicMissing, inspect.NoLeader, inspect.ListenerMissing,
@@ -72,7 +74,7 @@ func TestEveryFindingHasWords(t *testing.T) {
 	}
 }
 
-// topicWith returns a topic whose brokers have these states.
+// topicWith returns the topic __consumer_offsets, with each broker in the given state.
 func topicWith(states map[int32]partitions.BrokerState) *inspect.Topic {
 	t := &inspect.Topic{Name: "__consumer_offsets", Evidence: new(partitions.Evidence)}
 	for node, state := range states {
@@ -81,7 +83,7 @@ func topicWith(states map[int32]partitions.BrokerState) *inspect.Topic {
 	return t
 }
 
-func TestCommitsFailAdvice(t *testing.T) {
+func TestAdviceForTooFewInSyncReplicasDependsOnTheCause(t *testing.T) {
 	p := &partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}
 	require.Equal(t, "Start broker 3.", tooFewAdvice(topicWith(map[int32]partitions.BrokerState{3: partitions.BrokerDown}), p))
 	require.Equal(t, "Broker 3 is cut off from the controllers. Check the network between broker 3 and the controllers.",
@@ -91,12 +93,12 @@ func TestCommitsFailAdvice(t *testing.T) {
 		tooFewAdvice(topicWith(nil), &partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
 }
 
-func TestNoLeaderAdvice(t *testing.T) {
+func TestAdviceForALeaderlessPartitionSaysWhichBrokersToStart(t *testing.T) {
 	topic := topicWith(map[int32]partitions.BrokerState{2: partitions.BrokerDown, 3: partitions.BrokerDown, 4: partitions.BrokerDown})
 	p := &partitions.Partition{Replicas: []int32{4, 3, 2}, InSync: []int32{3, 2}, Offline: []int32{4, 3, 2}}
 	_, advice := healthWords(topic, p, partitions.NoLeader)
 	require.Equal(t, "Start brokers 2, 3 and 4.", advice)
-	p.InSync = nil // from Kafka 4.1 on; broker 4 cannot lead, because it stopped first
+	p.InSync = nil // Kafka 4.1 and later empty the ISR, which hides that broker 4 stopped first and can't lead
 	_, advice = healthWords(topic, p, partitions.NoLeader)
 	require.Contains(t, advice, "one broker may not be enough")
 }
