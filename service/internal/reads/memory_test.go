@@ -11,7 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestBurstOfCallsLeavesMemoryForTheirResponses(t *testing.T) {
+// Concurrent calls must leave an eighth of the memory free for Kafka's responses, so only seven of the ten calls get in.
+func TestConcurrentReservationsLeaveMemoryFreeForResponses(t *testing.T) {
 	m := NewMemory(80)
 	admitted := 0
 	for range 10 {
@@ -33,8 +34,9 @@ func TestSingleCallMayReserveAllMemory(t *testing.T) {
 	}
 }
 
-// Alone, the call may get its large response first, and then everything fits.
-func TestRefusalIsFinalOnlyIfNoOtherCallCausedIt(t *testing.T) {
+// A refusal is final (Need > Max) if a retry would fail too. If other calls were holding memory, a retry may succeed,
+// unless the refused reservation alone exceeds the limit.
+func TestMemoryErrorIsPermanentOnlyIfOtherCallsDidNotCauseIt(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
 		isFinal      bool
@@ -51,8 +53,9 @@ func TestRefusalIsFinalOnlyIfNoOtherCallCausedIt(t *testing.T) {
 	}
 }
 
-// A hedged request is canceled when the other one has succeeded.
-func TestCanceledWaitForMemoryDoesNotEndItsCall(t *testing.T) {
+// A call may send the same request to two brokers, and cancel the slower request. If that request was waiting for memory,
+// the call must go on. Only a wait that times out fails the call.
+func TestCancelingARequestThatWaitsForMemoryDoesNotFailTheCall(t *testing.T) {
 	const timeout = time.Second
 
 	for cancelAfter, isRefused := range map[time.Duration]bool{timeout / 2: false, 2 * timeout: true} {

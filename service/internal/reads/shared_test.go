@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWithoutLinger(t *testing.T) {
+func TestWithoutLingerStartsASharedReadImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewShared[int, string](Unlimited())
 		took := func(ctx context.Context) time.Duration {
@@ -26,11 +26,13 @@ func TestWithoutLinger(t *testing.T) {
 		require.Zero(t, took(WithoutLinger(t.Context())))
 		require.Zero(t, took(WithoutLinger(t.Context())), "right after another list")
 		require.Equal(t, linger, took(t.Context()))
-		time.Sleep(2 * linger) // the reader ends
+		time.Sleep(2 * linger) // let the goroutine in Shared.run exit
 	})
 }
 
-func TestAnotherLargeResultWaitsForTheEndOfACall(t *testing.T) {
+// Only maxLargeResults large results may be in use for one ID, or just one if memory is tight. A further read can't start
+// until a call ends and frees its result.
+func TestReadIsBlockedWhileTooManyLargeResultsAreInUse(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -46,28 +48,32 @@ func TestAnotherLargeResultWaitsForTheEndOfACall(t *testing.T) {
 				})
 				return end, err
 			}
+
 			var ends []func() *MemoryError
 			for _, bytes := range append([]int64{1, 1, 1}, slices.Repeat([]int64{large}, copies)...) {
 				end, err := get(bytes)
 				require.NoError(t, err)
 				ends = append(ends, end)
 			}
+
 			end, _ := get(large)
 			require.ErrorContains(t, end(), "other calls have used up")
+
 			require.Nil(t, ends[3]())
 			end, err := get(large)
 			require.NoError(t, err)
+
 			for _, end := range append(ends, end) {
 				require.Nil(t, end())
 			}
-			time.Sleep(2 * linger) // the reader ends
+			time.Sleep(2 * linger) // let the goroutine in Shared.run exit
 			synctest.Wait()
 			require.Zero(t, m.used)
 		})
 	}
 }
 
-func TestAnOptionalReadDoesNotEndItsCall(t *testing.T) {
+func TestOptionalReadThatExceedsTheMemoryLimitDoesNotFailTheCall(t *testing.T) {
 	ctx, end := NewMemory(10).BeginCall(t.Context())
 	require.Error(t, Reserve(Optional(ctx), 11))
 	require.NoError(t, ctx.Err())
@@ -77,7 +83,7 @@ func TestAnOptionalReadDoesNotEndItsCall(t *testing.T) {
 	require.Equal(t, &MemoryError{Need: 12, Max: 10}, end())
 }
 
-func TestOtherCallsDoNotWaitForTheResultsOfLists(t *testing.T) {
+func TestLargeResultsHeldByListCallsDoNotBlockOtherCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory(100 * largeResult)
 		lists := NewShared[int, string](m)
@@ -93,24 +99,27 @@ func TestOtherCallsDoNotWaitForTheResultsOfLists(t *testing.T) {
 			})
 			return err
 		}
+
 		for _, ctx := range []context.Context{ForList(t.Context()), t.Context()} {
 			for range maxLargeResults {
 				require.NoError(t, get(ctx))
 			}
 			require.ErrorContains(t, get(ctx), "other calls have used up")
 		}
+
 		for _, end := range ends {
 			end()
 		}
-		time.Sleep(2 * linger) // the readers end
+		time.Sleep(2 * linger) // let the goroutines in Shared.run exit
 		synctest.Wait()
 		require.Zero(t, m.used)
 		require.False(t, lists.heldByLists(0))
 	})
 }
 
-// A reader may hold what its call has found out, such as the brokers that are up to date.
-func TestAReadUsesTheReaderOfOneOfItsCalls(t *testing.T) {
+// The function passed to Get may capture what its call knows, such as which brokers are up to date. So a read must run
+// the function of a call that is waiting for it, and not the function of an earlier call.
+func TestSharedReadRunsTheFunctionOfACallThatWaitsForIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewShared[int, int](Unlimited())
 		var calls sync.WaitGroup
@@ -126,12 +135,13 @@ func TestAReadUsesTheReaderOfOneOfItsCalls(t *testing.T) {
 			time.Sleep(900 * time.Millisecond)
 		}
 		calls.Wait()
-		time.Sleep(2 * linger) // the reader ends
+		time.Sleep(2 * linger) // let the goroutine in Shared.run exit
 	})
 }
 
-// The reader of a second look refers to all topics of the cluster, while its result is small.
-func TestKeptResultLetsGoOfItsReader(t *testing.T) {
+// The function passed to Get may capture a lot of memory, such as all topics of the cluster, even if its result is small.
+// Caching the result must not keep that memory alive.
+func TestCachedResultDoesNotKeepItsReadFunctionInMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shared := NewShared[int, byte](Unlimited())
 		topics := new([largeResult]byte)
@@ -139,7 +149,7 @@ func TestKeptResultLetsGoOfItsReader(t *testing.T) {
 
 		_, err := shared.Get(t.Context(), 0, time.Now(), func(context.Context, *Account) (byte, error) { return topics[0], nil })
 		require.NoError(t, err)
-		time.Sleep(2 * linger) // the reader ends
+		time.Sleep(2 * linger) // let the goroutine in Shared.run exit
 
 		runtime.GC()
 		require.True(t, watched.Value() == nil)
