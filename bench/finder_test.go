@@ -34,6 +34,7 @@ func benchmarkFind(b *testing.B, perKey bool, callers, keys int) {
 		b.Fatal(err)
 	}
 	defer c.stop()
+
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: c.bootstrap, DiscoverBrokers: true, MaxAPIVersions: 3})
 	if err != nil {
 		b.Fatal(err)
@@ -42,6 +43,7 @@ func benchmarkFind(b *testing.B, perKey bool, callers, keys int) {
 	finder := service.NewFinder(cluster, service.FinderConfig{})
 	defer cluster.Close(context.Background())
 	defer finder.Close(context.Background())
+
 	ask := func(q *keyset) error {
 		results, err := finder.Find(context.Background(), kafkawire.KeyTypeGroup, q.keys)
 		if err != nil {
@@ -58,9 +60,11 @@ func benchmarkFind(b *testing.B, perKey bool, callers, keys int) {
 		}
 		return nil
 	}
+
 	if err := ask(c.keyset.question(0, callers, 0, keys)); err != nil {
 		b.Fatal(err)
 	}
+
 	b.ReportAllocs()
 	b.SetParallelism(callers) // RunParallel multiplies this by GOMAXPROCS
 	b.ResetTimer()
@@ -73,6 +77,7 @@ func benchmarkFind(b *testing.B, perKey bool, callers, keys int) {
 		}
 		return
 	}
+
 	b.RunParallel(func(pb *testing.PB) {
 		me := int(caller.Add(1)) - 1
 		for i := 0; pb.Next(); i++ {

@@ -10,7 +10,7 @@ import (
 
 var update = flag.Bool("update", false, "write the saved results into the documents")
 
-func TestPagesShowTheSavedResults(t *testing.T) {
+func TestPagesShowTheSavedBenchmarkResults(t *testing.T) {
 	if *update {
 		require.NoError(t, writePages())
 	}
@@ -25,7 +25,7 @@ func TestPagesShowTheSavedResults(t *testing.T) {
 	}
 }
 
-func TestRatioDividesTheMedians(t *testing.T) {
+func TestRatioOfTwoBenchmarkResultsUsesTheirMedians(t *testing.T) {
 	b := &bench{results: newResults()}
 	b.record("load", "coordsvc", map[figure]series{p50: {30, 10, 20}})
 	b.record("load", "kadm service", map[figure]series{p50: {5, 8, 40}})
@@ -39,7 +39,7 @@ func TestRatioDividesTheMedians(t *testing.T) {
 	require.ErrorContains(t, err, `no "p99" of "coordsvc" in "load"`)
 }
 
-func TestFiguresHaveTwoSignificantDigits(t *testing.T) {
+func TestResultsAreRoundedToTwoSignificantDigits(t *testing.T) {
 	for x, want := range map[float64]string{0: "0", 0.453: "0.45", 9.97: "10", 109: "110", 16387: "16,000"} {
 		require.Equal(t, want, rounded(x))
 	}
