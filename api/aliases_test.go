@@ -1,4 +1,4 @@
-// Package api has only a test, which writes aliases for the generated Go code.
+// Package api contains only tests. One of them also generates the aliases in api/gen/coordsvc/v1.
 package api
 
 import (
@@ -22,8 +22,8 @@ const aliasesFile = "gen/coordsvc/v1/aliases.go"
 
 var update = flag.Bool("update", false, "write "+aliasesFile)
 
-// TestAliasesMatchGeneratedCode compares the aliases in api/gen/coordsvc/v1 with the names of api/coordsvcv1. It imports
-// neither package, because programs that use a new name do not compile before the update.
+// api/gen/coordsvc/v1 must have an alias for every exported name of api/coordsvcv1, and -update regenerates the aliases.
+// This file imports neither package, because code that uses a new name doesn't compile until the update has run.
 func TestAliasesMatchGeneratedCode(t *testing.T) {
 	text := aliases(t)
 	if *update {
@@ -34,8 +34,8 @@ func TestAliasesMatchGeneratedCode(t *testing.T) {
 	require.True(t, bytes.Equal(text, committed), "%s is not up to date: run make generate", aliasesFile)
 }
 
-// aliases returns a Go file with an alias for every exported name of api/coordsvcv1. A function keeps its signature,
-// because the types in it have aliases too.
+// aliases returns a Go file with an alias for every exported name of api/coordsvcv1. Functions get wrappers instead. A
+// wrapper can copy the signature unchanged, because the types in the signature have aliases too.
 func aliases(t *testing.T) []byte {
 	files, err := filepath.Glob("coordsvcv1/*.pb.go")
 	require.NoError(t, err)
@@ -99,7 +99,7 @@ func exported(d *ast.GenDecl) []string {
 	return names
 }
 
-// writeFunction writes a function that calls the one with the same name in api/coordsvcv1.
+// writeFunction writes a wrapper that calls the function of the same name in api/coordsvcv1.
 func writeFunction(t *testing.T, text *bytes.Buffer, fset *token.FileSet, d *ast.FuncDecl) {
 	var arguments []string
 	for _, parameter := range d.Type.Params.List {

@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// TestEnumsOfResponsesAreFrozen covers what `buf breaking` allows: a new value of an enum. A client that was generated
-// from OpenAPI fails to read a response with a value that it doesn't know.
-func TestEnumsOfResponsesAreFrozen(t *testing.T) {
+// `buf breaking` allows adding a value to an enum, but a client that was generated from OpenAPI fails to read a response
+// with an unknown value. So an enum in a response must keep exactly the values that were released.
+func TestEnumsInResponsesKeepExactlyTheirReleasedValues(t *testing.T) {
 	content, err := os.ReadFile("released.binpb")
 	require.NoError(t, err)
 	var set descriptorpb.FileDescriptorSet
@@ -43,7 +43,7 @@ func enumsOfResponses(file protoreflect.FileDescriptor) map[protoreflect.FullNam
 	}
 	enums := map[protoreflect.FullName][]protoreflect.Name{}
 	seen := map[protoreflect.FullName]bool{}
-	for n := 0; n < len(messages); n++ { // messages grows
+	for n := 0; n < len(messages); n++ { // the loop appends nested messages as it finds them
 		fields := messages[n].Fields()
 		for f := range fields.Len() {
 			if enum := fields.Get(f).Enum(); enum != nil {

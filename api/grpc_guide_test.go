@@ -24,15 +24,15 @@ import (
 
 const readerToken = "0123456789abcdef0123456789abcdef"
 
-// documented returns the only code block of docs/grpc.md in a language.
-func documented(t *testing.T, language string) string {
+// documentedBlock returns the code block of the given language in docs/grpc.md. There must be exactly one.
+func documentedBlock(t *testing.T, language string) string {
 	t.Helper()
 	blocks := documentedBlocks(t, language)
 	require.Len(t, blocks, 1, "blocks of %s in docs/grpc.md", language)
 	return blocks[0]
 }
 
-// documentedBlocks returns all code blocks of docs/grpc.md in a language.
+// documentedBlocks returns all code blocks of the given language in docs/grpc.md.
 func documentedBlocks(t *testing.T, language string) []string {
 	t.Helper()
 	page, err := os.ReadFile("../docs/grpc.md")
@@ -61,12 +61,11 @@ func TestExampleHasTheDocumentedServiceConfig(t *testing.T) {
 	require.NoError(t, err)
 	serviceConfig := regexp.MustCompile("const serviceConfig = `([^`]*)`").FindSubmatch(example)
 	require.NotNil(t, serviceConfig)
-	require.JSONEq(t, documented(t, "json"), string(serviceConfig[1]))
+	require.JSONEq(t, documentedBlock(t, "json"), string(serviceConfig[1]))
 }
 
-// TestDocumentedProgram builds the Go program from the text of docs/grpc.md, so that the page
-// cannot differ from the code that is tested.
-func TestDocumentedProgram(t *testing.T) {
+// The test builds the Go program straight from the text of docs/grpc.md, so the page can't differ from the tested code.
+func TestDocumentedGoClientPrintsTheDocumentedOutput(t *testing.T) {
 	t.Parallel()
 	source := documentedBlocks(t, "go")[0]
 	formatted, err := format.Source([]byte(source))
@@ -76,12 +75,13 @@ func TestDocumentedProgram(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), buildProgram(t, source), serve(t), "orders").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 
-	_, want, _ := strings.Cut(documented(t, "console"), "$ go run . 127.0.0.1:9090 orders\n")
+	_, want, _ := strings.Cut(documentedBlock(t, "console"), "$ go run . 127.0.0.1:9090 orders\n")
 	require.Equal(t, want, string(out))
 }
 
-// TestDocumentedProgramWithTLS makes the changes that docs/grpc.md describes for TLS and a token.
-func TestDocumentedProgramWithTLS(t *testing.T) {
+// docs/grpc.md describes how to change its Go program for TLS and a token. The test makes those changes and runs the
+// result.
+func TestDocumentedGoClientWorksWithTLSAndAToken(t *testing.T) {
 	t.Parallel()
 	blocks := documentedBlocks(t, "go")
 	require.Len(t, blocks, 2)
@@ -104,12 +104,12 @@ func TestDocumentedProgramWithTLS(t *testing.T) {
 		return string(out), err
 	}
 
-	t.Run("a key fails", func(t *testing.T) {
+	t.Run("the lookup of one group fails", func(t *testing.T) {
 		out, err := run(t, ca, readerToken, address, "orders", "audit")
 		require.NoError(t, err, out)
 		require.Equal(t, "orders: broker 2\naudit failed: GROUP_AUTHORIZATION_FAILED (retriable: false)\n", out)
 	})
-	t.Run("the call fails", func(t *testing.T) {
+	t.Run("the token is wrong", func(t *testing.T) {
 		out, err := run(t, ca, "wrong", address, "orders")
 		require.Error(t, err, out)
 		require.Contains(t, out, "the call failed: UNAUTHENTICATED (retriable: false): ")
@@ -129,7 +129,7 @@ func TestDocumentedProgramWithTLS(t *testing.T) {
 	})
 }
 
-// TestDocumentedPython generates the client with the command of docs/grpc.md, and runs the page's program.
+// TestDocumentedPython generates the Python client with the command in docs/grpc.md, and runs that page's Python program.
 func TestDocumentedPython(t *testing.T) {
 	python := os.Getenv("COORDSVC_TEST_PYTHON")
 	if python == "" {
@@ -143,12 +143,12 @@ func TestDocumentedPython(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
-	_, generate, _ := strings.Cut(documented(t, "sh"), "\npython ")
+	_, generate, _ := strings.Cut(documentedBlock(t, "sh"), "\npython ")
 	out, err := run(strings.Fields(generate)...)
 	require.NoError(t, err, out)
 	require.FileExists(t, filepath.Join(dir, "coordinators_pb2.pyi"))
 	lookUp := func(address string, groups ...string) (string, error) {
-		program := strings.ReplaceAll(documented(t, "python"), "127.0.0.1:9090", address)
+		program := strings.ReplaceAll(documentedBlock(t, "python"), "127.0.0.1:9090", address)
 		return run(append([]string{"-c", program}, groups...)...)
 	}
 
@@ -164,7 +164,7 @@ func TestDocumentedPython(t *testing.T) {
 	require.Contains(t, out, "the call failed: UNAVAILABLE: ")
 }
 
-// serveSecurely is like serve, with TLS and a token.
+// serveSecurely is like serve, but enables TLS and requires clients to send readerToken.
 func serveSecurely(t *testing.T, ca *kafkatest.Authority) string {
 	t.Helper()
 	own := ca.Issue("coordsvc", "127.0.0.1")

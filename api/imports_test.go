@@ -18,9 +18,9 @@ func goList(t *testing.T, args ...string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(strings.Fields(string(out)))))
 }
 
-// TestClientNeedsOnlyGRPC includes the imports of the client's tests, because go mod tidy adds their modules to the
-// go.sum of every program that uses the client.
-func TestClientNeedsOnlyGRPC(t *testing.T) {
+// The check includes the imports of the client's tests, because go mod tidy adds their modules to the go.sum of every
+// program that uses the client.
+func TestGoClientDependsOnlyOnGRPCAndProtobuf(t *testing.T) {
 	const own = "github.com/coordsvc/coordsvc"
 	modules := goList(t, "-deps", "-test", "-f", "{{with .Module}}{{.Path}}{{end}}", "./coordsvcv1")
 	require.Contains(t, modules, "google.golang.org/grpc", "the check must be able to fail")
@@ -40,8 +40,8 @@ func TestClientNeedsOnlyGRPC(t *testing.T) {
 	}
 }
 
-// TestServiceDoesNotImportGateway protects Go programs that use only the Finder.
-func TestServiceDoesNotImportGateway(t *testing.T) {
+// Go programs that use only service.Finder should not have to depend on grpc-gateway or the OpenAPI documents.
+func TestServicePackageDoesNotImportGRPCGateway(t *testing.T) {
 	const gateway = "github.com/grpc-ecosystem/grpc-gateway"
 	dependencies := func(pkg string) string { return strings.Join(goList(t, "-deps", pkg), " ") }
 	require.Contains(t, dependencies("./gen/coordsvc/v1"), gateway, "the check must be able to fail")

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestRoutesExplainThemselves(t *testing.T) {
+func TestEveryRouteHasASummaryAndParameterDescriptions(t *testing.T) {
 	document, err := openapi3.NewLoader().LoadFromFile("openapi3.json")
 	require.NoError(t, err)
 
@@ -17,7 +17,7 @@ func TestRoutesExplainThemselves(t *testing.T) {
 
 			for _, parameter := range route.Parameters {
 				require.NotEmpty(t, parameter.Value.Description, "%s of %s", parameter.Value.Name, path)
-				require.NotRegexp(t, `\wRequest\b`, parameter.Value.Description, "OpenAPI has no message for a query")
+				require.NotRegexp(t, `\wRequest\b`, parameter.Value.Description, "a description must not name a request message, which OpenAPI doesn't show")
 			}
 		}
 	}

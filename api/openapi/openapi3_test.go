@@ -15,8 +15,9 @@ import (
 
 var update = flag.Bool("update", false, "write openapi3.json")
 
-// TestDocsInOpenAPI3 converts the OpenAPI 2 document, and compares the result with openapi3.json.
-func TestDocsInOpenAPI3(t *testing.T) {
+// openapi3.json must be valid, and must equal the result of converting the OpenAPI 2 document. -update regenerates the
+// file.
+func TestOpenAPI3DocsAreValidAndUpToDate(t *testing.T) {
 	var v2 openapi2.T
 	require.NoError(t, json.Unmarshal(JSON, &v2))
 	v3, err := openapi2conv.ToV3(&v2)
@@ -38,7 +39,8 @@ func TestDocsInOpenAPI3(t *testing.T) {
 	require.Len(t, document.Paths.Map(), len(v2.Paths))
 }
 
-// useFeaturesOfOpenAPI3 replaces what OpenAPI 2 can say only with extensions or in words.
+// useFeaturesOfOpenAPI3 switches to OpenAPI 3's own syntax for bearer tokens and parameter examples. OpenAPI 2 lacks
+// both, so the converted document has workarounds for them.
 func useFeaturesOfOpenAPI3(document *openapi3.T) {
 	document.Components.SecuritySchemes["bearer"].Value = openapi3.NewSecurityScheme().WithType("http").WithScheme("bearer").
 		WithDescription("A token, if the installation requires one.")
