@@ -16,11 +16,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// nobody returns attributes for a process that sees only the directory root and whose user does
-// not exist on this machine. Only root can start such a process.
-func nobody(t *testing.T, root string) *syscall.SysProcAttr {
+// unprivilegedChroot returns attributes that run a process chrooted into the given directory, as a user that doesn't
+// exist on this machine. Only the superuser can start such a process.
+func unprivilegedChroot(t *testing.T, root string) *syscall.SysProcAttr {
 	t.Helper()
-	require.Zero(t, os.Geteuid(), "changing the root folder and the user needs root: run the test with sudo")
+	require.Zero(t, os.Geteuid(), "chroot and changing the user need root privileges: run the test with sudo")
 	return &syscall.SysProcAttr{
 		Chroot:     root,
 		Credential: &syscall.Credential{Uid: 65532, Gid: 65532, NoSetGroups: false},
@@ -28,11 +28,12 @@ func nobody(t *testing.T, root string) *syscall.SysProcAttr {
 	}
 }
 
-// jailed runs a command as nobody in root, and waits for its end.
-func jailed(t *testing.T, root string, env []string, args ...string) (code int, out string) {
+// runInChroot runs a command as an unprivileged user, chrooted into the given directory. It returns the exit code and
+// output.
+func runInChroot(t *testing.T, root string, env []string, args ...string) (code int, out string) {
 	t.Helper()
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir, cmd.Env, cmd.SysProcAttr = "/", env, nobody(t, root)
+	cmd.Dir, cmd.Env, cmd.SysProcAttr = "/", env, unprivilegedChroot(t, root)
 	text, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		require.NoError(t, err)
@@ -40,23 +41,23 @@ func jailed(t *testing.T, root string, env []string, args ...string) (code int, 
 	return cmd.ProcessState.ExitCode(), string(text)
 }
 
-// started is a command that runs as nobody in root until the test ends.
-type started struct {
+// A process is an unprivileged, chrooted command that runs in the background. It is killed when the test ends.
+type process struct {
 	cmd   *exec.Cmd
-	lines chan string // of both outputs
+	lines chan string // from standard output and standard error
 	ended chan error
 }
 
-func start(t *testing.T, root string, env []string, args ...string) *started {
+func start(t *testing.T, root string, env []string, args ...string) *process {
 	t.Helper()
 	r, w, err := os.Pipe()
 	require.NoError(t, err)
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir, cmd.Env, cmd.SysProcAttr = "/", env, nobody(t, root)
+	cmd.Dir, cmd.Env, cmd.SysProcAttr = "/", env, unprivilegedChroot(t, root)
 	cmd.Stdout, cmd.Stderr = w, w
 	require.NoError(t, cmd.Start())
 	require.NoError(t, w.Close())
-	s := &started{cmd, make(chan string, 1000), make(chan error, 1)}
+	s := &process{cmd, make(chan string, 1000), make(chan error, 1)}
 	go func() {
 		for scanner := bufio.NewScanner(r); scanner.Scan(); {
 			s.lines <- scanner.Text()
@@ -68,8 +69,8 @@ func start(t *testing.T, root string, env []string, args ...string) *started {
 	return s
 }
 
-// line waits for a line that matches the expression, and returns its first group.
-func (s *started) line(t *testing.T, expression string) string {
+// waitForLine waits for an output line that matches the regular expression, and returns the first capture group.
+func (s *process) waitForLine(t *testing.T, expression string) string {
 	t.Helper()
 	pattern, seen := regexp.MustCompile(expression), []string{}
 	deadline := time.After(30 * time.Second)
@@ -89,8 +90,8 @@ func (s *started) line(t *testing.T, expression string) string {
 	}
 }
 
-// stop ends the program with SIGTERM, as a supervisor does.
-func (s *started) stop(t *testing.T) {
+// stop sends SIGTERM, as a supervisor would, and checks that the program exits with code 0.
+func (s *process) stop(t *testing.T) {
 	t.Helper()
 	require.NoError(t, s.cmd.Process.Signal(syscall.SIGTERM))
 	select {
@@ -101,25 +102,25 @@ func (s *started) stop(t *testing.T) {
 	}
 }
 
-// crash ends the program as a panic does, and compares how it ended.
-func (s *started) crash(t *testing.T, status string) {
+// crash sends SIGQUIT, which ends a Go program in the same way as a panic, and checks the exit status.
+func (s *process) crash(t *testing.T, status string) {
 	t.Helper()
 	require.NoError(t, s.cmd.Process.Signal(syscall.SIGQUIT))
-	for range s.lines { // the stacks are longer than the buffer
+	for range s.lines { // drain the output, because the stack traces don't fit into the channel
 	}
 	require.ErrorContains(t, <-s.ended, status)
 }
 
-// startDemo starts the built-in cluster and returns its brokers.
+// startDemo runs "coordsvc demo", and returns the comma-separated addresses of its simulated brokers.
 func startDemo(t *testing.T, root, program string) string {
 	t.Helper()
 	demo := start(t, root, nil, program, "demo", "--grpc-address", "127.0.0.1:0", "--http-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0")
-	return strings.ReplaceAll(demo.line(t, `^A simulated Kafka cluster with three brokers is running at (.*)\.$`), " ", "")
+	return strings.ReplaceAll(demo.waitForLine(t, `^A simulated Kafka cluster with three brokers is running at (.*)\.$`), " ", "")
 }
 
-// ports returns settings with free ports, and the address of the REST port. They are on 127.0.0.2, because other tests
-// take ports of 127.0.0.1 at any time.
-func ports(t *testing.T) (env []string, rest string) {
+// freePorts returns environment variables that make coordsvc listen on free ports, and the address of the REST port. The
+// ports are on 127.0.0.2, because other tests may take any port of 127.0.0.1 at any time.
+func freePorts(t *testing.T) (env []string, rest string) {
 	t.Helper()
 	addresses := []string{}
 	for range 3 {
@@ -136,20 +137,20 @@ func ports(t *testing.T) (env []string, rest string) {
 	}, addresses[0]
 }
 
-// ready waits until the health check in root succeeds.
-func ready(t *testing.T, root string, env []string, program string) {
+// waitUntilReady waits until "coordsvc healthcheck --ready" succeeds in the chroot.
+func waitUntilReady(t *testing.T, root string, env []string, program string) {
 	t.Helper()
 	var out string
 	require.Eventually(t, func() bool {
 		var code int
-		code, out = jailed(t, root, env, program, "healthcheck", "--ready")
+		code, out = runInChroot(t, root, env, program, "healthcheck", "--ready")
 		return code == 0
 	}, 30*time.Second, 200*time.Millisecond, "the service is not ready")
 	require.NotEmpty(t, out)
 }
 
-// sameCommit returns a second checkout of the commit, in a directory with another name.
-func sameCommit(t *testing.T, src *checkout) *checkout {
+// cloneCheckout clones the same commit into a directory with another name, and makes that the working directory.
+func cloneCheckout(t *testing.T, src *checkout) *checkout {
 	t.Helper()
 	changed, err := output(src.dir, "git", "status", "--porcelain")
 	require.NoError(t, err)
@@ -164,7 +165,7 @@ func sameCommit(t *testing.T, src *checkout) *checkout {
 	return other
 }
 
-// tool returns the path of a command, and names its Debian package if it is missing.
+// tool returns the path of a command. If the command is missing, the test fails and says which Debian package to install.
 func tool(t *testing.T, name, debian string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)

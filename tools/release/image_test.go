@@ -21,7 +21,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestImage checks the image without the rest of a release. TestRelease checks it too.
+// TestImage builds only the container image, and checks its contents, that it runs, and that the build is reproducible.
+// The test of the full release, in release_test.go, checks the image too.
 func TestImage(t *testing.T) {
 	src, err := openCheckout()
 	require.NoError(t, err)
@@ -33,7 +34,7 @@ func TestImage(t *testing.T) {
 	requireImage(t, dist, src, version)
 
 	t.Run("the same commit makes the same image", func(t *testing.T) {
-		other := sameCommit(t, src)
+		other := cloneCheckout(t, src)
 		programs, err := other.buildAll(imageTargets)
 		require.NoError(t, err)
 		again := t.TempDir()
@@ -47,7 +48,7 @@ func TestImage(t *testing.T) {
 	})
 }
 
-// requireImage checks both forms of the image in dist, and runs it.
+// requireImage checks the image's OCI archive and Docker archives in dist, and runs the image for this machine.
 func requireImage(t *testing.T, dist string, src *checkout, version string) {
 	t.Helper()
 	index := readLayout(t, filepath.Join(dist, "coordsvc-"+version+"-image.oci.tar"))
@@ -68,11 +69,11 @@ func requireImage(t *testing.T, dist string, src *checkout, version string) {
 			require.NoError(t, err)
 			got, err := archive.ConfigName()
 			require.NoError(t, err)
-			require.Equal(t, want, got, "docker load would make another image")
+			require.Equal(t, want, got, "the Docker archive must contain the same image as the OCI archive")
 		})
 	}
 
-	t.Run("it runs as its user with nothing else", func(t *testing.T) {
+	t.Run("the image runs unprivileged with only its own files", func(t *testing.T) {
 		for i, target := range imageTargets {
 			if target.arch == runtime.GOARCH {
 				img, err := index.Image(manifest.Manifests[i].Digest)
@@ -132,7 +133,7 @@ func requireFiles(t *testing.T, img v1.Image, src *checkout, target target) {
 		require.Zero(t, header.Uid+header.Gid, header.Name)
 		require.Empty(t, header.Uname+header.Gname, header.Name)
 		require.Equal(t, src.time, header.ModTime.UTC(), header.Name)
-		require.Zero(t, header.Mode&0o022, "%s: others can write it", header.Name)
+		require.Zero(t, header.Mode&0o022, "%s must be writable only by its owner", header.Name)
 		names = append(names, header.Name)
 		content[header.Name] = readAll(t, r)
 	}
@@ -156,8 +157,8 @@ func requireFiles(t *testing.T, img v1.Image, src *checkout, target target) {
 	}
 }
 
-// requireRuns runs the command of the image in a directory with only its files, as a container
-// engine does.
+// requireRuns unpacks the image and runs its command in a chroot, much as a container engine would. It checks the health
+// check, one lookup and a clean stop.
 func requireRuns(t *testing.T, img v1.Image) {
 	t.Helper()
 	root := t.TempDir()
@@ -179,14 +180,14 @@ func requireRuns(t *testing.T, img v1.Image) {
 	require.NoError(t, err)
 	entrypoint, check := config.Config.Entrypoint, config.Config.Healthcheck.Test[1:]
 
-	env, rest := ports(t)
+	env, rest := freePorts(t)
 	env = append(env, "COORDSVC_KAFKA_BROKERS="+startDemo(t, root, entrypoint[0]))
-	code, out := jailed(t, root, env, check...)
-	require.Equal(t, 1, code, "the service does not run yet: %s", out)
+	code, out := runInChroot(t, root, env, check...)
+	require.Equal(t, 1, code, "the health check must fail before the service starts: %s", out)
 
 	service := start(t, root, env, append(entrypoint, config.Config.Cmd...)...)
-	ready(t, root, env, entrypoint[0])
-	code, out = jailed(t, root, env, check...)
+	waitUntilReady(t, root, env, entrypoint[0])
+	code, out = runInChroot(t, root, env, check...)
 	require.Zero(t, code, out)
 
 	answer, err := http.Get("http://" + rest + "/v1/coordinators/GROUP/orders")
@@ -200,11 +201,11 @@ func requireRuns(t *testing.T, img v1.Image) {
 	require.NoError(t, err)
 	require.Regexp(t, `(?m)^Uid:\s+65532\s+65532\s+65532\s+65532$`, string(status))
 	service.stop(t)
-	code, _ = jailed(t, root, env, check...)
-	require.Equal(t, 1, code, "the service has ended")
+	code, _ = runInChroot(t, root, env, check...)
+	require.Equal(t, 1, code, "the health check must fail after the service has stopped")
 }
 
-// readLayout returns the only index of an OCI layout in a tar file.
+// readLayout unpacks an OCI image archive, and returns the one image index that it contains.
 func readLayout(t *testing.T, path string) v1.ImageIndex {
 	t.Helper()
 	dir := t.TempDir()

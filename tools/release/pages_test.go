@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPagesFollowLinks(t *testing.T) {
+func TestReleaseIncludesAllPagesReachableFromTheREADME(t *testing.T) {
 	src := &checkout{dir: t.TempDir()}
 	write := func(name, text string) { require.NoError(t, file{name, 0o644, []byte(text)}.write(src.dir)) }
 	write("README.md", "[`a`](docs/a.md#top) ![b](docs/b.png \"title\") [own](#own) [site](https://example.com/x.md) `[span](no.md)`\n"+
@@ -37,8 +37,8 @@ func TestPagesFollowLinks(t *testing.T) {
 	}
 }
 
-// requirePages checks that the links of the README in dir, and of the pages that it links to, lead
-// to the same files as in the checkout.
+// requirePages follows all relative links from the README in dir, recursively. Each linked file must exist in dir, with
+// the same content as in the checkout.
 func requirePages(t *testing.T, dir string, src *checkout) {
 	t.Helper()
 	link := regexp.MustCompile(`\]\(([\w./-]+)[#)]`)

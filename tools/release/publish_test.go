@@ -10,13 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestReleaseOfTag runs the two commands of .github/workflows/release.yml in a clone with a tag,
-// for one platform.
-func TestReleaseOfTag(t *testing.T) {
+// The test tags a clone, and runs the two commands of .github/workflows/release.yml there: make release and the publish
+// script. It builds for only one platform.
+func TestTaggedCommitIsBuiltAndPublished(t *testing.T) {
 	const version = "1.999.0-rc.1"
 	src, err := openCheckout()
 	require.NoError(t, err)
-	src = sameCommit(t, src)
+	src = cloneCheckout(t, src)
 	shell(t, "git", "tag", "v"+version)
 	shell(t, "make", "release", "PLATFORMS=linux/amd64")
 
@@ -71,8 +71,8 @@ func TestReleaseOfTag(t *testing.T) {
 	})
 }
 
-// publish runs the script with GitHub's variables and returns its output. The script finds only
-// a skopeo, a helm and a gh that print their arguments.
+// publish runs tools/release/publish with the variables of GitHub Actions, and returns its output. PATH contains only
+// fakes of skopeo, helm and gh, which print their arguments.
 func publish(t *testing.T, tag, registry string) (string, error) {
 	t.Helper()
 	commands := t.TempDir()

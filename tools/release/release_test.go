@@ -26,7 +26,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestRelease(t *testing.T) {
+func TestReleaseArtifactsAreCompleteUsableAndReproducible(t *testing.T) {
 	src, err := openCheckout()
 	require.NoError(t, err)
 	programs, err := src.buildAll(targets)
@@ -60,7 +60,7 @@ func TestRelease(t *testing.T) {
 		patterns := regexp.MustCompile(`coordsvc[-_]\*[-_.a-z0-9]*\.(?:deb|rpm|tar\.gz|tgz|tar|json)\b`).FindAllString(string(page), -1)
 		require.Greater(t, len(patterns), 13)
 		for _, pattern := range patterns {
-			one(t, dist, pattern)
+			onlyFile(t, dist, pattern)
 		}
 	})
 
@@ -91,18 +91,18 @@ func TestRelease(t *testing.T) {
 	})
 
 	t.Run("deb", func(t *testing.T) {
-		requireDeb(t, one(t, dist, "*_"+runtime.GOARCH+".deb"), src, programs[slices.Index(targets, thisMachine)])
+		requireDeb(t, onlyFile(t, dist, "*_"+runtime.GOARCH+".deb"), src, programs[slices.Index(targets, thisMachine)])
 	})
 
 	t.Run("rpm", func(t *testing.T) {
-		requireRPM(t, one(t, dist, "*.x86_64.rpm"))
+		requireRPM(t, onlyFile(t, dist, "*.x86_64.rpm"))
 	})
 
-	t.Run("scripts of the packages", func(t *testing.T) {
+	t.Run("package install and removal scripts", func(t *testing.T) {
 		requireScripts(t, filepath.Join(src.dir, "deploy", "packages"))
 	})
 
-	t.Run("completion in the shells themselves", func(t *testing.T) {
+	t.Run("completion works in bash, fish and zsh", func(t *testing.T) {
 		requireCompletion(t, src)
 	})
 
@@ -122,7 +122,7 @@ func TestRelease(t *testing.T) {
 	t.Run("the same commit makes the same release", func(t *testing.T) {
 		want, err := os.ReadFile(filepath.Join(dist, "SHA256SUMS"))
 		require.NoError(t, err)
-		other := sameCommit(t, src)
+		other := cloneCheckout(t, src)
 		programs, err := other.buildAll(targets)
 		require.NoError(t, err)
 		again := t.TempDir()
@@ -133,8 +133,8 @@ func TestRelease(t *testing.T) {
 	})
 }
 
-// one returns the only file that matches the pattern.
-func one(t *testing.T, dist, pattern string) string {
+// onlyFile returns the path of the file in dist that matches the glob pattern. There must be exactly one.
+func onlyFile(t *testing.T, dist, pattern string) string {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(dist, pattern))
 	require.NoError(t, err)
@@ -142,11 +142,11 @@ func one(t *testing.T, dist, pattern string) string {
 	return found[0]
 }
 
-// packageVersions returns the version as the file names of the deb and the rpm have it.
+// packageVersions returns the version as it is spelled in the file names of the deb and rpm packages.
 func packageVersions(t *testing.T, dist string) (forDeb, forRPM string) {
 	t.Helper()
-	forDeb = strings.TrimSpace(shell(t, tool(t, "dpkg-deb", "dpkg"), "-f", one(t, dist, "*_amd64.deb"), "Version"))
-	forRPM = strings.TrimSpace(shell(t, tool(t, "rpm", "rpm"), "-qp", "--qf", "%{VERSION}", one(t, dist, "*.x86_64.rpm")))
+	forDeb = strings.TrimSpace(shell(t, tool(t, "dpkg-deb", "dpkg"), "-f", onlyFile(t, dist, "*_amd64.deb"), "Version"))
+	forRPM = strings.TrimSpace(shell(t, tool(t, "rpm", "rpm"), "-qp", "--qf", "%{VERSION}", onlyFile(t, dist, "*.x86_64.rpm")))
 	return strings.ReplaceAll(forDeb, "~", "."), strings.ReplaceAll(forRPM, "~", ".")
 }
 
@@ -202,7 +202,8 @@ func requireArchive(t *testing.T, path string, src *checkout, p *program) {
 	require.Empty(t, imported, "the program is not static")
 }
 
-// requireChart compares what Helm renders from the package and from the checkout.
+// requireChart checks that Helm renders the same manifests from the packaged chart as from the chart in the checkout,
+// apart from the version.
 func requireChart(t *testing.T, path string, src *checkout, version string) {
 	t.Helper()
 	render := func(chart string) string {
@@ -218,7 +219,7 @@ func requireChart(t *testing.T, path string, src *checkout, version string) {
 	require.Equal(t, withoutVersions(render(filepath.Join(src.dir, "deploy/helm/coordsvc")), string(committed[1])), withoutVersions(packaged, version))
 }
 
-// withoutVersions replaces the version in labels and in the tag of the image.
+// withoutVersions replaces the version with "V" in the labels and image tags of rendered manifests.
 func withoutVersions(rendered, version string) string {
 	return strings.NewReplacer(strings.ReplaceAll(version, "+", "_"), "V", tag(version), "V").Replace(rendered)
 }
@@ -253,11 +254,11 @@ func moduleVersion(t *testing.T, p *program, path string) string {
 			return m.Version
 		}
 	}
-	require.FailNow(t, "not linked in", path)
+	require.FailNow(t, "the program does not contain the module", path)
 	return ""
 }
 
-// requireDeb installs the package into a directory and runs the unit's command there. Then it
+// requireDeb installs the deb package into a temporary directory, and runs the systemd unit's command there. Then it
 // upgrades, removes and purges the package.
 func requireDeb(t *testing.T, path string, src *checkout, p *program) {
 	t.Helper()
@@ -289,7 +290,7 @@ func requireDeb(t *testing.T, path string, src *checkout, p *program) {
 		info := *p.info
 		info.Main.Version = "v999.0.0"
 		require.NoError(t, writePackage(dir, src, &program{p.target, p.data, &info, p.licenses}, deb.Default))
-		newer := one(t, dir, "*.deb")
+		newer := onlyFile(t, dir, "*.deb")
 		require.Equal(t, "coordsvc_999.0.0_"+p.arch+".deb", filepath.Base(newer))
 		shell(t, "dpkg", "--compare-versions", "999.0.0", "gt", strings.TrimSpace(shell(t, "dpkg-deb", "-f", path, "Version")))
 		dpkg("-i", newer)
@@ -328,8 +329,8 @@ func filesIn(t *testing.T, root string) []string {
 	return names
 }
 
-// requireUnit checks the unit with systemd's own tool. It runs the command of the unit in root as
-// a user without any rights.
+// requireUnit checks the installed systemd unit with systemd-analyze. It also runs the unit's command as an unprivileged
+// user, chrooted into the directory where the package is installed.
 func requireUnit(t *testing.T, root string) {
 	t.Helper()
 	const unit = "/usr/lib/systemd/system/coordsvc.service"
@@ -340,18 +341,18 @@ func requireUnit(t *testing.T, root string) {
 
 	t.Run("systemd understands the unit", func(t *testing.T) {
 		analyze := tool(t, "systemd-analyze", "systemd")
-		// The package does not contain the units that this unit waits for.
+		// --recursive-errors=no is needed because the package doesn't contain the units that this unit depends on.
 		out, err := exec.Command(analyze, "verify", "--man=no", "--recursive-errors=no", "--root="+root, unit).CombinedOutput()
 		require.NoError(t, err, string(out))
 		require.Empty(t, string(out))
-		// The threshold is ten times systemd's exposure level, which goes from 0.0 to 10.0 (no protection).
+		// systemd rates a unit's exposure from 0.0 to 10.0 (no protection). A threshold of 15 allows at most 1.5.
 		out, err = exec.Command(analyze, "security", "--offline=yes", "--no-pager", "--threshold=15", "--root="+root, "coordsvc.service").CombinedOutput()
 		require.NoError(t, err, string(out))
 		t.Log(regexp.MustCompile(`Overall exposure level.*`).FindString(string(out)))
 	})
 
-	t.Run("the unit waits for the drain", func(t *testing.T) {
-		code, out := jailed(t, root, nil, command[0], "config", "-o", "json", "--kafka-brokers", "localhost:9092")
+	t.Run("the stop timeout is longer than a graceful shutdown", func(t *testing.T) {
+		code, out := runInChroot(t, root, nil, command[0], "config", "-o", "json", "--kafka-brokers", "localhost:9092")
 		require.Zero(t, code, out)
 		var settings []struct{ Setting, Value string }
 		require.NoError(t, json.Unmarshal([]byte(out), &settings))
@@ -366,34 +367,35 @@ func requireUnit(t *testing.T, root string) {
 		require.Equal(t, 40*time.Second, drain)
 		stop, err := time.ParseDuration(directive(t, string(text), "TimeoutStopSec"))
 		require.NoError(t, err)
-		require.Greater(t, stop, drain+3*time.Second, "the last traces need three seconds")
+		require.Greater(t, stop, drain+3*time.Second, "flushing the last traces may take three more seconds")
 	})
 
-	t.Run("systemd restarts it after a clean exit, as on SIGHUP", func(t *testing.T) {
+	t.Run("systemd restarts coordsvc even after a clean exit, as on SIGHUP", func(t *testing.T) {
 		require.Equal(t, "always", directive(t, string(text), "Restart"))
 	})
 
-	t.Run("without brokers, systemd does not restart it", func(t *testing.T) {
-		code, out := jailed(t, root, nil, command...)
+	t.Run("systemd does not restart coordsvc if no brokers are set", func(t *testing.T) {
+		code, out := runInChroot(t, root, nil, command...)
 		require.Equal(t, directive(t, string(text), "RestartPreventExitStatus"), strconv.Itoa(code), out)
 		require.Contains(t, out, "kafka.brokers: must be set")
 	})
 
-	t.Run("with brokers, it serves, and a crash does not look like wrong settings", func(t *testing.T) {
+	t.Run("coordsvc serves, and a crash does not exit like a config error", func(t *testing.T) {
 		settings := filepath.Join(root, "etc/coordsvc/coordsvc.yaml")
 		packaged, err := os.ReadFile(settings)
 		require.NoError(t, err)
-		// Do what an administrator does: remove the # and set the brokers.
+		// Edit the config file as an administrator would: uncomment the line, and set the brokers.
 		line := regexp.MustCompile(`(?m)^  #brokers: .*$`)
 		require.Len(t, line.FindAll(packaged, -1), 1)
 		brokers := startDemo(t, root, command[0])
 		require.NoError(t, os.WriteFile(settings, line.ReplaceAll(packaged, []byte(fmt.Sprintf("  brokers: %q", brokers))), 0o644))
-		env, _ := ports(t)
+		env, _ := freePorts(t)
 		service := start(t, root, env, command...)
-		ready(t, root, env, command[0])
+		waitUntilReady(t, root, env, command[0])
 		service.stop(t)
 
-		// SIGQUIT ends a Go program in the same way as a panic.
+		// By default, a crashed Go program has the same exit code as a config error, so systemd would not restart it. The
+		// unit's Environment makes the program abort with a signal instead.
 		for _, crash := range []struct {
 			env    []string
 			status string
@@ -402,7 +404,7 @@ func requireUnit(t *testing.T, root string) {
 			{append(env, directive(t, string(text), "Environment")), "signal: aborted"},
 		} {
 			service := start(t, root, crash.env, command...)
-			ready(t, root, crash.env, command[0])
+			waitUntilReady(t, root, crash.env, command[0])
 			service.crash(t, crash.status)
 		}
 	})
@@ -434,7 +436,7 @@ func requireRPM(t *testing.T, path string) {
 
 	root := t.TempDir()
 	shell(t, rpm, "--root", root, "-i", "--noscripts", "--ignorearch", "--ignoreos", path)
-	code, out := jailed(t, root, nil, "/usr/bin/coordsvc", "version")
+	code, out := runInChroot(t, root, nil, "/usr/bin/coordsvc", "version")
 	require.Zero(t, code, out)
 	require.NoError(t, os.WriteFile(filepath.Join(root, "etc/coordsvc/coordsvc.yaml"), []byte("# mine\n"), 0o644))
 	shell(t, rpm, "--root", root, "-e", "--noscripts", "coordsvc")
@@ -442,8 +444,9 @@ func requireRPM(t *testing.T, path string) {
 	require.FileExists(t, filepath.Join(root, "etc/coordsvc/coordsvc.yaml.rpmsave"))
 }
 
-// requireScripts runs the scripts as dpkg and rpm do, on a machine that seems to run systemd.
-// Only Debian has deb-systemd-invoke, which respects the administrator's policy-rc.d.
+// requireScripts runs the install and removal scripts with the arguments that dpkg and rpm pass, and checks how they call
+// a fake systemctl. On Debian they must start and stop the service through deb-systemd-invoke, which respects
+// policy-rc.d.
 func requireScripts(t *testing.T, scripts string) {
 	t.Helper()
 	const reload, disable = "systemctl daemon-reload\n", "systemctl disable coordsvc.service\n"
@@ -473,7 +476,8 @@ func requireScripts(t *testing.T, scripts string) {
 	}
 }
 
-// requireCompletion completes commands in bash, zsh and fish.
+// requireCompletion checks that the completion scripts complete commands, flags and values in real bash, zsh and fish
+// shells.
 func requireCompletion(t *testing.T, src *checkout) {
 	t.Helper()
 	dir := t.TempDir()
@@ -522,8 +526,8 @@ func requireCompletion(t *testing.T, src *checkout) {
 	})
 }
 
-// zshTerminal simulates a terminal, because zsh completes only typed text. It types the line and
-// a tab. Then it prints the terminal when the line is complete, or after 20 seconds.
+// zshTerminal is a script that runs zsh in a pseudo-terminal, because zsh completes only typed text. It types $1 and a
+// tab. It prints the terminal's output as soon as that contains $2, or after 20 seconds.
 const zshTerminal = `
 setopt extended_glob
 zmodload zsh/zpty
@@ -539,8 +543,8 @@ done
 print -r -- $after
 `
 
-func TestMaintainer(t *testing.T) {
-	t.Setenv("MAINTAINER", "") // GitHub passes a variable that isn't set as an empty one
+func TestPackageMaintainerComesFromTheEnvironmentOrADefault(t *testing.T) {
+	t.Setenv("MAINTAINER", "") // GitHub Actions passes an unset variable as an empty string
 	require.Equal(t, "coordsvc <https://github.com/coordsvc/coordsvc>", maintainer())
 	t.Setenv("MAINTAINER", "Platform team <kafka@corp.example>\n")
 	require.Equal(t, "Platform team <kafka@corp.example>", maintainer())

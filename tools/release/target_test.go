@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestChooseTargets(t *testing.T) {
+func TestChooseTargetsParsesPlatformArguments(t *testing.T) {
 	two := []target{{"linux", "arm64"}, {"darwin", "amd64"}}
 	for _, c := range []struct {
 		args []string
@@ -23,7 +23,7 @@ func TestChooseTargets(t *testing.T) {
 	}
 }
 
-func TestWrongPlatform(t *testing.T) {
+func TestUnsupportedPlatformIsRejectedWithTheValidChoices(t *testing.T) {
 	require.EqualError(t, run([]string{"all", "linux/amd64,windows/amd64"}),
 		`cannot build for the platform "windows/amd64"; choose from linux/amd64, linux/arm64, darwin/amd64, darwin/arm64`)
 	require.EqualError(t, run([]string{"image", "darwin/arm64"}),
