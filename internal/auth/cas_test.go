@@ -16,7 +16,7 @@ import (
 )
 
 // A connection can stay open for longer than the certificates of its handshake are valid.
-func TestTrustEndsWhenACertificateExpires(t *testing.T) {
+func TestClientIsNoLongerTrustedOnceItsCertificateOrCAExpires(t *testing.T) {
 	for name, life := range map[string]struct{ client, ca time.Duration }{
 		"the client certificate": {client: time.Hour, ca: 2 * time.Hour},
 		"the CA certificate":     {client: 2 * time.Hour, ca: time.Hour},
@@ -34,7 +34,7 @@ func TestTrustEndsWhenACertificateExpires(t *testing.T) {
 				require.NoError(t, err)
 
 				time.Sleep(time.Hour)
-				require.True(t, cas.StillTrust(chains), "the last valid moment")
+				require.True(t, cas.StillTrust(chains), "the certificates are valid up to and including their expiry time")
 				time.Sleep(time.Second)
 				require.False(t, cas.StillTrust(chains))
 			})

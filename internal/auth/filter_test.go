@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAFilterAllowsTheNamesWithAPrefix(t *testing.T) {
+func TestPrefixFilterAllowsOnlyNamesThatStartWithAPrefix(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	texts := func(count int) (list []string) {
 		for range count {
@@ -22,6 +22,7 @@ func TestAFilterAllowsTheNamesWithAPrefix(t *testing.T) {
 		}
 		return list
 	}
+
 	for range 1_000 {
 		prefixes := texts(random.IntN(8))
 		maySee := prefixFilter(func() []string { return prefixes })
@@ -32,7 +33,7 @@ func TestAFilterAllowsTheNamesWithAPrefix(t *testing.T) {
 	}
 }
 
-// One operation filters 200,000 keys by 1,000 prefixes.
+// Each iteration checks 200,000 keys against 1,000 prefixes.
 func BenchmarkFilter(b *testing.B) {
 	var prefixes []string
 	for n := range 1_000 {

@@ -26,14 +26,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// issuer is an OpenID Connect issuer: it publishes keys and signs tokens.
+// issuer is a fake OpenID Connect issuer. It serves a discovery document and public keys.
 type issuer struct {
 	*httptest.Server
-	fetches atomic.Int64 // of its keys
+	fetches atomic.Int64 // counts the requests for the keys
 
 	mu        sync.Mutex
 	published []any             // JSON web keys
-	discovery map[string]string // in place of the usual document
+	discovery map[string]string // if not nil, replaces the discovery document
 	down      bool
 	slow      time.Duration
 }
@@ -41,6 +41,7 @@ type issuer struct {
 func newIssuer(t testing.TB, overTLS bool) *issuer {
 	t.Helper()
 	i := &issuer{}
+
 	mux := http.NewServeMux()
 	mux.HandleFunc("/.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
 		i.mu.Lock()
@@ -66,6 +67,7 @@ func newIssuer(t testing.TB, overTLS bool) *issuer {
 		}
 		_ = json.NewEncoder(w).Encode(map[string]any{"keys": published})
 	})
+
 	if overTLS {
 		i.Server = httptest.NewTLSServer(mux)
 	} else {
@@ -81,7 +83,7 @@ func (i *issuer) change(f func()) {
 	f()
 }
 
-// publish makes the keys those that the issuer has.
+// publish replaces the public keys that the issuer serves.
 func (i *issuer) publish(keys ...signingKey) {
 	i.change(func() {
 		i.published = nil
@@ -113,7 +115,7 @@ func newKey(t testing.TB, id string, algorithm jose.SignatureAlgorithm) signingK
 	return signingKey{id, algorithm, private}
 }
 
-// sign makes a token of the claims, with further headers if given.
+// sign returns a JWT with the given claims and optional extra headers, signed with k.
 func (k signingKey) sign(t testing.TB, claims any, headers map[string]any) string {
 	t.Helper()
 	return signWith(t, jose.SigningKey{Algorithm: k.algorithm, Key: k.private}, k.id, claims, headers)
@@ -135,7 +137,7 @@ func signWith(t testing.TB, key jose.SigningKey, id string, claims any, headers 
 	return token
 }
 
-// claims are good ones, but for the changes.
+// claims returns valid claims for the user alice, with the given changes applied. A nil value removes a claim.
 func (i *issuer) claims(changes map[string]any) map[string]any {
 	claims := map[string]any{
 		"iss": i.URL, "aud": "coordsvc", "sub": "alice",
@@ -151,8 +153,8 @@ func (i *issuer) claims(changes map[string]any) map[string]any {
 	return claims
 }
 
-// trusting is an authenticator that accepts the issuer's tokens and runs.
-func (i *issuer) trusting(t testing.TB, log io.Writer, times keyTimes) *Authenticator {
+// startAuthenticator returns an Authenticator that trusts this issuer, and runs it until the test ends.
+func (i *issuer) startAuthenticator(t testing.TB, log io.Writer, times keyTimes) *Authenticator {
 	t.Helper()
 	cfg := Config{OIDC: OIDC{Issuer: i.URL, Audiences: []string{"other", "coordsvc"}, ClockSkew: time.Minute}}
 	if i.TLS != nil {
@@ -163,10 +165,12 @@ func (i *issuer) trusting(t testing.TB, log io.Writer, times keyTimes) *Authenti
 	a, err := New(cfg)
 	require.NoError(t, err)
 	a.jwts.keys.times = times
+
 	logger := slog.New(slog.DiscardHandler)
 	if log != nil {
 		logger = slog.New(slog.NewTextHandler(log, nil))
 	}
+
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() {
@@ -180,11 +184,12 @@ func (i *issuer) trusting(t testing.TB, log io.Writer, times keyTimes) *Authenti
 	return a
 }
 
-// ask shows the token; cause is "" where it is accepted.
-func ask(ctx context.Context, a *Authenticator, token string) (caller, cause string) {
+// authenticate presents a bearer token to the Authenticator. It returns the caller's name if the token is accepted, and
+// otherwise the cause of the refusal.
+func authenticate(ctx context.Context, a *Authenticator, token string) (caller, cause string) {
 	c, err := a.Authenticate(ctx, Credentials{Authorization: []string{"Bearer " + token}})
 	if err != nil {
-		return "", err.(*RefusalError).Cause //nolint:errorlint // what Authenticate promises
+		return "", err.(*RefusalError).Cause //nolint:errorlint // Authenticate returns no other error type
 	}
 	return c.String(), ""
 }

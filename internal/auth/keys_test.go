@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A token is valid even if the first fetch ends while its call looks for the key.
-func TestFirstFetchEndsDuringALookup(t *testing.T) {
+// A valid token must not be refused just because the first fetch of the issuer's keys finishes while find is running.
+func TestSigningKeyIsFoundIfTheFirstFetchFinishesConcurrently(t *testing.T) {
 	key := newKey(t, "one", jose.ES256)
 	keys := publicKeys{{Key: key.private.Public(), KeyID: key.id}}
 	for range 3000 {

@@ -25,15 +25,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-var quickKeys = keyTimes{refresh: time.Hour, cooldown: time.Millisecond, retry: 10 * time.Millisecond, timeout: 5 * time.Second}
+var fastKeyTimes = keyTimes{refresh: time.Hour, cooldown: time.Millisecond, retry: 10 * time.Millisecond, timeout: 5 * time.Second}
 
-func TestJWTs(t *testing.T) {
+func TestOnlyValidJWTsSignedByTheIssuerAreAccepted(t *testing.T) {
 	i := newIssuer(t, true)
 	rs, es, ed := newKey(t, "rs", jose.RS256), newKey(t, "es", jose.ES256), newKey(t, "ed", jose.EdDSA)
 	ps := signingKey{"rs", jose.PS384, rs.private}
-	stranger := newKey(t, "rs", jose.RS256) // the same id, another key
+	stranger := newKey(t, "rs", jose.RS256) // has the ID of a published key, but is a different key
 	i.publish(rs, es, ed)
-	a := i.trusting(t, nil, quickKeys)
+	a := i.startAuthenticator(t, nil, fastKeyTimes)
 
 	publicDER, err := x509.MarshalPKIXPublicKey(rs.private.Public())
 	require.NoError(t, err)
@@ -49,51 +49,51 @@ func TestJWTs(t *testing.T) {
 	with := func(changes map[string]any) string { return rs.sign(t, i.claims(changes), nil) }
 
 	for name, c := range map[string]struct{ token, caller, cause string }{
-		"RS256":                     {good, "jwt:alice", ""},
-		"PS384":                     {ps.sign(t, i.claims(nil), nil), "jwt:alice", ""},
-		"ES256":                     {es.sign(t, i.claims(nil), nil), "jwt:alice", ""},
-		"EdDSA":                     {ed.sign(t, i.claims(nil), nil), "jwt:alice", ""},
-		"access token":              {rs.sign(t, i.claims(nil), map[string]any{"typ": "at+JWT"}), "jwt:alice", ""},
-		"several audiences":         {with(map[string]any{"aud": []string{"x", "coordsvc"}}), "jwt:alice", ""},
-		"expired within the skew":   {with(map[string]any{"exp": at(-30 * time.Second)}), "jwt:alice", ""},
-		"not yet, within the skew":  {with(map[string]any{"nbf": at(30 * time.Second)}), "jwt:alice", ""},
-		"expired":                   {with(map[string]any{"exp": at(-90 * time.Second)}), "", CauseExpiredToken},
-		"not yet":                   {with(map[string]any{"nbf": at(90 * time.Second)}), "", CauseExpiredToken},
-		"issued in the future":      {with(map[string]any{"iat": at(90 * time.Second)}), "", CauseExpiredToken},
-		"never expires":             {with(map[string]any{"exp": nil}), "", CauseWrongToken},
-		"other audience":            {with(map[string]any{"aud": "coordsvc2"}), "", CauseWrongToken},
-		"no audience":               {with(map[string]any{"aud": nil}), "", CauseWrongToken},
-		"other issuer":              {with(map[string]any{"iss": i.URL + "/"}), "", CauseWrongToken},
-		"no issuer":                 {with(map[string]any{"iss": nil}), "", CauseWrongToken},
-		"no subject":                {with(map[string]any{"sub": nil}), "", CauseWrongToken},
-		"exp as text":               {with(map[string]any{"exp": "tomorrow"}), "", CauseMalformed},
-		"logout token":              {rs.sign(t, i.claims(nil), map[string]any{"typ": "logout+jwt"}), "", CauseWrongToken},
-		"typ as a number":           {rs.sign(t, i.claims(nil), map[string]any{"typ": 1}), "", CauseWrongToken},
-		"critical header":           {rs.sign(t, i.claims(nil), map[string]any{"crit": []string{"x"}, "x": 1}), "", CauseUnknownToken},
-		"signed by a stranger":      {stranger.sign(t, i.claims(nil), nil), "", CauseUnknownToken},
-		"unknown key":               {signingKey{"zz", jose.RS256, rs.private}.sign(t, i.claims(nil), nil), "", CauseUnknownToken},
-		"no key id, one RSA key":    {signingKey{"", jose.RS256, rs.private}.sign(t, i.claims(nil), nil), "jwt:alice", ""},
-		"key of another algorithm":  {signingKey{"es", jose.RS256, rs.private}.sign(t, i.claims(nil), nil), "", CauseUnknownToken},
-		"none":                      {unsigned(`{"alg":"none","kid":"rs"}`), "", CauseMalformed},
-		"no signature":              {parts[0] + "." + parts[1] + ".", "", CauseUnknownToken},
-		"claims exchanged":          {parts[0] + "." + forged + "." + parts[2], "", CauseUnknownToken},
-		"HS256 with the public key": {signWith(t, jose.SigningKey{Algorithm: jose.HS256, Key: publicDER}, "rs", i.claims(nil), nil), "", CauseMalformed},
-		"four parts":                {good + ".x", "", CauseUnknownToken},
-		"two parts":                 {parts[0] + "." + parts[1], "", CauseUnknownToken},
-		"no JSON":                   {"YQ.YQ.YQ", "", CauseMalformed},
-		"too long":                  {strings.Repeat("a", maxTokenLength) + ".b.c", "", CauseMalformed},
-		"its own key in the header": {embedded(t, i), "", CauseUnknownToken},
+		"RS256":                          {good, "jwt:alice", ""},
+		"PS384":                          {ps.sign(t, i.claims(nil), nil), "jwt:alice", ""},
+		"ES256":                          {es.sign(t, i.claims(nil), nil), "jwt:alice", ""},
+		"EdDSA":                          {ed.sign(t, i.claims(nil), nil), "jwt:alice", ""},
+		"access token":                   {rs.sign(t, i.claims(nil), map[string]any{"typ": "at+JWT"}), "jwt:alice", ""},
+		"several audiences":              {with(map[string]any{"aud": []string{"x", "coordsvc"}}), "jwt:alice", ""},
+		"expired within the skew":        {with(map[string]any{"exp": at(-30 * time.Second)}), "jwt:alice", ""},
+		"not yet valid, within the skew": {with(map[string]any{"nbf": at(30 * time.Second)}), "jwt:alice", ""},
+		"expired":                        {with(map[string]any{"exp": at(-90 * time.Second)}), "", CauseExpiredToken},
+		"not yet valid":                  {with(map[string]any{"nbf": at(90 * time.Second)}), "", CauseExpiredToken},
+		"issued in the future":           {with(map[string]any{"iat": at(90 * time.Second)}), "", CauseExpiredToken},
+		"never expires":                  {with(map[string]any{"exp": nil}), "", CauseWrongToken},
+		"other audience":                 {with(map[string]any{"aud": "coordsvc2"}), "", CauseWrongToken},
+		"no audience":                    {with(map[string]any{"aud": nil}), "", CauseWrongToken},
+		"other issuer":                   {with(map[string]any{"iss": i.URL + "/"}), "", CauseWrongToken},
+		"no issuer":                      {with(map[string]any{"iss": nil}), "", CauseWrongToken},
+		"no subject":                     {with(map[string]any{"sub": nil}), "", CauseWrongToken},
+		"exp as text":                    {with(map[string]any{"exp": "tomorrow"}), "", CauseMalformed},
+		"logout token":                   {rs.sign(t, i.claims(nil), map[string]any{"typ": "logout+jwt"}), "", CauseWrongToken},
+		"typ as a number":                {rs.sign(t, i.claims(nil), map[string]any{"typ": 1}), "", CauseWrongToken},
+		"critical header":                {rs.sign(t, i.claims(nil), map[string]any{"crit": []string{"x"}, "x": 1}), "", CauseUnknownToken},
+		"signed with an unpublished key": {stranger.sign(t, i.claims(nil), nil), "", CauseUnknownToken},
+		"unknown key":                    {signingKey{"zz", jose.RS256, rs.private}.sign(t, i.claims(nil), nil), "", CauseUnknownToken},
+		"no key id, one RSA key":         {signingKey{"", jose.RS256, rs.private}.sign(t, i.claims(nil), nil), "jwt:alice", ""},
+		"key of another algorithm":       {signingKey{"es", jose.RS256, rs.private}.sign(t, i.claims(nil), nil), "", CauseUnknownToken},
+		"algorithm none":                 {unsigned(`{"alg":"none","kid":"rs"}`), "", CauseMalformed},
+		"no signature":                   {parts[0] + "." + parts[1] + ".", "", CauseUnknownToken},
+		"forged claims":                  {parts[0] + "." + forged + "." + parts[2], "", CauseUnknownToken},
+		"HS256 with the public key":      {signWith(t, jose.SigningKey{Algorithm: jose.HS256, Key: publicDER}, "rs", i.claims(nil), nil), "", CauseMalformed},
+		"four parts":                     {good + ".x", "", CauseUnknownToken},
+		"two parts":                      {parts[0] + "." + parts[1], "", CauseUnknownToken},
+		"no JSON":                        {"YQ.YQ.YQ", "", CauseMalformed},
+		"too long":                       {strings.Repeat("a", maxTokenLength) + ".b.c", "", CauseMalformed},
+		"its own key in the header":      {tokenWithEmbeddedKey(t, i), "", CauseUnknownToken},
 	} {
 		t.Run(name, func(t *testing.T) {
-			caller, cause := ask(t.Context(), a, c.token)
+			caller, cause := authenticate(t.Context(), a, c.token)
 			require.Equal(t, c.cause, cause)
 			require.Equal(t, c.caller, caller)
 		})
 	}
 }
 
-// embedded is a token that brings the key along that it is signed with.
-func embedded(t *testing.T, i *issuer) string {
+// tokenWithEmbeddedKey returns a JWT that is signed with a new key, and carries that public key in its jwk header.
+func tokenWithEmbeddedKey(t *testing.T, i *issuer) string {
 	t.Helper()
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	require.NoError(t, err)
@@ -101,18 +101,18 @@ func embedded(t *testing.T, i *issuer) string {
 		map[string]any{"jwk": jose.JSONWebKey{Key: &key.PublicKey, KeyID: "rs"}})
 }
 
-// A key that the issuer signs with for the first time is fetched at once; one that
-// it has taken back is refused after the next fetch.
-func TestKeysRotate(t *testing.T) {
+// A token signed with a new key triggers a fetch of the issuer's keys. After that fetch, tokens signed with a key that
+// the issuer has removed are refused.
+func TestKeyRotationAcceptsNewKeysAndRefusesRemovedKeys(t *testing.T) {
 	i := newIssuer(t, false)
 	first, second, third := newKey(t, "1", jose.ES256), newKey(t, "2", jose.ES256), newKey(t, "3", jose.ES256)
 	i.publish(first)
-	a := i.trusting(t, nil, quickKeys)
-	tokens := map[string]string{} // the same ones all along: those accepted before are remembered
+	a := i.startAuthenticator(t, nil, fastKeyTimes)
+	tokens := map[string]string{} // reusing the tokens also tests the cache of verified tokens
 	for _, k := range []signingKey{first, second, third} {
 		tokens[k.id] = k.sign(t, i.claims(nil), nil)
 	}
-	accepted := func(k signingKey) bool { _, cause := ask(t.Context(), a, tokens[k.id]); return cause == "" }
+	accepted := func(k signingKey) bool { _, cause := authenticate(t.Context(), a, tokens[k.id]); return cause == "" }
 	require.True(t, accepted(first), "the first call waits for the first fetch")
 
 	i.publish(first, second)
@@ -124,82 +124,91 @@ func TestKeysRotate(t *testing.T) {
 	require.False(t, accepted(second))
 }
 
-// A token that was accepted is not checked again, but it still expires.
-func TestRememberedTokensExpire(t *testing.T) {
+// The signature of an accepted token is not verified again, but the token must still expire. The cache also has a size
+// limit.
+func TestCachedJWTsStillExpire(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
 	i.publish(key)
-	a := i.trusting(t, nil, quickKeys)
+	a := i.startAuthenticator(t, nil, fastKeyTimes)
 	a.jwts.ClockSkew = time.Hour
 	token := key.sign(t, i.claims(map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}), nil)
-	require.Eventually(t, func() bool { // a fetch of keys, also the first one, discards the remembered tokens
-		_, cause := ask(t.Context(), a, token)
+
+	require.Eventually(t, func() bool { // retry, because every fetch of the keys, even the first, clears the cache
+		_, cause := authenticate(t.Context(), a, token)
 		_, remembered := a.jwts.verified.get(token, a.jwts.keys.current.Load())
 		return cause == "" && remembered
 	}, 20*time.Second, time.Millisecond)
 	require.Len(t, a.jwts.verified.claims, 1)
+
 	a.jwts.ClockSkew = 0 // as if an hour had passed
-	_, cause := ask(t.Context(), a, token)
+	_, cause := authenticate(t.Context(), a, token)
 	require.Equal(t, CauseExpiredToken, cause)
 
 	for n := range maxVerified + 10 {
-		_, cause := ask(t.Context(), a, key.sign(t, i.claims(map[string]any{"jti": fmt.Sprint(n)}), nil))
+		_, cause := authenticate(t.Context(), a, key.sign(t, i.claims(map[string]any{"jti": fmt.Sprint(n)}), nil))
 		require.Empty(t, cause)
 	}
 	require.LessOrEqual(t, len(a.jwts.verified.claims), maxVerified)
 }
 
-// Tokens with made-up key ids must not make the service ask the issuer each time.
+// Tokens with made-up key IDs must not each trigger a request to the issuer.
 func TestUnknownKeysDoNotFloodTheIssuer(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
 	i.publish(key)
-	times := quickKeys
+	times := fastKeyTimes
 	times.cooldown = time.Hour
-	a := i.trusting(t, nil, times)
-	_, cause := ask(t.Context(), a, key.sign(t, i.claims(nil), nil))
+	a := i.startAuthenticator(t, nil, times)
+	_, cause := authenticate(t.Context(), a, key.sign(t, i.claims(nil), nil))
 	require.Empty(t, cause)
+
 	var asking sync.WaitGroup
 	for n := range 200 {
 		asking.Go(func() {
 			made := signingKey{fmt.Sprint("made-up-", n), jose.ES256, key.private}
-			_, cause := ask(t.Context(), a, made.sign(t, i.claims(nil), nil))
+			_, cause := authenticate(t.Context(), a, made.sign(t, i.claims(nil), nil))
 			require.Equal(t, CauseUnknownToken, cause)
 		})
 	}
 	asking.Wait()
+
 	require.EqualValues(t, 1, i.fetches.Load())
 }
 
-// While a fetch hangs, strangers may hold no more than a few calls open.
-func TestWaitersAreBounded(t *testing.T) {
+// While a fetch of the keys hangs, at most maxWaiting unauthenticated calls may wait for it. Further calls fail at once.
+func TestOnlyALimitedNumberOfCallsWaitForAHungKeyFetch(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
 	i.publish(key)
-	i.change(func() { i.slow = time.Hour }) // ends with the request
-	a := i.trusting(t, nil, keyTimes{refresh: time.Hour, cooldown: time.Hour, retry: time.Hour, timeout: time.Hour})
+	i.change(func() { i.slow = time.Hour }) // the handler returns early when the request is canceled
+	a := i.startAuthenticator(t, nil, keyTimes{refresh: time.Hour, cooldown: time.Hour, retry: time.Hour, timeout: time.Hour})
 	token := key.sign(t, i.claims(nil), nil)
+
 	ctx, leave := context.WithCancel(t.Context())
 	var waiting sync.WaitGroup
 	for range maxWaiting {
-		waiting.Go(func() { ask(ctx, a, token) })
+		waiting.Go(func() { authenticate(ctx, a, token) })
 	}
 	require.Eventually(t, func() bool { return a.jwts.keys.waiting.Load() == maxWaiting }, 5*time.Second, time.Millisecond)
-	_, cause := ask(t.Context(), a, token)
+
+	_, cause := authenticate(t.Context(), a, token)
 	require.Equal(t, CauseIssuerUnreachable, cause)
+
 	leave()
 	waiting.Wait()
 	require.Zero(t, a.jwts.keys.waiting.Load())
 }
 
-func TestIssuerThatIsDown(t *testing.T) {
+func TestIssuerOutageFailsOnlyTokensWhoseKeyIsNotCached(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
 	i.publish(key)
 	i.change(func() { i.down = true })
 	log := &testenv.Buffer{}
-	a := i.trusting(t, log, quickKeys)
+	a := i.startAuthenticator(t, log, fastKeyTimes)
 	token := key.sign(t, i.claims(nil), nil)
+
 	_, err := a.Authenticate(t.Context(), Credentials{Authorization: []string{"Bearer " + token}})
 	var refused *RefusalError
 	require.ErrorAs(t, err, &refused)
@@ -207,26 +216,26 @@ func TestIssuerThatIsDown(t *testing.T) {
 	require.ErrorContains(t, a.Errors()["auth.oidc.issuer"], "503")
 
 	i.change(func() { i.down = false })
-	require.Eventually(t, func() bool { _, cause := ask(t.Context(), a, token); return cause == "" }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { _, cause := authenticate(t.Context(), a, token); return cause == "" }, 5*time.Second, time.Millisecond)
 	require.NoError(t, a.Errors()["auth.oidc.issuer"])
-	require.Equal(t, 1, strings.Count(log.String(), "cannot fetch"), "said once, however often it is tried")
+	require.Equal(t, 1, strings.Count(log.String(), "cannot fetch"), "the failure is logged once, not for each retry")
 
-	// Down again: the keys that are there stay good, others cannot be judged.
+	// During a second outage, the keys that were already fetched still work. Tokens with other keys can't be verified.
 	i.change(func() { i.down = true })
 	other := newKey(t, "2", jose.ES256)
 	require.Eventually(t, func() bool {
-		_, cause := ask(t.Context(), a, other.sign(t, i.claims(nil), nil))
+		_, cause := authenticate(t.Context(), a, other.sign(t, i.claims(nil), nil))
 		return cause == CauseIssuerUnreachable
 	}, 5*time.Second, time.Millisecond)
-	caller, cause := ask(t.Context(), a, token)
+	caller, cause := authenticate(t.Context(), a, token)
 	require.Empty(t, cause)
 	require.Equal(t, "jwt:alice", caller)
 }
 
-// An issuer that stays down is asked at the usual pace, however long that lasts: a pause
-// that went on doubling would overflow, and be none.
+// The backoff between failed fetches doubles, but only up to the refresh interval. Without that limit it would overflow
+// during a long outage, and coordsvc would retry without any delay.
 func TestIssuerThatStaysDownIsNotFlooded(t *testing.T) {
-	const asked = 100 // a pause has 63 bits to double in
+	const asked = 100 // more than the 63 doublings that overflow a time.Duration
 	times := keyTimes{refresh: 5 * time.Millisecond, retry: time.Hour, timeout: 5 * time.Second}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -238,40 +247,42 @@ func TestIssuerThatStaysDownIsNotFlooded(t *testing.T) {
 		}
 	}))
 	defer down.Close()
+
 	start := time.Now()
 	newKeySet(down.URL, nil, times).run(ctx, slog.New(slog.DiscardHandler))
 	require.GreaterOrEqual(t, time.Since(start), (asked-1)*times.refresh)
 }
 
-func TestIssuersThatAreNotBelieved(t *testing.T) {
+func TestInvalidDiscoveryDocumentsAndKeySetsAreRejected(t *testing.T) {
 	weak, err := rsa.GenerateKey(rand.Reader, 1024)
 	if err != nil {
-		t.Skip("this Go makes no weak keys") // GODEBUG rsa1024min
+		t.Skip("this Go version refuses to generate a 1024-bit RSA key") // GODEBUG rsa1024min
 	}
+
 	for name, c := range map[string]struct {
 		spoil func(i *issuer)
 		says  string
 	}{
-		"another name": {func(i *issuer) {
+		"wrong issuer name": {func(i *issuer) {
 			i.discovery = map[string]string{"issuer": "https://evil.example", "jwks_uri": i.URL + "/keys"}
 		}, "identifies itself as"},
 		"keys over http": {func(i *issuer) {
 			i.discovery = map[string]string{"issuer": i.URL, "jwks_uri": "http://evil.example/keys"}
 		}, "must begin with https"},
-		"keys nowhere": {func(i *issuer) { i.discovery = map[string]string{"issuer": i.URL} }, "jwks_uri"},
-		"no keys":      {func(i *issuer) { i.published = nil }, "no key that can verify signatures"},
-		"a weak key":   {func(i *issuer) { i.published = []any{jose.JSONWebKey{Key: &weak.PublicKey, KeyID: "1"}} }, "no key that can verify signatures"},
+		"no jwks_uri": {func(i *issuer) { i.discovery = map[string]string{"issuer": i.URL} }, "jwks_uri"},
+		"no keys":     {func(i *issuer) { i.published = nil }, "no key that can verify signatures"},
+		"a weak key":  {func(i *issuer) { i.published = []any{jose.JSONWebKey{Key: &weak.PublicKey, KeyID: "1"}} }, "no key that can verify signatures"},
 		"a shared secret": {func(i *issuer) {
 			i.published = []any{jose.JSONWebKey{Key: []byte("0123456789abcdef0123456789abcdef"), KeyID: "1"}}
 		}, "no key that can verify signatures"},
-		"keys of no kind":   {func(i *issuer) { i.published = []any{map[string]any{"kty": "XX"}, "text", 1, nil} }, "no key that can verify signatures"},
-		"only encryption":   {func(i *issuer) { i.published = []any{map[string]any{"kty": "RSA", "use": "enc"}} }, "no key that can verify signatures"},
-		"an endless answer": {func(i *issuer) { i.published = []any{strings.Repeat("x", maxDocument)} }, "more than 1 MiB"},
+		"keys of unknown types":  {func(i *issuer) { i.published = []any{map[string]any{"kty": "XX"}, "text", 1, nil} }, "no key that can verify signatures"},
+		"only an encryption key": {func(i *issuer) { i.published = []any{map[string]any{"kty": "RSA", "use": "enc"}} }, "no key that can verify signatures"},
+		"oversized response":     {func(i *issuer) { i.published = []any{strings.Repeat("x", maxDocument)} }, "more than 1 MiB"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			i := newIssuer(t, false)
 			i.change(func() { c.spoil(i) })
-			a := i.trusting(t, nil, quickKeys)
+			a := i.startAuthenticator(t, nil, fastKeyTimes)
 			require.Eventually(t, func() bool { return a.Errors()["auth.oidc.issuer"] != nil }, 5*time.Second, time.Millisecond)
 			require.ErrorContains(t, a.Errors()["auth.oidc.issuer"], c.says)
 		})
@@ -281,22 +292,22 @@ func TestIssuersThatAreNotBelieved(t *testing.T) {
 func TestIssuerCertificateIsChecked(t *testing.T) {
 	i := newIssuer(t, true)
 
-	_, err := newKeySet(i.URL, nil, quickKeys).fetch(t.Context())
+	_, err := newKeySet(i.URL, nil, fastKeyTimes).fetch(t.Context())
 	require.ErrorContains(t, err, "certificate") // the rest depends on the system's verifier
 
 	other := kafkatest.NewAuthority(t, "other")
-	_, err = newKeySet(i.URL, other.Pool, quickKeys).fetch(t.Context())
+	_, err = newKeySet(i.URL, other.Pool, fastKeyTimes).fetch(t.Context())
 	require.ErrorContains(t, err, "add the CA to auth.oidc.ca-file")
 	require.Zero(t, i.fetches.Load())
 }
 
-func TestProxyRefusesTheIssuer(t *testing.T) {
+func TestKeyFetchErrorNamesTheProxyThatRefusedIt(t *testing.T) {
 	kafkatest.RefusingProxy(t, "HTTPS_PROXY", http.StatusForbidden)
-	_, err := newKeySet(kafkatest.BehindProxy(t, "https"), nil, quickKeys).fetch(t.Context())
+	_, err := newKeySet(kafkatest.BehindProxy(t, "https"), nil, fastKeyTimes).fetch(t.Context())
 	require.ErrorContains(t, err, "in HTTPS_PROXY does not connect to")
 }
 
-func TestOIDCSettings(t *testing.T) {
+func TestNewRejectsInvalidOIDCSettings(t *testing.T) {
 	for _, c := range []struct {
 		oidc OIDC
 		says string
@@ -311,19 +322,21 @@ func TestOIDCSettings(t *testing.T) {
 		require.ErrorContains(t, err, c.says)
 	}
 	_, err := New(Config{OIDC: OIDC{Issuer: "http://127.0.0.1:1/realm", Audiences: []string{"a"}}})
-	require.NoError(t, err, "on this machine, for trying out")
+	require.NoError(t, err, "an issuer on localhost may use plain HTTP")
 }
 
-// FuzzJWTs: of what strangers send only a token that the issuer has signed gets in; and
-// whatever claims the issuer signs, only those that are good now, for this service.
+// FuzzJWTs checks two properties. An arbitrary token is accepted only if the issuer has signed it. Arbitrary claims that
+// the issuer has signed are accepted only if they have the right issuer and audience, have a subject, and have not
+// expired.
 func FuzzJWTs(f *testing.F) {
 	i := newIssuer(f, false)
 	key := newKey(f, "1", jose.ES256)
 	i.publish(key)
-	a := i.trusting(f, nil, keyTimes{refresh: time.Hour, cooldown: time.Hour, retry: time.Hour, timeout: 5 * time.Second})
+	a := i.startAuthenticator(f, nil, keyTimes{refresh: time.Hour, cooldown: time.Hour, retry: time.Hour, timeout: 5 * time.Second})
 	good := key.sign(f, i.claims(nil), nil)
-	_, cause := ask(f.Context(), a, good)
+	_, cause := authenticate(f.Context(), a, good)
 	require.Empty(f, cause)
+
 	parts := strings.Split(good, ".")
 	text, err := json.Marshal(i.claims(nil))
 	require.NoError(f, err)
@@ -332,20 +345,23 @@ func FuzzJWTs(f *testing.F) {
 	f.Add(parts[0]+"."+parts[1]+".", strings.Replace(string(text), `"coordsvc"`, `["x","coordsvc"]`, 1))
 	f.Add(base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none"}`))+"."+parts[1]+".", strings.Replace(string(text), `"sub":"alice"`, `"sub":["alice"]`, 1))
 	f.Add(base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"HS256","kid":"1","typ":"at+jwt"}`))+"."+parts[1]+"."+parts[2], `{"exp":1e300,"iss":1}`)
+
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: key.private}, (&jose.SignerOptions{}).WithHeader("kid", "1"))
 	require.NoError(f, err)
 	f.Fuzz(func(t *testing.T, token, claims string) {
-		if _, cause := ask(t.Context(), a, token); cause == "" {
+		if _, cause := authenticate(t.Context(), a, token); cause == "" {
 			require.True(t, strings.HasPrefix(strings.Trim(token, " "), parts[0]+"."+parts[1]+"."), "%q", token)
 		}
+
 		signed, err := signer.Sign([]byte(claims))
 		require.NoError(t, err)
 		compact, err := signed.CompactSerialize()
 		require.NoError(t, err)
-		caller, cause := ask(t.Context(), a, compact)
+		caller, cause := authenticate(t.Context(), a, compact)
 		if cause != "" {
 			return
 		}
+
 		c := map[string]any{}
 		require.NoError(t, json.Unmarshal([]byte(claims), &c), "%s", claims)
 		require.Equal(t, i.URL, c["iss"])

@@ -30,8 +30,8 @@ rules:
       - 010
 `
 
-// inUse is the value as if it came from a file.
-func inUse[T any](t testing.TB, made *T) *reload.Value[T] {
+// asReloadable wraps a fixed value in a reload.Value, as if the value had been loaded from a file.
+func asReloadable[T any](t testing.TB, made *T) *reload.Value[T] {
 	t.Helper()
 	v, err := reload.Load(nil, func([][]byte) (*T, error) { return made, nil })
 	require.NoError(t, err)
@@ -45,9 +45,10 @@ const (
 	unspecified = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED
 )
 
-func TestPolicy(t *testing.T) {
+func TestPolicyAuthorizesByCallerKeyTypeAndKeyPrefix(t *testing.T) {
 	p, err := parsePolicy([]byte(goodPolicy), nil)
 	require.NoError(t, err)
+
 	for _, c := range []struct {
 		names   []string
 		keyType coordsvcv1.KeyType
@@ -66,7 +67,7 @@ func TestPolicy(t *testing.T) {
 		{[]string{"cert:spiffe://prod.example/orders"}, group, []string{"payments-a"}, []int{0}},
 		{[]string{"token:ops"}, group, []string{"anything", ""}, nil},
 		{[]string{"token:ops"}, share, []string{"anything"}, nil},
-		{[]string{"jwt:*"}, group, []string{"payments-a"}, []int{0}}, // a star in a name is no pattern
+		{[]string{"jwt:*"}, group, []string{"payments-a"}, []int{0}}, // a * in the caller's own name is not a wildcard
 		{nil, share, []string{"010:x:0"}, []int{0}},
 		{[]string{"token:ops"}, group, nil, nil},
 	} {
@@ -74,10 +75,11 @@ func TestPolicy(t *testing.T) {
 	}
 }
 
-// A certificate has the same names in the policy as in auth.allowed-subjects.
-func TestPolicyNamesCertificatesAsSubjects(t *testing.T) {
+// The policy matches a client certificate by the same rules as auth.allowed-subjects does.
+func TestPolicyMatchesCertificatesByCommonNameDNSNameOrSPIFFEID(t *testing.T) {
 	p, err := parsePolicy([]byte("rules:\n  - callers: ['cert:Orders.Example', 'cert:Pay*', 'cert:spiffe://prod.example/Ops']\n    prefixes: ['']\n"), nil)
 	require.NoError(t, err)
+
 	for certificate, allowed := range map[*x509.Certificate]bool{
 		{Subject: pkix.Name{CommonName: "ORDERS.example"}}:                                          true,
 		{DNSNames: []string{"orders.Example"}}:                                                      true,
@@ -97,18 +99,19 @@ func TestPolicyNamesCertificatesAsSubjects(t *testing.T) {
 	}
 }
 
-func TestPolicyOfClusters(t *testing.T) {
+func TestPolicyRuleAppliesOnlyToTheClustersItLists(t *testing.T) {
 	clusters := []string{"", "prod-eu", "staging"}
 	p, err := parsePolicy([]byte("rules:\n  - callers: ['token:a']\n    clusters: [Prod-EU, '']\n    prefixes: [a-]\n  - callers: ['token:a']\n    prefixes: [b-]\n"), clusters)
 	require.NoError(t, err)
 	for cluster, denied := range map[string][]int{"prod-eu": nil, "": nil, "staging": {0}} {
 		require.Equal(t, denied, p.authorize(Caller{[]string{"token:a"}}, cluster, group, []string{"a-1", "b-1"}), cluster)
 	}
+
 	_, err = parsePolicy([]byte("rules:\n  - callers: ['token:a']\n    clusters: [prod]\n    prefixes: ['']\n"), clusters)
 	require.EqualError(t, err, `line 3: there is no cluster "prod" in the settings (clusters)`)
 }
 
-func TestPolicyMistakes(t *testing.T) {
+func TestParsePolicyRejectsInvalidFiles(t *testing.T) {
 	for content, says := range map[string]string{
 		"":                           "it has no rule",
 		"# nothing":                  "it has no rule",
@@ -144,22 +147,23 @@ func TestPolicyMistakes(t *testing.T) {
 	}
 }
 
-func TestDeniedKeysAreNotQuotedWithoutBound(t *testing.T) {
+func TestDenialMessageStaysShortWithHugeKeysAndCallerNames(t *testing.T) {
 	p, err := parsePolicy([]byte(goodPolicy), nil)
 	require.NoError(t, err)
-	a := &Authenticator{policy: inUse(t, p)}
+	a := &Authenticator{policy: asReloadable(t, p)}
 	require.NoError(t, a.Authorize(Caller{[]string{"token:ops"}}, "", group, []string{"x"}))
+
 	err = a.Authorize(Caller{[]string{"jwt:" + strings.Repeat("s", 10_000)}}, "", group, []string{"payments-a", strings.Repeat("\u00e9", 16_000), "x"})
 	var refused *RefusalError
 	require.ErrorAs(t, err, &refused)
 	require.Equal(t, Denied, refused.Kind)
 	require.Equal(t, []int{0, 1, 2}, refused.Denied)
 	require.Less(t, len(refused.Message), 500)
-	require.NoError(t, (&Authenticator{}).Authorize(Caller{}, "", group, []string{"x"}), "no policy")
+
+	require.NoError(t, (&Authenticator{}).Authorize(Caller{}, "", group, []string{"x"}), "without a policy, everything is allowed")
 }
 
-// FuzzPolicy: whatever the file holds, it is refused or it is a policy that
-// denies what it does not allow.
+// FuzzPolicy checks that any file is either rejected or yields a policy that denies every key that no rule allows.
 func FuzzPolicy(f *testing.F) {
 	f.Add(goodPolicy, "token:payments", "payments-a")
 	f.Add("rules: [{callers: ['*'], prefixes: ['']}]", "jwt:x", "")
@@ -176,30 +180,33 @@ func FuzzPolicy(f *testing.F) {
 			require.NotEmpty(t, r.callers)
 			require.NotEmpty(t, r.prefixes)
 		}
-		require.Equal(t, []int{0}, p.authorize(Caller{}, "", group, []string{key}), "nobody has no rule")
+		require.Equal(t, []int{0}, p.authorize(Caller{}, "", group, []string{key}), "no rule may match a caller without a name")
 		if len(p.authorize(Caller{[]string{name}}, "", group, []string{key})) == 0 {
 			require.NotEmpty(t, p.keyPrefixes(Caller{[]string{name}}, "", group))
 		}
 	})
 }
 
-// BenchmarkRefusals is what a call costs that is not let in: the auth package's part.
+// BenchmarkRefusals measures how much time this package spends on a call that it refuses.
 func BenchmarkRefusals(b *testing.B) {
 	i := newIssuer(b, false)
 	rs, es := newKey(b, "rs", "RS256"), newKey(b, "es", "ES256")
 	i.publish(rs, es)
-	times := quickKeys
+	times := fastKeyTimes
 	times.cooldown = 1 << 62
-	a := i.trusting(b, nil, times)
+	a := i.startAuthenticator(b, nil, times)
+
 	tokenFile := &tokens{}
 	for n := range 100 {
 		one, err := parseTokens(fmt.Appendf(nil, "n:%032d", n))
 		require.NoError(b, err)
 		tokenFile.digests, tokenFile.names = append(tokenFile.digests, one.digests...), append(tokenFile.names, one.names...)
 	}
-	a.tokens, a.cfg.TokenFile = inUse(b, tokenFile), "x"
-	_, cause := ask(context.Background(), a, rs.sign(b, i.claims(nil), nil))
+	a.tokens, a.cfg.TokenFile = asReloadable(b, tokenFile), "x"
+
+	_, cause := authenticate(context.Background(), a, rs.sign(b, i.claims(nil), nil))
 	require.Empty(b, cause)
+
 	for name, token := range map[string]string{
 		"unknown token, 100 in the file":        opsToken,
 		"JWT of an unknown key":                 signingKey{"zz", "ES256", es.private}.sign(b, i.claims(nil), nil),
@@ -211,13 +218,13 @@ func BenchmarkRefusals(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				ask(context.Background(), a, token)
+				authenticate(context.Background(), a, token)
 			}
 		})
 	}
 }
 
-func TestRulesGrantNamesOfTopics(t *testing.T) {
+func TestPolicyGrantsTopicPrefixesPerCallerAndCluster(t *testing.T) {
 	p, err := parsePolicy([]byte(`rules:
   - {callers: ["*"], prefixes: [""]}
   - {callers: ["token:ops"], clusters: [eu], topic-prefixes: [orders, pay]}`), []string{"eu", "us"})
@@ -231,7 +238,7 @@ func TestRulesGrantNamesOfTopics(t *testing.T) {
 	require.ErrorContains(t, err, `a topic prefix cannot contain *; write "pay"`)
 }
 
-func TestHideOtherClusters(t *testing.T) {
+func TestParsePolicyReadsHideOtherClustersAsABoolean(t *testing.T) {
 	const rules = "rules: [{callers: ['*'], prefixes: ['']}]\n"
 	for option, want := range map[string]bool{"": false, "hide-other-clusters: false\n": false, "hide-other-clusters: true # tenants\n": true} {
 		p, err := parsePolicy([]byte(option+rules), nil)

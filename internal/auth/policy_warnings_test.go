@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func TestStarsGrantNoMore(t *testing.T) {
+func TestPolicyWarnsAboutAsterisksThatAreNotWildcards(t *testing.T) {
 	p, err := parsePolicy([]byte(`rules:
   - {callers: ["token:b*"], prefixes: ["b"]}
   - {callers: ["token:a", "token:*-service"], prefixes: ["orders-*", "*"]}`), nil)

@@ -18,7 +18,7 @@ const (
 	opsToken = "0123456789abcdef0123456789abcdef"
 )
 
-func TestTokenFile(t *testing.T) {
+func TestTokenFileMapsEachTokenToItsCallerName(t *testing.T) {
 	set, err := parseTokens([]byte("\xef\xbb\xbf# who: token\r\n\r\nci:" + ciToken + "\r\n  ci:" + ciToken2 + "  \n#ops:xxxxxxxxxxxxxxxxxxxx\nops: " + opsToken))
 	require.NoError(t, err)
 	for token, name := range map[string]string{
@@ -31,7 +31,7 @@ func TestTokenFile(t *testing.T) {
 	}
 }
 
-func TestTokenFileInUTF16(t *testing.T) {
+func TestTokenFileMayBeEncodedInUTF16(t *testing.T) {
 	content, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().Bytes([]byte("ci:" + ciToken + "\r\n"))
 	require.NoError(t, err)
 	set, err := parseTokens(content)
@@ -40,8 +40,8 @@ func TestTokenFileInUTF16(t *testing.T) {
 	require.True(t, ok)
 }
 
-// A mistake names the line. It does not quote it: logs are read by many.
-func TestTokenFileMistakes(t *testing.T) {
+// The error gives the line number but never the line's text, because many people can read the logs.
+func TestTokenFileErrorsNameTheLineButNotTheToken(t *testing.T) {
 	for content, says := range map[string]string{
 		"":                                       "it has no token",
 		"\n# nothing\n":                          "it has no token",
@@ -67,18 +67,17 @@ func TestTokenFileMistakes(t *testing.T) {
 	}
 }
 
-// The time of a comparison must not tell which token was nearly right: every
-// digest is compared, in constant time. A test of clocks would be one of luck;
-// this one sees that no entry is skipped.
-func TestFindLooksAtAllTokens(t *testing.T) {
+// To prevent timing attacks, find compares every digest in constant time. Measuring the time would make the test flaky,
+// so it only checks that find doesn't stop at the first match.
+func TestFindComparesAllTokensEvenAfterAMatch(t *testing.T) {
 	set := &tokens{}
 	for i := range 10 {
-		set.digests = append(set.digests, sha256.Sum256([]byte(opsToken))) // all the same
+		set.digests = append(set.digests, sha256.Sum256([]byte(opsToken))) // every entry matches
 		set.names = append(set.names, fmt.Sprint(i))
 	}
 	name, ok := set.find(opsToken)
 	require.True(t, ok)
-	require.Equal(t, "9", name, "it went on after the first that was equal")
+	require.Equal(t, "9", name, "find must continue after the first match")
 }
 
 func authenticatorOf(t testing.TB, cfg Config) *Authenticator {
@@ -88,15 +87,16 @@ func authenticatorOf(t testing.TB, cfg Config) *Authenticator {
 	return a
 }
 
-func file(t testing.TB, name, content string) string {
+func writeTempFile(t testing.TB, name, content string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
 	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
 	return path
 }
 
-func TestAuthorizationHeader(t *testing.T) {
-	a := authenticatorOf(t, Config{TokenFile: file(t, "tokens", "ci:"+ciToken)})
+func TestAuthenticateAcceptsOnlyAWellFormedKnownBearerToken(t *testing.T) {
+	a := authenticatorOf(t, Config{TokenFile: writeTempFile(t, "tokens", "ci:"+ciToken)})
+
 	for _, c := range []struct {
 		headers []string
 		cause   string
@@ -124,6 +124,7 @@ func TestAuthorizationHeader(t *testing.T) {
 			require.Equal(t, "token:ci", caller.String())
 			continue
 		}
+
 		var refused *RefusalError
 		require.ErrorAs(t, err, &refused, "%.60q", c.headers)
 		require.Equal(t, c.cause, refused.Cause, "%.60q", c.headers)
@@ -133,7 +134,7 @@ func TestAuthorizationHeader(t *testing.T) {
 	}
 }
 
-func TestNobodyIsAskedWhereNothingIsConfigured(t *testing.T) {
+func TestCredentialsAreIgnoredIfAuthenticationIsOff(t *testing.T) {
 	a := authenticatorOf(t, Config{})
 	caller, err := a.Authenticate(t.Context(), Credentials{Authorization: []string{"Basic whatever"}})
 	require.NoError(t, err)
@@ -141,12 +142,12 @@ func TestNobodyIsAskedWhereNothingIsConfigured(t *testing.T) {
 	require.Empty(t, a.Errors())
 }
 
-func TestSettingsThatMissOthers(t *testing.T) {
-	policy := file(t, "policy", goodPolicy)
+func TestNewRejectsIncompleteSettings(t *testing.T) {
+	policy := writeTempFile(t, "policy", goodPolicy)
 	for says, cfg := range map[string]Config{
 		"auth.policy-file: ":       {PolicyFile: policy},
 		"auth.allowed-subjects: ":  {AllowedSubjects: []string{"a"}},
-		"auth.token-file: ":        {TokenFile: file(t, "empty", "")},
+		"auth.token-file: ":        {TokenFile: writeTempFile(t, "empty", "")},
 		"auth.oidc.audience: must": {OIDC: OIDC{Issuer: "https://login.example"}},
 	} {
 		_, err := New(cfg)
@@ -154,7 +155,7 @@ func TestSettingsThatMissOthers(t *testing.T) {
 	}
 }
 
-func TestSubjectMistakes(t *testing.T) {
+func TestParseSubjectsRejectsInvalidEntries(t *testing.T) {
 	for entry, says := range map[string]string{
 		"*":                        "allows every certificate",
 		"a*b":                      "not at the end",
@@ -172,23 +173,26 @@ func TestSubjectMistakes(t *testing.T) {
 	}
 }
 
-// FuzzTokens: whatever the file and the header hold, nobody gets in but with a
-// token of the file.
+// FuzzTokens checks that, for any token file and any Authorization header, a caller is accepted only with a token from
+// the file.
 func FuzzTokens(f *testing.F) {
 	f.Add("ci:"+ciToken+"\n", "Bearer "+ciToken)
 	f.Add("# x\r\nci:"+ciToken2, "bearer "+ciToken2+" ")
 	f.Add("ci:"+ciToken, "Bearer a.b.c")
+
 	f.Fuzz(func(t *testing.T, content, header string) {
 		set, err := parseTokens([]byte(content))
 		if err != nil {
 			require.Nil(t, set)
 			return
 		}
-		a := &Authenticator{cfg: Config{TokenFile: "x"}, tokens: inUse(t, set)}
+
+		a := &Authenticator{cfg: Config{TokenFile: "x"}, tokens: asReloadable(t, set)}
 		caller, refusal := a.Authenticate(t.Context(), Credentials{Authorization: []string{header}})
 		if refusal != nil {
 			return
 		}
+
 		name := strings.TrimPrefix(caller.String(), "token:")
 		_, token, _ := strings.Cut(header, " ")
 		token = strings.TrimSpace(token)
