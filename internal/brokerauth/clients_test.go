@@ -26,16 +26,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// The tests of this file show what brokers, token endpoints and AWS get from the settings of a client file.
+// The tests in this file load a Kafka client's properties file, and check what coordsvc then sends to brokers, token
+// endpoints and AWS.
 
 var noLog = slog.New(slog.DiscardHandler)
 
-func (f folder) client(text string) config.Kafka {
+func (f testDir) loadProperties(text string) config.Kafka {
 	f.t.Helper()
 	return kafkaSettings(f.t, f.write("client.properties", []byte(text)))
 }
 
-// handshake returns what the broker sees, and the error of the client.
+// handshake runs a TLS handshake on a local port. It returns the broker's connection state and the client's error.
 func handshake(t *testing.T, client func() *tls.Config, broker *tls.Config) (tls.ConnectionState, error) {
 	t.Helper()
 	listener, err := tls.Listen("tcp", "127.0.0.1:0", broker)
@@ -57,17 +58,19 @@ func handshake(t *testing.T, client func() *tls.Config, broker *tls.Config) (tls
 	return <-seen, err
 }
 
-func TestRevokedBrokers(t *testing.T) {
-	f := newFolder(t)
+func TestBrokerCertificateIsCheckedAgainstTheRevocationList(t *testing.T) {
+	f := newTestDir(t)
 	ca, namesake := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "ca")
 	good, revoked := ca.Issue("good", "127.0.0.1").Pair(t), ca.Issue("revoked", "127.0.0.1").Pair(t)
 	tomorrow := time.Now().Add(24 * time.Hour)
 	list := ca.Revoke(tomorrow, revoked.Leaf)
 	binary, _ := pem.Decode(list)
+
 	for _, hostNames := range []string{"https", "none"} {
-		client, err := TLS(f.client(fmt.Sprintf("security.protocol=ssl\nssl.ca.location=%s\nssl.crl.location=%s\nssl.endpoint.identification.algorithm=%s",
+		client, err := TLS(f.loadProperties(fmt.Sprintf("security.protocol=ssl\nssl.ca.location=%s\nssl.crl.location=%s\nssl.endpoint.identification.algorithm=%s",
 			f.write("ca.pem", ca.PEM), f.write("crl", list), hostNames)), noLog)
 		require.NoError(t, err)
+
 		for _, step := range []struct {
 			list   []byte
 			broker tls.Certificate
@@ -76,7 +79,7 @@ func TestRevokedBrokers(t *testing.T) {
 			{list, good, ""},
 			{list, revoked, `the certificate of "CN=revoked" is revoked`},
 			{binary.Bytes, revoked, `the certificate of "CN=revoked" is revoked`},
-			{[]byte("damaged"), revoked, `the certificate of "CN=revoked" is revoked`}, // the last list stays
+			{[]byte("damaged"), revoked, `the certificate of "CN=revoked" is revoked`}, // the last valid list stays in use
 			{ca.Revoke(time.Now().Add(-time.Hour)), good, `the certificate revocation list from "CN=ca" has expired`},
 			{namesake.Revoke(tomorrow), good, `there is no certificate revocation list from "CN=ca"`},
 			{append(namesake.Revoke(tomorrow, good.Leaf), list...), good, ""},
@@ -92,28 +95,30 @@ func TestRevokedBrokers(t *testing.T) {
 	}
 }
 
-func TestEnabledProtocols(t *testing.T) {
-	f := newFolder(t)
+func TestSSLEnabledProtocolsLimitsTheTLSVersion(t *testing.T) {
+	f := newTestDir(t)
 	ca := kafkatest.NewAuthority(t, "ca")
 	for protocols, want := range map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13, "TLSv1.2,TLSv1.3": tls.VersionTLS13} {
-		client, err := TLS(f.client("security.protocol=SSL\nssl.truststore.location="+f.write("ca.pem", ca.PEM)+"\nssl.enabled.protocols="+protocols), noLog)
+		client, err := TLS(f.loadProperties("security.protocol=SSL\nssl.truststore.location="+f.write("ca.pem", ca.PEM)+"\nssl.enabled.protocols="+protocols), noLog)
 		require.NoError(t, err)
+
 		broker := ca.Server(t, "127.0.0.1")
 		seen, err := handshake(t, client, broker)
 		require.NoError(t, err)
 		require.Equal(t, want, seen.Version)
+
 		broker.MaxVersion = tls.VersionTLS12
 		_, err = handshake(t, client, broker)
 		require.Equal(t, protocols == "TLSv1.3", err != nil)
 	}
 }
 
-// The broker gets the key whose CA it names, whichever comes first in the store.
-func TestStoreWithSeveralKeys(t *testing.T) {
-	f := newFolder(t)
+// The client presents the certificate from the CA that the broker asks for, regardless of the order in the keystore.
+func TestClientPicksTheKeystoreEntryWhoseCATheBrokerAccepts(t *testing.T) {
+	f := newTestDir(t)
 	ca := kafkatest.NewAuthority(t, "brokers")
 	for _, name := range []string{"two-keys.jks", "two-keys.pkcs12"} {
-		client, err := TLS(f.client("security.protocol=SSL\nssl.truststore.location="+f.write("ca.pem", ca.PEM)+
+		client, err := TLS(f.loadProperties("security.protocol=SSL\nssl.truststore.location="+f.write("ca.pem", ca.PEM)+
 			"\nssl.keystore.location="+filepath.Join("../files/keystore/testdata", name)+"\nssl.keystore.password=changeit"), noLog)
 		require.NoError(t, err)
 		require.Len(t, client().Certificates, 2)
@@ -130,8 +135,9 @@ func TestStoreWithSeveralKeys(t *testing.T) {
 	}
 }
 
-// tokenIssuer is a token endpoint. Its token is the request: the user in the header, and the body.
-func tokenIssuer(w http.ResponseWriter, r *http.Request) {
+// echoTokenEndpoint is an OAuth token endpoint that echoes the request. Its access token consists of the Basic auth
+// credentials and the form body. It refuses a request whose body contains "wrong".
+func echoTokenEndpoint(w http.ResponseWriter, r *http.Request) {
 	_ = r.ParseForm()
 	w.Header().Set("Content-Type", "application/json")
 	if strings.Contains(r.PostForm.Encode(), "wrong") {
@@ -149,11 +155,12 @@ const (
 	strimzi     = tokenClient + "sasl.login.callback.handler.class=io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler\n" + tokenModule
 )
 
-func TestGrants(t *testing.T) {
-	f := newFolder(t)
-	endpoint := httptest.NewServer(http.HandlerFunc(tokenIssuer))
+func TestOAuthOptionsInTheJAASConfigChooseTheGrantType(t *testing.T) {
+	f := newTestDir(t)
+	endpoint := httptest.NewServer(http.HandlerFunc(echoTokenEndpoint))
 	defer endpoint.Close()
 	const secret, user = `oauth.client.secret="s" `, `oauth.password.grant.username="operator" oauth.password.grant.password=`
+
 	for options, want := range map[string][]string{
 		secret:                                 {"orders:s grant_type=client_credentials"},
 		secret + user + `"p"`:                  {"orders:s grant_type=password&password=p&username=operator", "orders:s grant_type=password&password=p&username=operator"},
@@ -167,8 +174,9 @@ func TestGrants(t *testing.T) {
 		`oauth.refresh.token="wrong/"`:        nil,
 		`oauth.client.assertion="wrong/"`:     nil,
 	} {
-		sasl, err := SASL(f.client(strimzi+`oauth.token.endpoint.uri="`+uniqueURL(endpoint)+`" oauth.client.id="orders" `+options+";"), noLog)
+		sasl, err := SASL(f.loadProperties(strimzi+`oauth.token.endpoint.uri="`+uniqueURL(endpoint)+`" oauth.client.id="orders" `+options+";"), noLog)
 		require.NoError(t, err, options)
+
 		for _, want := range want {
 			got, err := sasl.Credential(t.Context())
 			require.NoError(t, err, options)
@@ -182,21 +190,22 @@ func TestGrants(t *testing.T) {
 	}
 }
 
-func TestVariablesOfStrimzi(t *testing.T) {
-	f := newFolder(t)
-	endpoint := httptest.NewServer(http.HandlerFunc(tokenIssuer))
+func TestStrimziEnvVarsApplyOnlyIfTheOAuthLoginIsIncomplete(t *testing.T) {
+	f := newTestDir(t)
+	endpoint := httptest.NewServer(http.HandlerFunc(echoTokenEndpoint))
 	defer endpoint.Close()
 	const grant = " grant_type=client_credentials"
 	client := `oauth.token.endpoint.uri="` + endpoint.URL + `" oauth.client.id="orders" `
 	complete := client + `oauth.client.secret="s" `
 	shared := f.write("shared.yaml", []byte("clusters: {a: {brokers: 'a:1', sasl: {oauth: {client-secret: own}}}}"))
+
 	for _, tc := range []struct{ file, environ, token, warning string }{
 		{strimzi, "OAUTH_TOKEN_ENDPOINT_URI=" + endpoint.URL + " OAUTH_CLIENT_ID=env OAUTH_CLIENT_SECRET=hunter2", "env:hunter2" + grant, ""},
 		{strimzi, "OAUTH_ACCESS_TOKEN=ready", "ready", ""},
 		{strimzi + client, "OAUTH_CLIENT_ID=first oauth.client.id=second oauth.client.secret=hunter2", "first:hunter2" + grant, ""},
 		{strimzi + client + `oauth.scope="a"`, "OAUTH_CLIENT_SECRET=s OAUTH_SCOPE=", "orders:s" + grant, ""},
 		{strimzi + client, "OAUTH_CLIENT_SECRET=s OAUTH_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM=", "orders:s" + grant, "OAUTH_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM"},
-		// These logins work without the variables, and stay as they are.
+		// The following logins are complete without Strimzi's environment variables, so coordsvc ignores the variables.
 		{strimzi + complete, "OAUTH_CLIENT_SECRET=hunter2", "orders:s" + grant, "OAUTH_CLIENT_SECRET"},
 		{strimzi + complete + `oauth.sasl.extension.pool="1"`, "OAUTH_SASL_EXTENSION_POOL=2", "orders:s" + grant, "OAUTH_SASL_EXTENSION_POOL"},
 		{strimzi + client, "COORDSVC_KAFKA_SASL_OAUTH_CLIENT_SECRET=own OAUTH_ACCESS_TOKEN=hunter2", "orders:own" + grant, "OAUTH_ACCESS_TOKEN"},
@@ -207,10 +216,12 @@ func TestVariablesOfStrimzi(t *testing.T) {
 		environ := append(strings.Fields(tc.environ), "COORDSVC_KAFKA_PROPERTIES_FILE="+f.write("client.properties", []byte(tc.file+";")))
 		loaded, err := config.Load(config.Sources{Environ: environ})
 		require.NoError(t, err, tc.environ)
+
 		warnings := strings.Join(loaded.Warnings, "\n")
 		name, _, _ := strings.Cut(warnings, " ")
 		require.Equal(t, tc.warning, strings.TrimSuffix(name, ":"), tc.environ)
 		require.NotContains(t, warnings, "hunter2")
+
 		if clusters := loaded.Clusters(); clusters != nil {
 			loaded = clusters[0]
 		}
@@ -222,10 +233,10 @@ func TestVariablesOfStrimzi(t *testing.T) {
 	}
 }
 
-func TestCAsOfTheTokenEndpoint(t *testing.T) {
-	f := newFolder(t)
+func TestTokenEndpointCAIsReadFromTruststoresPEMOrADirectory(t *testing.T) {
+	f := newTestDir(t)
 	authority := kafkatest.NewAuthority(t, "ca")
-	endpoint := httptest.NewUnstartedServer(http.HandlerFunc(tokenIssuer))
+	endpoint := httptest.NewUnstartedServer(http.HandlerFunc(echoTokenEndpoint))
 	endpoint.TLS = authority.Server(t, "127.0.0.1")
 	endpoint.StartTLS()
 	defer endpoint.Close()
@@ -262,14 +273,14 @@ func TestCAsOfTheTokenEndpoint(t *testing.T) {
 		client + tokenClient + "https.ca.pem=" + oneLine,
 		client + tokenClient + "https.ca.location=" + f.dir,
 	} {
-		requireToken(f.client(text))
+		requireToken(f.loadProperties(text))
 	}
-	_, err = SASL(f.client(strings.Replace(withPKCS12, "of-the-store", "other", 1)), noLog)
+	_, err = SASL(f.loadProperties(strings.Replace(withPKCS12, "of-the-store", "other", 1)), noLog)
 	require.ErrorContains(t, err, "ca.p12: the password is wrong or missing; check the option oauth.ssl.truststore.password")
 }
 
-// Package kafkatest disables the metadata address, and the test's own STS takes the only request.
-func TestKeysAndRegionForARole(t *testing.T) {
+// Nothing is sent to AWS: package kafkatest disables the EC2 metadata service, and the only request goes to a fake STS.
+func TestAssumeRoleUsesTheKeysAndSTSRegionFromTheJAASConfig(t *testing.T) {
 	asked := make(chan http.Header, 10)
 	sts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.Header
@@ -279,11 +290,13 @@ func TestKeysAndRegionForARole(t *testing.T) {
 	defer sts.Close()
 	t.Setenv("AWS_ENDPOINT_URL_STS", sts.URL)
 	t.Setenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false")
-	sasl, err := SASL(newFolder(t).client(tokenClient+"sasl.login.callback.handler.class=software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler\n"+tokenModule+
+
+	sasl, err := SASL(newTestDir(t).loadProperties(tokenClient+"sasl.login.callback.handler.class=software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler\n"+tokenModule+
 		`awsRoleArn="arn:aws:iam::123456789012:role/a" awsRoleAccessKeyId="ONE" awsRoleSecretAccessKey="hunter2" awsRoleSessionToken="session" awsStsRegion="eu-north-1";`), noLog)
 	require.NoError(t, err)
 	message, err := sasl.Sign(t.Context(), "b-1.a.kafka.eu-west-1.amazonaws.com")
 	require.NoError(t, err)
+
 	require.Regexp(t, `"ROLE/\d+/eu-west-1/kafka-cluster/`, message)
 	header := <-asked
 	require.Regexp(t, `Credential=ONE/\d+/eu-north-1/sts/`, header.Get("Authorization"))

@@ -19,19 +19,21 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// The clients in this file run in simulated time. It stands still while they wait for a server on a real socket.
+// The clients in this file run in synctest's simulated time, which doesn't advance while they wait for a real socket.
 
-// A loginService is a token endpoint, STS and the credentials endpoint of a container.
+// A loginService is a fake server that acts as an OAuth token endpoint, as AWS STS, and as AWS's credentials endpoint for
+// containers.
 type loginService struct {
 	url      string
 	requests atomic.Int32
-	// validTo is when the credentials expire. While it is nil, the service is in trouble.
+	// validTo is the expiry time of the credentials that STS issues. While validTo is nil, every request fails.
 	validTo atomic.Pointer[time.Time]
 }
 
 func startLoginService(t *testing.T, status int, header http.Header) *loginService {
 	t.Helper()
 	s := new(loginService)
+
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s.requests.Add(1)
 		validTo := s.validTo.Load()
@@ -50,6 +52,7 @@ func startLoginService(t *testing.T, status int, header http.Header) *loginServi
 			fmt.Fprint(w, `{"access_token":"one","token_type":"bearer","AccessKeyId":"A","SecretAccessKey":"s"}`)
 		}
 	}))
+
 	server.Config.SetKeepAlivesEnabled(false) // an idle connection would stop the simulated time
 	server.Start()
 	t.Cleanup(server.Close)
@@ -59,14 +62,16 @@ func startLoginService(t *testing.T, status int, header http.Header) *loginServi
 
 func (s *loginService) recover() { s.validTo.Store(new(time.Now().Add(time.Hour))) }
 
-// loginAt returns a function that gets the credentials for one connection.
-func (s *loginService) loginAt(t *testing.T, kind string) func() error {
+// loginFunc returns a function that fetches credentials from the service, as a new broker connection does. kind is
+// "OAuth", "STS" or "container".
+func (s *loginService) loginFunc(t *testing.T, kind string) func() error {
 	t.Helper()
-	dir := newFolder(t)
+	dir := newTestDir(t)
 	t.Setenv("AWS_CONFIG_FILE", dir.write("config", []byte("[profile container]\nregion = eu-west-1\n")))
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(t.TempDir(), "none"))
 	t.Setenv("AWS_ENDPOINT_URL_STS", s.url)
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", s.url+"/container")
+
 	settings := map[string]config.KafkaSASL{
 		"OAuth":     oauthSettings(s.url+"/token", "hunter2"),
 		"STS":       {Mechanism: pool.MechanismAWSMSKIAM, AWS: config.KafkaAWS{Region: "eu-west-1", RoleARN: "arn:aws:iam::123456789012:role/reader"}},
@@ -74,6 +79,7 @@ func (s *loginService) loginAt(t *testing.T, kind string) func() error {
 	}
 	sasl, err := SASL(config.Kafka{SASL: settings[kind]}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
+
 	return func() (err error) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
@@ -86,7 +92,8 @@ func (s *loginService) loginAt(t *testing.T, kind string) func() error {
 	}
 }
 
-// requestsInAMinute logs in every second, as the pool does during an outage.
+// requestsInAMinute tries to log in every second for a minute, as the pool does during an outage. It returns how many
+// requests reached the service.
 func (s *loginService) requestsInAMinute(t *testing.T, logIn func() error) int {
 	t.Helper()
 	s.requests.Store(0)
@@ -105,9 +112,10 @@ func timeToLogIn(logIn func() error) time.Duration {
 	return time.Since(start)
 }
 
-func TestALoginServiceInTroubleGetsFewRequests(t *testing.T) {
+func TestLoginsBackOffWhileTheTokenEndpointOrAWSIsFailing(t *testing.T) {
 	inSeconds := http.Header{"Retry-After": {"60"}}
 	asDate := http.Header{"Date": {"Mon, 02 Jan 2006 15:04:05 GMT"}, "Retry-After": {"Mon, 02 Jan 2006 15:05:05 GMT"}}
+
 	for name, c := range map[string]struct {
 		kind     string
 		status   int
@@ -115,27 +123,28 @@ func TestALoginServiceInTroubleGetsFewRequests(t *testing.T) {
 		requests int // in the second minute
 		recovery time.Duration
 	}{
-		"OAuth, 503":              {"OAuth", http.StatusServiceUnavailable, nil, 6, 10 * time.Second},
-		"OAuth, 500":              {"OAuth", http.StatusInternalServerError, nil, 12, 10 * time.Second}, // in both styles
-		"OAuth, 429 with seconds": {"OAuth", http.StatusTooManyRequests, inSeconds, 1, time.Minute},
-		"OAuth, 500 with seconds": {"OAuth", http.StatusInternalServerError, inSeconds, 1, time.Minute},
-		"OAuth, 503 with a date":  {"OAuth", http.StatusServiceUnavailable, asDate, 1, time.Minute},
-		"OAuth, no wait":          {"OAuth", http.StatusTooManyRequests, http.Header{"Retry-After": {"0"}}, 6, 10 * time.Second},
-		"OAuth, a day":            {"OAuth", http.StatusTooManyRequests, http.Header{"Retry-After": {"86400"}}, 0, 2 * time.Minute},
-		"STS, throttled":          {"STS", http.StatusBadRequest, nil, 6, 10 * time.Second},
-		"STS, 503 with seconds":   {"STS", http.StatusServiceUnavailable, inSeconds, 1, time.Minute},
-		"container, 503":          {"container", http.StatusServiceUnavailable, nil, 6, 10 * time.Second},
-		"container, with seconds": {"container", http.StatusTooManyRequests, inSeconds, 1, time.Minute},
+		"OAuth, 503":                  {"OAuth", http.StatusServiceUnavailable, nil, 6, 10 * time.Second},
+		"OAuth, 500":                  {"OAuth", http.StatusInternalServerError, nil, 12, 10 * time.Second}, // tries header and body credentials
+		"OAuth, 429 with seconds":     {"OAuth", http.StatusTooManyRequests, inSeconds, 1, time.Minute},
+		"OAuth, 500 with seconds":     {"OAuth", http.StatusInternalServerError, inSeconds, 1, time.Minute},
+		"OAuth, 503 with a date":      {"OAuth", http.StatusServiceUnavailable, asDate, 1, time.Minute},
+		"OAuth, Retry-After of zero":  {"OAuth", http.StatusTooManyRequests, http.Header{"Retry-After": {"0"}}, 6, 10 * time.Second},
+		"OAuth, Retry-After of a day": {"OAuth", http.StatusTooManyRequests, http.Header{"Retry-After": {"86400"}}, 0, 2 * time.Minute},
+		"STS, throttled":              {"STS", http.StatusBadRequest, nil, 6, 10 * time.Second},
+		"STS, 503 with seconds":       {"STS", http.StatusServiceUnavailable, inSeconds, 1, time.Minute},
+		"container, 503":              {"container", http.StatusServiceUnavailable, nil, 6, 10 * time.Second},
+		"container, with seconds":     {"container", http.StatusTooManyRequests, inSeconds, 1, time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			service := startLoginService(t, c.status, c.header)
 			synctest.Test(t, func(t *testing.T) {
-				logIn := service.loginAt(t, c.kind)
+				logIn := service.loginFunc(t, c.kind)
 				first := service.requestsInAMinute(t, logIn)
 				if c.requests <= 1 {
 					assert.Equal(t, 1, first, "in the first minute")
 				}
 				assert.Equal(t, c.requests, service.requestsInAMinute(t, logIn), "in the second minute")
+
 				service.recover()
 				assert.LessOrEqual(t, timeToLogIn(logIn), c.recovery)
 			})
@@ -143,16 +152,18 @@ func TestALoginServiceInTroubleGetsFewRequests(t *testing.T) {
 	}
 }
 
-func TestAnOutageOutlastsTheAWSCredentials(t *testing.T) {
+func TestLoginsBackOffAndRecoverIfAWSCredentialsExpireInAnOutage(t *testing.T) {
 	service := startLoginService(t, http.StatusServiceUnavailable, nil)
 	synctest.Test(t, func(t *testing.T) {
-		logIn := service.loginAt(t, "STS")
+		logIn := service.loginFunc(t, "STS")
 		service.recover()
 		require.NoError(t, logIn())
+
 		service.validTo.Store(nil)
 		time.Sleep(2 * time.Hour)
 		service.requestsInAMinute(t, logIn)
 		require.Equal(t, 6, service.requestsInAMinute(t, logIn))
+
 		service.recover()
 		require.LessOrEqual(t, timeToLogIn(logIn), 10*time.Second)
 	})

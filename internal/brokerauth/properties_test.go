@@ -21,7 +21,7 @@ import (
 const plainLogin = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n" +
 	`sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="%s" password="%s";` + "\n"
 
-// kafkaSettings returns what --command-config makes of the file.
+// kafkaSettings loads a Kafka client's properties file, as --command-config does, and returns the Kafka settings.
 func kafkaSettings(t *testing.T, path string) config.Kafka {
 	t.Helper()
 	loaded, err := config.Load(config.Sources{Environ: []string{"COORDSVC_KAFKA_PROPERTIES_FILE=" + path}})
@@ -29,15 +29,16 @@ func kafkaSettings(t *testing.T, path string) config.Kafka {
 	return loaded.Kafka
 }
 
-// A new password in the settings file of a Kafka client needs no restart. A new user does, so the
-// old login stays in use.
-func TestPasswordInProperties(t *testing.T) {
-	f := newFolder(t)
+// A changed password takes effect without a restart. A changed username needs a restart, so coordsvc keeps using the old
+// username and password.
+func TestPasswordIsReloadedFromThePropertiesFileUnlessTheUserChanges(t *testing.T) {
+	f := newTestDir(t)
 	path := f.write("client.properties", fmt.Appendf(nil, plainLogin, "alice", "hunter2"))
 	logger, log := newLog()
 	sasl, err := SASL(kafkaSettings(t, path), logger)
 	require.NoError(t, err)
 	require.Equal(t, "alice", sasl.Username)
+
 	for _, step := range []struct{ user, password, want, says string }{
 		{"alice", "hunter2", "hunter2", ""},
 		{"alice", "hunter3", "hunter3", "reloaded the changed files"},
@@ -54,9 +55,9 @@ func TestPasswordInProperties(t *testing.T) {
 	}
 }
 
-// A new store counts for the next connection, also if its password is new too.
-func TestStoresInProperties(t *testing.T) {
-	f := newFolder(t)
+// The next connection uses a replaced keystore, even if the store's password has changed too.
+func TestKeystoreIsReloadedTogetherWithItsPassword(t *testing.T) {
+	f := newTestDir(t)
 	authority := kafkatest.NewAuthority(t, "ca")
 	write := func(name, password string) {
 		pair := authority.Issue(name).Pair(t)
@@ -70,12 +71,14 @@ func TestStoresInProperties(t *testing.T) {
 		f.write("client.properties", fmt.Appendf(nil, "security.protocol=SSL\nssl.truststore.location=%s\nssl.truststore.password=%s\nssl.keystore.location=%s\nssl.keystore.password=%s\n",
 			f.write("trust.jks", trust), password, f.write("key.p12", key), password))
 	}
+
 	write("one", "hunter2")
 	settings := kafkaSettings(t, f.dir+"/client.properties")
 	get, err := TLS(settings, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	require.Equal(t, "one", get().Certificates[0].Leaf.Subject.CommonName)
 	require.True(t, get().RootCAs.Equal(authority.Pool()))
+
 	write("two", "hunter3")
 	require.Equal(t, "two", get().Certificates[0].Leaf.Subject.CommonName)
 
@@ -84,15 +87,15 @@ func TestStoresInProperties(t *testing.T) {
 	require.EqualError(t, err, "kafka.tls.ca-file: "+f.dir+"/trust.jks: the password is wrong or missing; check ssl.truststore.password")
 }
 
-// The certificates can stand in the file itself, in one line each.
-func TestCertificatesInProperties(t *testing.T) {
+// A properties file can contain the PEM text itself, with its line breaks escaped or replaced by spaces.
+func TestInlinePEMCertificatesInThePropertiesFileAreLoaded(t *testing.T) {
 	authority := kafkatest.NewAuthority(t, "ca")
 	certificate := authority.Issue("one")
 	escape := func(text []byte, lineEnd string) string {
 		return strings.ReplaceAll(strings.TrimSpace(string(text)), "\n", lineEnd)
 	}
 	for _, lineEnd := range []string{`\n`, " ", "\\\n"} {
-		f := newFolder(t)
+		f := newTestDir(t)
 		path := f.write("client.properties", []byte("security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.certificates="+escape(authority.PEM, lineEnd)+
 			"\nssl.keystore.certificate.chain="+escape(certificate.CertPEM, lineEnd)+"\nssl.keystore.key="+escape(certificate.KeyPEM, lineEnd)+"\n"))
 		get, err := TLS(kafkaSettings(t, path), slog.New(slog.DiscardHandler))
@@ -102,14 +105,15 @@ func TestCertificatesInProperties(t *testing.T) {
 	}
 }
 
-// librdkafka accepts a directory of OpenSSL as ssl.ca.location.
-func TestCADirectory(t *testing.T) {
-	f := newFolder(t)
+// librdkafka allows ssl.ca.location to be a directory of CA certificates in OpenSSL's layout.
+func TestCALocationMayBeADirectory(t *testing.T) {
+	f := newTestDir(t)
 	one, two := kafkatest.NewAuthority(t, "one"), kafkatest.NewAuthority(t, "two")
 	f.write("0a1b2c3d.0", one.PEM)
 	f.write("4e5f6a7b.0", two.PEM)
 	f.write("README", []byte("not a certificate"))
 	path := f.write("kcat.conf", []byte("security.protocol=ssl\nssl.ca.location="+f.dir+"\n"))
+
 	get, err := TLS(kafkaSettings(t, path), slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	for _, authority := range []*kafkatest.Authority{one, two} {
@@ -118,7 +122,7 @@ func TestCADirectory(t *testing.T) {
 	}
 }
 
-func TestEncryptedKeyInProperties(t *testing.T) {
+func TestEncryptedKeyIsDecryptedWithSSLKeyPassword(t *testing.T) {
 	encrypted, err := os.ReadFile("../files/pemfile/testdata/encrypted.pem")
 	require.NoError(t, err)
 	for _, key := range []string{"ssl.keystore.location", "ssl.key.location"} {

@@ -17,8 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// A rotatingEndpoint accepts each refresh token once, and issues the same token with one more "+".
-// Its access token is the scope and the refresh token of the request.
+// A rotatingEndpoint is a token endpoint that rotates refresh tokens. It accepts each refresh token only once, and the
+// next refresh token is the old one plus "+". The access token is "SCOPE:REFRESH_TOKEN", taken from the request.
 type rotatingEndpoint struct {
 	url   string
 	spent sync.Map
@@ -44,10 +44,11 @@ func newRotatingEndpoint(t *testing.T, beforeResponse func(token string)) *rotat
 	return e
 }
 
-// uniqueURL keeps a test from the refresh tokens of an earlier server with the same port.
+// uniqueURL appends a random path to the server's URL. Refresh tokens are shared by URL within the process, so a test
+// could otherwise inherit them from an earlier server on the same port.
 func uniqueURL(server *httptest.Server) string { return server.URL + "/" + rand.Text() }
 
-// cluster returns the tokens of one more cluster.
+// cluster returns the token source for a new cluster that uses this endpoint and reads its refresh token from the file.
 func (e *rotatingEndpoint) cluster(t *testing.T, scope, file string) *tokens {
 	t.Helper()
 	return startTokens(t, &config.KafkaOAuth{TokenEndpointURL: e.url, ClientID: "orders", Scope: scope, RefreshTokenFile: file}, noLog)
@@ -60,8 +61,8 @@ func requireToken(t *testing.T, cluster *tokens, want string) {
 	require.Equal(t, want, got)
 }
 
-func TestClustersShareARefreshToken(t *testing.T) {
-	f := newFolder(t)
+func TestClustersShareARotatingRefreshToken(t *testing.T) {
+	f := newTestDir(t)
 	endpoint := newRotatingEndpoint(t, func(string) {})
 	file := f.write("token", []byte("a"))
 	eu := endpoint.cluster(t, "eu", file)
@@ -77,13 +78,13 @@ func TestClustersShareARefreshToken(t *testing.T) {
 	requireToken(t, us, "us:b")
 	requireToken(t, eu, "eu:b+")
 	requireToken(t, copied, "copied:a+++")
-	f.write("token", nil) // the last good version stays
+	f.write("token", nil) // an empty file is ignored
 	requireToken(t, us, "us:b++")
 }
 
-func TestClustersTakeTurnsWithARefreshToken(t *testing.T) {
+func TestConcurrentClustersNeverReuseARefreshToken(t *testing.T) {
 	endpoint := newRotatingEndpoint(t, func(string) {})
-	file := newFolder(t).write("token", []byte("a"))
+	file := newTestDir(t).write("token", []byte("a"))
 	var all sync.WaitGroup
 	for range 8 {
 		cluster := endpoint.cluster(t, "", file)
@@ -97,7 +98,7 @@ func TestClustersTakeTurnsWithARefreshToken(t *testing.T) {
 	all.Wait()
 }
 
-func TestAFetchOutlivesItsDial(t *testing.T) {
+func TestRotatedRefreshTokenIsKeptIfTheDialIsCanceled(t *testing.T) {
 	for name, test := range map[string]struct{ fileMeanwhile, want string }{
 		"same file": {"a", "us:a+"},
 		"new file":  {"b", "us:b"},
@@ -109,12 +110,14 @@ func TestAFetchOutlivesItsDial(t *testing.T) {
 				cancel()
 				<-dialEnded
 			})
-			f := newFolder(t)
+			f := newTestDir(t)
 			file := f.write("token", []byte("a"))
 			eu := endpoint.cluster(t, "eu", file)
+
 			_, err := eu.current(dial)
 			f.write("token", []byte(test.fileMeanwhile))
 			close(dialEnded)
+
 			require.EqualError(t, err, "token endpoint "+endpoint.url+": context canceled")
 			requireToken(t, endpoint.cluster(t, "us", file), test.want)
 			_, err = eu.current(t.Context())
@@ -123,7 +126,7 @@ func TestAFetchOutlivesItsDial(t *testing.T) {
 	}
 }
 
-func TestADialUsesTheLastTokenIfAFetchIsSlow(t *testing.T) {
+func TestDialUsesThePreviousTokenIfTheFetchIsSlow(t *testing.T) {
 	dial, cancel := context.WithCancel(t.Context())
 	endpoint := newRotatingEndpoint(t, func(token string) {
 		if strings.HasSuffix(token, "+") {
@@ -131,17 +134,18 @@ func TestADialUsesTheLastTokenIfAFetchIsSlow(t *testing.T) {
 			<-t.Context().Done()
 		}
 	})
-	eu := endpoint.cluster(t, "eu", newFolder(t).write("token", []byte("a")))
+	eu := endpoint.cluster(t, "eu", newTestDir(t).write("token", []byte("a")))
 	requireToken(t, eu, "eu:a")
+
 	eu.token.Expiry = time.Now().Add(time.Hour)
 	got, err := eu.current(dial)
 	require.NoError(t, err)
 	require.Equal(t, "eu:a", got)
 }
 
-func TestARefreshTokenSurvivesAnUnusableAccessToken(t *testing.T) {
+func TestRotatedRefreshTokenIsKeptIfTheAccessTokenIsInvalid(t *testing.T) {
 	endpoint := newRotatingEndpoint(t, func(string) {})
-	file := newFolder(t).write("token", []byte("a"))
+	file := newTestDir(t).write("token", []byte("a"))
 	_, err := endpoint.cluster(t, "\x01", file).current(t.Context())
 	require.ErrorContains(t, err, "control character")
 	requireToken(t, endpoint.cluster(t, "us", file), "us:a+")

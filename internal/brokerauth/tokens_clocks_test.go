@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-func TestTokenExpiresByEitherClock(t *testing.T) {
+func TestTokenExpiresByTheWallClockOrTheMonotonicClock(t *testing.T) {
 	var isDown atomic.Bool
 	var fetches atomic.Int32
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -58,7 +58,7 @@ func TestTokenExpiresByEitherClock(t *testing.T) {
 
 			isDown.Store(true)
 			_, err = tokenAfter(time.Hour)
-			require.ErrorContains(t, err, "503", "an expired token is no fallback")
+			require.ErrorContains(t, err, "503", "an expired token must not be used when the endpoint is down")
 		})
 	}
 }

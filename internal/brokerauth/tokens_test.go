@@ -31,14 +31,13 @@ func oauthSettings(endpoint, secret string) config.KafkaSASL {
 	}}
 }
 
-// Tokens of a real provider: fetched once for all, kept while they are fresh, and used
-// on when the provider fails.
-func TestTokensOfAProvider(t *testing.T) {
+func TestConcurrentLoginsShareOneTokenFetch(t *testing.T) {
 	provider := oidctest.Start(t)
 	logger, log := newLog()
 	sasl, err := SASL(config.Kafka{SASL: oauthSettings(provider.TokenEndpoint(), oidctest.ClientSecret), TLS: config.KafkaTLS{Enabled: true}}, logger)
 	require.NoError(t, err)
 	require.Equal(t, map[string]string{"logicalCluster": "lkc-1", "identityPoolId": "pool=2"}, sasl.Extensions)
+
 	var all sync.WaitGroup
 	for range 20 {
 		all.Go(func() {
@@ -57,17 +56,18 @@ func TestTokensOfAProvider(t *testing.T) {
 		})
 	}
 	all.Wait()
+
 	require.Equal(t, 1, provider.Asked())
 	require.NotContains(t, log.String(), oidctest.ClientSecret)
 }
 
-func TestTokensAreKeptWhileTheEndpointFails(t *testing.T) {
+func TestUnexpiredTokenIsUsedWhileTheEndpointFails(t *testing.T) {
 	var broken atomic.Bool
 	var asked atomic.Int64
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked.Add(1)
 		if broken.Load() {
-			w.Header().Set("Retry-After", "120") // the pause lasts, however slow the test is
+			w.Header().Set("Retry-After", "120") // keeps the backoff from ending during a slow test run
 			http.Error(w, r.Header.Get("Authorization")+" is out of order hunter2", http.StatusServiceUnavailable)
 			return
 		}
@@ -75,6 +75,7 @@ func TestTokensAreKeptWhileTheEndpointFails(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "one", "token_type": "bearer", "expires_in": 100})
 	}))
 	defer endpoint.Close()
+
 	logger, log := newLog()
 	settings := oauthSettings(endpoint.URL, "hunter2")
 	now := time.Now()
@@ -87,14 +88,15 @@ func TestTokensAreKeptWhileTheEndpointFails(t *testing.T) {
 	broken.Store(true)
 	tokens.freshTo = now
 	token, err = tokens.current(t.Context())
-	require.NoError(t, err, "it has 20 s left")
+	require.NoError(t, err, "the old token has not expired yet")
 	require.Equal(t, "one", token)
 	require.Contains(t, log.String(), "cannot fetch a new token for the brokers")
+
 	tokens.token.Expiry = now.Add(time.Second)
 	_, err = tokens.current(t.Context())
 	require.ErrorContains(t, err, "it answered 503 Service Unavailable")
 	require.NotContains(t, err.Error()+log.String(), "hunter2")
-	require.EqualValues(t, 2, asked.Load(), "brokers share the pause after an outage")
+	require.EqualValues(t, 2, asked.Load(), "no request is sent during the backoff")
 
 	broken.Store(false)
 	tokens.endpoint.backoff.Reset()
@@ -102,7 +104,7 @@ func TestTokensAreKeptWhileTheEndpointFails(t *testing.T) {
 	require.NoError(t, err)
 }
 
-func TestOutagesOfTheTokenEndpoint(t *testing.T) {
+func TestOnlyTemporaryTokenEndpointErrorsCountAsOutages(t *testing.T) {
 	serving := func(handler http.HandlerFunc) string {
 		server := httptest.NewServer(handler)
 		t.Cleanup(server.Close)
@@ -115,6 +117,7 @@ func TestOutagesOfTheTokenEndpoint(t *testing.T) {
 			_ = json.NewEncoder(w).Encode(map[string]string{"error": code})
 		})
 	}
+
 	for name, test := range map[string]struct {
 		endpoint string
 		isOutage bool
@@ -148,9 +151,9 @@ func startTokens(t *testing.T, settings *config.KafkaOAuth, logger *slog.Logger)
 	return tokens
 }
 
-func TestTokenEndpointsThatRefuse(t *testing.T) {
+func TestTokenFetchErrorsNameTheEndpointButNotTheSecret(t *testing.T) {
 	provider := oidctest.Start(t)
-	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the secret went elsewhere") }))
+	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the client followed a redirect with its secret") }))
 	defer elsewhere.Close()
 	answer := func(status int, body string) string {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -167,19 +170,20 @@ func TestTokenEndpointsThatRefuse(t *testing.T) {
 		<-r.Context().Done()
 	}))
 	defer silent.Close()
-	defer silent.CloseClientConnections() // the fetch outlives its caller
+	defer silent.CloseClientConnections() // the fetch keeps running after its caller has timed out
+
 	for name, test := range map[string]struct{ endpoint, says string }{
-		"wrong secret": {provider.TokenEndpoint(), "it answered 4"},
-		"wrong path":   {provider.URL + "/nothing", "it answered 404"},
-		"refused":      {"http://127.0.0.1:1/token", "connection refused"},
-		"redirect":     {answer(http.StatusTemporaryRedirect, ""), "it answered 307"},
-		"echo":         {answer(http.StatusBadRequest, `{"error":"invalid_client","error_description":"hunter2+& is wrong"}`), `"invalid_client", "[secret] is wrong"`},
-		"echo of all": {answer(http.StatusBadRequest, `{"error":"invalid_request","error_description":"client_secret=hunter2%2B%26 or `+
+		"wrong secret":             {provider.TokenEndpoint(), "it answered 4"},
+		"wrong path":               {provider.URL + "/nothing", "it answered 404"},
+		"refused":                  {"http://127.0.0.1:1/token", "connection refused"},
+		"redirect":                 {answer(http.StatusTemporaryRedirect, ""), "it answered 307"},
+		"error repeats the secret": {answer(http.StatusBadRequest, `{"error":"invalid_client","error_description":"hunter2+& is wrong"}`), `"invalid_client", "[secret] is wrong"`},
+		"error repeats the encoded secret": {answer(http.StatusBadRequest, `{"error":"invalid_request","error_description":"client_secret=hunter2%2B%26 or `+
 			base64.StdEncoding.EncodeToString([]byte(oidctest.ClientID+":hunter2%2B%26"))+`"}`), `"client_secret=[secret] or [secret]"`},
-		"no token":  {answer(http.StatusOK, `{"token_type":"bearer"}`), "access_token"},
-		"no JSON":   {answer(http.StatusOK, `hunter2+&`), "token endpoint"},
-		"odd token": {answer(http.StatusOK, `{"access_token":"a\u0001b"}`), "control character"},
-		"silence":   {silent.URL, "deadline"},
+		"no token":                       {answer(http.StatusOK, `{"token_type":"bearer"}`), "access_token"},
+		"no JSON":                        {answer(http.StatusOK, `hunter2+&`), "token endpoint"},
+		"control character in the token": {answer(http.StatusOK, `{"access_token":"a\u0001b"}`), "control character"},
+		"silence":                        {silent.URL, "deadline"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			sasl, err := SASL(config.Kafka{SASL: oauthSettings(test.endpoint, "hunter2+&"), TLS: config.KafkaTLS{Enabled: true}}, slog.New(slog.DiscardHandler))
@@ -190,6 +194,7 @@ func TestTokenEndpointsThatRefuse(t *testing.T) {
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
+
 			_, err = sasl.Credential(ctx)
 			require.ErrorContains(t, err, test.says)
 			require.ErrorContains(t, err, test.endpoint)
@@ -200,18 +205,18 @@ func TestTokenEndpointsThatRefuse(t *testing.T) {
 	}
 }
 
-// strictEndpoint reads the client from the header or from the body, as real ones do, and
-// counts requests.
+// strictEndpoint is a token endpoint that counts requests. Like many real endpoints, it accepts the client credentials in
+// only one place: in the Authorization header if inHeader is true, and otherwise in the body.
 type strictEndpoint struct {
 	*httptest.Server
-	inHeader atomic.Bool
-	asked    atomic.Int64
-	forms    chan string // the audience of each token
+	inHeader  atomic.Bool
+	asked     atomic.Int64
+	audiences chan string // receives the audience of each successful request
 }
 
 func newStrictEndpoint(t *testing.T, overTLS bool) *strictEndpoint {
 	t.Helper()
-	e := &strictEndpoint{forms: make(chan string, 10)}
+	e := &strictEndpoint{audiences: make(chan string, 10)}
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		e.asked.Add(1)
 		w.Header().Set("Content-Type", "application/json")
@@ -219,6 +224,7 @@ func newStrictEndpoint(t *testing.T, overTLS bool) *strictEndpoint {
 			w.WriteHeader(status)
 			_ = json.NewEncoder(w).Encode(map[string]string{"error": code, "error_description": description})
 		}
+
 		id, secret, inHeader := r.BasicAuth()
 		if !e.inHeader.Load() {
 			id, secret = r.PostFormValue("client_id"), r.PostFormValue("client_secret")
@@ -231,10 +237,11 @@ func newStrictEndpoint(t *testing.T, overTLS bool) *strictEndpoint {
 		case r.PostFormValue("scope") == "typo":
 			refuse(http.StatusBadRequest, "invalid_scope", "there is no scope typo")
 		default:
-			e.forms <- r.PostFormValue("audience")
+			e.audiences <- r.PostFormValue("audience")
 			_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "one", "token_type": "bearer", "expires_in": 100})
 		}
 	})
+
 	if overTLS {
 		e.Server = httptest.NewTLSServer(handler)
 	} else {
@@ -244,8 +251,8 @@ func newStrictEndpoint(t *testing.T, overTLS bool) *strictEndpoint {
 	return e
 }
 
-// asks fetches a token and returns the number of requests for it.
-func (e *strictEndpoint) asks(t *testing.T, tokens *tokens) (requests int64, err error) {
+// fetchAndCount fetches a token, and returns how many requests that took.
+func (e *strictEndpoint) fetchAndCount(t *testing.T, tokens *tokens) (requests int64, err error) {
 	t.Helper()
 	before := e.asked.Load()
 	tokens.freshTo = time.Time{}
@@ -253,17 +260,18 @@ func (e *strictEndpoint) asks(t *testing.T, tokens *tokens) (requests int64, err
 	return e.asked.Load() - before, err
 }
 
-func TestOneRequestForEachToken(t *testing.T) {
+func TestTokenFetchRemembersWhetherCredentialsGoInHeaderOrBody(t *testing.T) {
 	endpoint := newStrictEndpoint(t, false)
 	settings := oauthSettings(endpoint.URL, oidctest.ClientSecret).OAuth
 	settings.Audience = "https://kafka.example"
 	tokens := startTokens(t, &settings, slog.New(slog.DiscardHandler))
+
 	for _, step := range []struct {
 		inHeader bool
 		requests int64
 		fails    bool
 	}{
-		{false, 2, false}, // the header comes first
+		{false, 2, false}, // the client tries the header first
 		{false, 1, false},
 		{false, 1, false},
 		{true, 1, true}, // the administrator has changed the endpoint
@@ -271,17 +279,18 @@ func TestOneRequestForEachToken(t *testing.T) {
 		{true, 1, false},
 	} {
 		endpoint.inHeader.Store(step.inHeader)
-		requests, err := endpoint.asks(t, tokens)
+		requests, err := endpoint.fetchAndCount(t, tokens)
 		require.Equal(t, step.fails, err != nil, "%v", err)
 		require.Equal(t, step.requests, requests)
 		if err == nil {
-			require.Equal(t, "https://kafka.example", <-endpoint.forms)
+			require.Equal(t, "https://kafka.example", <-endpoint.audiences)
 		}
 	}
 }
 
-// The error is about the request that the endpoint could read.
-func TestFirstRealErrorOfTheEndpoint(t *testing.T) {
+// The client may send its credentials first in the header and then in the body. It must report the error of the attempt
+// whose credentials the endpoint could read, and not "there is no client id".
+func TestTokenFetchReportsTheMostInformativeError(t *testing.T) {
 	for name, test := range map[string]struct {
 		inHeader      bool
 		secret, scope string
@@ -297,25 +306,25 @@ func TestFirstRealErrorOfTheEndpoint(t *testing.T) {
 		endpoint.inHeader.Store(test.inHeader)
 		settings := oauthSettings(endpoint.URL, test.secret).OAuth
 		settings.Scope = test.scope
-		requests, err := endpoint.asks(t, startTokens(t, &settings, slog.New(slog.DiscardHandler)))
+		requests, err := endpoint.fetchAndCount(t, startTokens(t, &settings, slog.New(slog.DiscardHandler)))
 		require.ErrorContains(t, err, test.says, name)
 		require.Equal(t, test.requests, requests, name)
 	}
 }
 
-func TestCAOfTheTokenEndpoint(t *testing.T) {
-	f := newFolder(t)
+func TestTokenEndpointIsVerifiedWithTheCurrentCAFile(t *testing.T) {
+	f := newTestDir(t)
 	endpoint := newStrictEndpoint(t, true)
 	settings := oauthSettings(endpoint.URL, oidctest.ClientSecret).OAuth
-	_, err := endpoint.asks(t, startTokens(t, &settings, slog.New(slog.DiscardHandler)))
+	_, err := endpoint.fetchAndCount(t, startTokens(t, &settings, slog.New(slog.DiscardHandler)))
 	require.ErrorContains(t, err, "certificate") // the rest depends on the system's verifier
 
 	settings.CAFile = f.write("ca.pem", kafkatest.NewAuthority(t, "another").PEM)
 	tokens := startTokens(t, &settings, slog.New(slog.DiscardHandler))
-	_, err = endpoint.asks(t, tokens)
+	_, err = endpoint.fetchAndCount(t, tokens)
 	require.ErrorContains(t, err, "add the CA to kafka.sasl.oauth.ca-file")
 	f.write("ca.pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: endpoint.Certificate().Raw}))
-	_, err = endpoint.asks(t, tokens)
+	_, err = endpoint.fetchAndCount(t, tokens)
 	require.NoError(t, err, "the file is read again")
 
 	require.NoError(t, os.Remove(settings.CAFile))
@@ -323,7 +332,7 @@ func TestCAOfTheTokenEndpoint(t *testing.T) {
 	require.ErrorContains(t, err, "kafka.sasl.oauth.ca-file: "+settings.CAFile+": cannot be read")
 }
 
-func TestProxyRefusesTheTokenEndpoint(t *testing.T) {
+func TestTokenFetchErrorNamesTheProxyThatRefusedIt(t *testing.T) {
 	for scheme, says := range map[string]string{"https": "in https_proxy does not connect to", "http": "this response may come from the proxy"} {
 		kafkatest.RefusingProxy(t, scheme+"_proxy", http.StatusForbidden)
 		settings := oauthSettings(kafkatest.BehindProxy(t, scheme), oidctest.ClientSecret).OAuth
@@ -335,8 +344,8 @@ func TestProxyRefusesTheTokenEndpoint(t *testing.T) {
 	}
 }
 
-// Without expires_in, the token itself says how long it lives.
-func TestLifetimeInTheToken(t *testing.T) {
+// If the response has no expires_in field, the expiry time comes from the exp claim of the JWT.
+func TestTokenExpiryFallsBackToTheExpClaim(t *testing.T) {
 	expiry := time.Now().Add(time.Hour).Truncate(time.Second)
 	payload, err := json.Marshal(map[string]any{"exp": expiry.Unix()})
 	require.NoError(t, err)
@@ -350,6 +359,7 @@ func TestLifetimeInTheToken(t *testing.T) {
 	defer endpoint.Close()
 	settings := oauthSettings(endpoint.URL, "hunter2").OAuth
 	tokens := startTokens(t, &settings, slog.New(slog.DiscardHandler))
+
 	for range 3 {
 		got, err := tokens.current(t.Context())
 		require.NoError(t, err)
@@ -357,13 +367,15 @@ func TestLifetimeInTheToken(t *testing.T) {
 	}
 	require.EqualValues(t, 1, asked.Load())
 	require.WithinDuration(t, expiry, tokens.token.Expiry, 0)
+
 	for _, opaque := range []string{"", "a.b", "a.!.c", "a.e30.c"} {
 		require.Zero(t, expiryOf(opaque), opaque)
 	}
 }
 
-// Errors reach the log and the callers of ListClusters. Endpoints repeat what they get.
-func TestSecretInTheQueryOfTheEndpoint(t *testing.T) {
+// An endpoint may repeat the request's URL in its error. That error reaches the log and the callers of ListClusters, so
+// it must not contain a secret from the query string.
+func TestErrorsRedactTheQueryStringOfTheTokenEndpoint(t *testing.T) {
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusBadRequest)
@@ -383,7 +395,7 @@ func TestSecretInTheQueryOfTheEndpoint(t *testing.T) {
 	endpoint.Close()
 }
 
-func TestOutageOfAWSIsALoginOutage(t *testing.T) {
+func TestUnreachableSTSCountsAsALoginOutage(t *testing.T) {
 	t.Setenv("AWS_ENDPOINT_URL_STS", "http://"+kafkatest.ReserveAddr(t))
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")
 	aws := config.KafkaAWS{Region: "eu-west-1", RoleARN: "arn:aws:iam::123456789012:role/reader"}
