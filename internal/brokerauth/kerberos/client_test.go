@@ -22,7 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
+func TestCallersShareOneTicketFetchThatContinuesAfterTheyTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := tickets{logger: slog.New(slog.DiscardHandler), slots: map[slotID]*slot{}}
 		var fetches atomic.Int32
@@ -39,6 +39,7 @@ func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
 				return &ticket{refreshAt: time.Now().Add(time.Minute), expires: time.Now().Add(2 * time.Minute)}, nil
 			})
 		}
+
 		var callers sync.WaitGroup
 		for range 32 {
 			callers.Go(func() {
@@ -54,7 +55,7 @@ func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
 		down.Store(true)
 		time.Sleep(90 * time.Second)
 		old, err := get(0)
-		require.NoError(t, err, "nobody waits while the old ticket lasts")
+		require.NoError(t, err, "callers must not wait while the old ticket is still valid")
 		require.Same(t, first, old)
 		time.Sleep(time.Minute)
 		_, err = get(time.Minute)
@@ -70,22 +71,22 @@ func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
 	})
 }
 
-func TestWhatAKDCRefuses(t *testing.T) {
+func TestKDCErrorCodesAreExplainedToTheUser(t *testing.T) {
 	for name, c := range map[string]struct {
-		codes []int32 // one for each KDC
+		codes []int32 // the error code of each KDC; 0 means no response
 		cache bool
 		want  string
 	}{
-		"unknown client":          {[]int32{errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN}, false, "the KDC does not know the principal app@A.TEST; check "},
-		"clocks":                  {[]int32{errorcode.KRB_AP_ERR_SKEW}, false, "the clocks of this machine and of the KDC of A.TEST differ too much; synchronize"},
-		"clocks, with a cache":    {[]int32{errorcode.KRB_AP_ERR_SKEW}, true, "the clocks of this machine"},
-		"unknown broker":          {[]int32{errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN}, true, "the KDC does not know the broker's principal kafka/kafka-1.test@A.TEST; check "},
-		"only RC4":                {[]int32{errorcode.KDC_ERR_ETYPE_NOSUPP}, true, "does not support RC4; give "},
-		"silent":                  {[]int32{0}, false, "the KDC of A.TEST does not respond at 127.0.0.1:"},
-		"sick":                    {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE}, false, "the KDC of A.TEST says that it is unavailable"},
-		"the first one is silent": {[]int32{0, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
-		"the first one is sick":   {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
-		"no KDC":                  {nil, false, "coordsvc can't find a KDC for the realm A.TEST; name one "},
+		"unknown client":                 {[]int32{errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN}, false, "the KDC does not know the principal app@A.TEST; check "},
+		"clock skew":                     {[]int32{errorcode.KRB_AP_ERR_SKEW}, false, "the clocks of this machine and of the KDC of A.TEST differ too much; synchronize"},
+		"clock skew with a ticket cache": {[]int32{errorcode.KRB_AP_ERR_SKEW}, true, "the clocks of this machine"},
+		"unknown broker":                 {[]int32{errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN}, true, "the KDC does not know the broker's principal kafka/kafka-1.test@A.TEST; check "},
+		"only RC4":                       {[]int32{errorcode.KDC_ERR_ETYPE_NOSUPP}, true, "does not support RC4; give "},
+		"silent":                         {[]int32{0}, false, "the KDC of A.TEST does not respond at 127.0.0.1:"},
+		"sick":                           {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE}, false, "the KDC of A.TEST says that it is unavailable"},
+		"the first KDC does not respond": {[]int32{0, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
+		"the first KDC is unavailable":   {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
+		"no KDC":                         {nil, false, "coordsvc can't find a KDC for the realm A.TEST; name one "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -101,9 +102,11 @@ func TestWhatAKDCRefuses(t *testing.T) {
 			if c.cache {
 				write(t, dir, "cache", string(kafkatest.TicketCache("app@A.TEST", someKey, time.Now().Add(time.Hour))))
 			}
+
 			client, err := New(settings, slog.New(slog.DiscardHandler))
 			require.NoError(t, err)
 			client.dns = fixedDNS{}
+
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // less than kdcTimeout
 			defer cancel()
 			_, err = client.Begin(ctx, "Kafka-1.test")
@@ -113,7 +116,7 @@ func TestWhatAKDCRefuses(t *testing.T) {
 	}
 }
 
-func TestKeysTakeTheVersionOfTheKDC(t *testing.T) {
+func TestWithVersionRelabelsKeytabKeysWithAnotherKeyVersion(t *testing.T) {
 	k, err := readKeytab(kafkatest.Keytab(kafkatest.KeytabEntry{Principal: "app@A.TEST", Version: 1, Key: someKey}), principal{})
 	require.NoError(t, err)
 	name := types.PrincipalName{NameString: []string{"app"}}
@@ -122,7 +125,7 @@ func TestKeysTakeTheVersionOfTheKDC(t *testing.T) {
 	require.Equal(t, someKey, string(key.KeyValue))
 }
 
-func TestTheBrokerMustKnowTheKey(t *testing.T) {
+func TestBrokerMustProveThatItKnowsTheSessionKey(t *testing.T) {
 	offer := func(key string, layers byte) []byte {
 		wrapped := gssapi.WrapToken{Flags: 1, EC: 12, Payload: []byte{layers, 1, 0, 0}}
 		require.NoError(t, wrapped.SetCheckSum(types.EncryptionKey{KeyType: 17, KeyValue: []byte(key)}, keyusage.GSSAPI_ACCEPTOR_SEAL))
@@ -143,13 +146,14 @@ func TestTheBrokerMustKnowTheKey(t *testing.T) {
 	}
 }
 
-func TestAKDCInTroubleGetsFewRequests(t *testing.T) {
+func TestLoginsBackOffWhileTheKDCIsUnavailable(t *testing.T) {
 	var requests, code atomic.Int32
 	code.Store(errorcode.KDC_ERR_SVC_UNAVAILABLE)
 	settings := settingsFor(t, "", serveTCP(t, func([]byte) []byte {
 		requests.Add(1)
-		return sized(refusalWith(t, code.Load()))
+		return withLengthPrefix(refusalWith(t, code.Load()))
 	}))
+
 	synctest.Test(t, func(t *testing.T) {
 		client := newClient(t, settings)
 		for range 2 {

@@ -15,7 +15,7 @@ import (
 
 const someKey = "0123456789abcdef"
 
-// write returns the path of a new file. DIR in its content stands for dir.
+// write creates a file in dir and returns its path. It replaces "DIR" in the content with the path of dir.
 func write(t *testing.T, dir, name, content string) string {
 	t.Helper()
 	path := filepath.Join(dir, name)
@@ -24,11 +24,12 @@ func write(t *testing.T, dir, name, content string) string {
 	return path
 }
 
-func TestConfAsPeopleHaveIt(t *testing.T) {
+func TestReadConfParsesIncludesCommentsAndNestedSections(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "d/10-realm", "[realms]\nEU.TEST = {\n kdc = first.test\n}\n")
 	write(t, dir, "d/kcm.conf", "[libdefaults]\n default_ccache_name = KCM:\n")
 	write(t, dir, "d/old.rpmsave", "[libdefaults]\n default_realm = OLD.TEST\n")
+
 	c, err := readConf(write(t, dir, "krb5.conf", "\ufeff"+strings.ReplaceAll(`# a comment
 includedir DIR/d/
 includedir DIR/absent
@@ -65,6 +66,7 @@ includedir DIR/absent
 	ONE.TEST = { kdc = one.test }
 `, "\n", "\r\n")))
 	require.NoError(t, err)
+
 	require.Equal(t, "EU.TEST", c.defaultRealm())
 	require.Equal(t, []string{"first.test:88", "second.test:750", "[2001:db8::1]:88"}, c.kdcs("EU.TEST"))
 	require.Equal(t, []string{"us.test:88"}, c.kdcs("US.TEST"))
@@ -77,7 +79,7 @@ includedir DIR/absent
 	}
 }
 
-func TestConfFromTheEnvironment(t *testing.T) {
+func TestReadConfUsesKRB5CONFIGUnlessAPathIsGiven(t *testing.T) {
 	dir := t.TempDir()
 	first := write(t, dir, "first", "[libdefaults]\ndefault_realm = FIRST.TEST\n")
 	second := write(t, dir, "second", "[libdefaults]\ndefault_realm = SECOND.TEST\ndns_lookup_kdc = No\n")
@@ -96,7 +98,7 @@ func TestConfFromTheEnvironment(t *testing.T) {
 	require.ErrorContains(t, err, "KRB5_CONFIG: ")
 }
 
-func TestWrongConf(t *testing.T) {
+func TestReadConfRejectsInvalidFiles(t *testing.T) {
 	for content, want := range map[string]string{
 		"include DIR/krb5.conf":                           "includes itself",
 		"includedir DIR":                                  "includes itself",
@@ -115,19 +117,21 @@ func TestWrongConf(t *testing.T) {
 	}
 }
 
-func TestKeytab(t *testing.T) {
+func TestReadKeytabPicksThePrincipalsNewestKeyOrSaysWhatIsWrong(t *testing.T) {
 	entry := func(principal string, version byte) kafkatest.KeytabEntry {
 		return kafkatest.KeytabEntry{Principal: principal, Version: version, Key: someKey}
 	}
 	content := kafkatest.Keytab(entry("app@A.TEST", 2), entry("app@A.TEST", 3), entry("app@A.TEST", 1), entry("app/host@A.TEST", 7))
+
 	for _, wanted := range []principal{parsePrincipal("app", "A.TEST"), parsePrincipal("app@A.TEST", "B.TEST"), parsePrincipal("app", "")} {
 		k, err := readKeytab(content, wanted)
 		require.NoError(t, err)
 		require.Equal(t, "app@A.TEST", k.owner.String())
 		require.EqualValues(t, 3, k.version)
 		require.Len(t, k.table.Entries, 1)
-		require.Equal(t, []int32{17, 18, 20, 19}, k.types(), "its own type comes first")
+		require.Equal(t, []int32{17, 18, 20, 19}, k.types(), "the encryption type of the keytab's key comes first")
 	}
+
 	for _, c := range []struct {
 		content      []byte
 		wanted, want string
@@ -143,7 +147,7 @@ func TestKeytab(t *testing.T) {
 	}
 }
 
-func TestCache(t *testing.T) {
+func TestReadCacheReturnsAValidTicketOrSaysWhatIsWrong(t *testing.T) {
 	dir := t.TempDir()
 	ends := time.Now().Add(time.Hour).Truncate(time.Second)
 	valid := string(kafkatest.TicketCache("alice@A.TEST", someKey, ends))
@@ -165,7 +169,7 @@ func TestCache(t *testing.T) {
 	}
 }
 
-func TestCachePath(t *testing.T) {
+func TestCachePathSupportsOnlyFileBasedTicketCaches(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "primary", "tkt7\n")
 	c, err := readConf(write(t, dir, "krb5.conf", "[libdefaults]\ndefault_ccache_name = FILE:%{TEMP}/ours\n"))
@@ -182,7 +186,7 @@ func TestCachePath(t *testing.T) {
 	}
 }
 
-func TestNamesThatAMessageMayShow(t *testing.T) {
+func TestIsPrintableRejectsEmptyOverlongAndUnprintableNames(t *testing.T) {
 	for _, name := range []string{"app/host.test", "j\u00fcrgen m", strings.Repeat("\u00fc", 255)} {
 		require.True(t, isPrintable(name), name)
 	}
@@ -191,7 +195,7 @@ func TestNamesThatAMessageMayShow(t *testing.T) {
 	}
 }
 
-func TestConfWithACommentInLatin1(t *testing.T) {
+func TestReadConfAcceptsCommentsInLatin1(t *testing.T) {
 	for _, start := range []string{"", "\ufeff"} {
 		dir := t.TempDir()
 		write(t, dir, "z\u00fcrich", "[libdefaults]\ndefault_realm = A.TEST # Z\xfcrich\n")
@@ -201,7 +205,7 @@ func TestConfWithACommentInLatin1(t *testing.T) {
 	}
 }
 
-func TestDefaultKeytab(t *testing.T) {
+func TestDefaultKeytabComesFromKrb5ConfOrTheHomeDirectory(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("HOME", dir)
 	t.Setenv("USER", "app")
@@ -210,6 +214,7 @@ func TestDefaultKeytab(t *testing.T) {
 	}
 	write(t, dir, "krb5.keytab", keytabOf("home@A.TEST"))
 	write(t, dir, "app.keytab", keytabOf("app@A.TEST"))
+
 	for line, want := range map[string]string{
 		"": "home",
 		"default_keytab_name = FILE:DIR/app.keytab # ours":        "app",
@@ -218,6 +223,7 @@ func TestDefaultKeytab(t *testing.T) {
 		settings := config.KafkaKerberos{UseDefaultKeytab: true, ConfigFile: write(t, dir, "krb5.conf", "[libdefaults]\n"+line)}
 		require.Equal(t, want, newClient(t, settings).keytab.Get().owner.name, line)
 	}
+
 	conf := write(t, dir, "krb5.conf", "[libdefaults]\ndefault_keytab_name = DIR/absent")
 	_, err := New(config.KafkaKerberos{UseDefaultKeytab: true, ConfigFile: conf}, nil)
 	require.ErrorContains(t, err, dir+"/absent")

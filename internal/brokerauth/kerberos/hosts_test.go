@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// fixedDNS has one address for all hosts.
+// fixedDNS is a fake resolver that returns the same IP address, reverse name and canonical name for every host.
 type fixedDNS struct{ reverse, canonical string }
 
 func (fixedDNS) LookupHost(context.Context, string) ([]string, error) {
@@ -31,9 +31,10 @@ func (fixedDNS) LookupSRV(context.Context, string, string, string) (string, []*n
 	return "", nil, &net.DNSError{IsNotFound: true}
 }
 
-func TestNamesOfABroker(t *testing.T) {
+func TestBrokerHostNameIsCanonicalizedAsKrb5ConfSays(t *testing.T) {
 	const long = "kafka1.corp.test"
 	usual := fixedDNS{reverse: "Kafka1.corp.test.", canonical: long + "."}
+
 	for name, c := range map[string]struct {
 		host, mode string
 		dns        resolver
@@ -55,7 +56,7 @@ func TestNamesOfABroker(t *testing.T) {
 	}
 }
 
-func TestBrokersShareOnePrincipal(t *testing.T) {
+func TestDomainNameSettingReplacesTheHostInTheBrokersPrincipal(t *testing.T) {
 	settings := settingsFor(t, "", refusingKDC(t, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN))
 	settings.DomainName = "all.test"
 	settings.TicketCacheFile = write(t, t.TempDir(), "cache", string(kafkatest.TicketCache("app@A.TEST", someKey, time.Now().Add(time.Hour))))

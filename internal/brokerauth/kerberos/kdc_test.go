@@ -20,13 +20,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// serveTCP returns the address of a server that reads one request from each connection, and writes what respond returns.
+// serveTCP starts a fake KDC and returns its address. The KDC reads one request from each connection, and replies with
+// the result of the respond function.
 func serveTCP(t *testing.T, respond func(request []byte) []byte) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
 	t.Cleanup(loginHistories.Clear) // another test may get the same port
+
 	serve := func(conn net.Conn) {
 		defer conn.Close()
 		var size uint32
@@ -37,6 +39,7 @@ func serveTCP(t *testing.T, respond func(request []byte) []byte) string {
 			_, _ = io.Copy(io.Discard, conn)
 		}
 	}
+
 	go func() {
 		for {
 			conn, err := listener.Accept()
@@ -49,7 +52,7 @@ func serveTCP(t *testing.T, respond func(request []byte) []byte) string {
 	return listener.Addr().String()
 }
 
-// refusalWith returns a KDC's error message, without the size that TCP needs.
+// refusalWith returns an encoded KRB-ERROR message with the given code, without the length prefix that TCP needs.
 func refusalWith(t *testing.T, code int32) []byte {
 	t.Helper()
 	message := messages.NewKRBError(types.PrincipalName{NameString: []string{"krbtgt"}}, "A.TEST", code, "")
@@ -58,22 +61,24 @@ func refusalWith(t *testing.T, code int32) []byte {
 	return encoded
 }
 
-func sized(message []byte) []byte {
+func withLengthPrefix(message []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(message))), message...)
 }
 
-// refusingKDC returns the address of a KDC that returns an error code. With 0 it stays silent.
+// refusingKDC starts a KDC that answers every request with the given error code, and returns its address. If the code is
+// 0, the KDC never responds.
 func refusingKDC(t *testing.T, code int32) string {
 	t.Helper()
 	return serveTCP(t, func([]byte) []byte {
 		if code == 0 {
 			return nil
 		}
-		return sized(refusalWith(t, code))
+		return withLengthPrefix(refusalWith(t, code))
 	})
 }
 
-// settingsFor returns the settings of app@A.TEST with a keytab. libdefaults has more lines for that section of krb5.conf.
+// settingsFor returns settings that log in as app@A.TEST with a keytab, at the given KDCs. The libdefaults argument holds
+// extra lines for the [libdefaults] section of krb5.conf.
 func settingsFor(t *testing.T, libdefaults string, kdcs ...string) config.KafkaKerberos {
 	t.Helper()
 	dir := t.TempDir()
@@ -96,7 +101,7 @@ func newClient(t *testing.T, settings config.KafkaKerberos) *Client {
 	return client
 }
 
-func TestServersThatAreNotKDCs(t *testing.T) {
+func TestServerThatIsNotAKDCIsReportedOrSkipped(t *testing.T) {
 	for name, reply := range map[string]string{
 		"HTTP":        "HTTP/1.1 400 Bad Request\r\n\r\n",
 		"SSH":         "SSH-2.0-OpenSSH_9.2\r\n",
@@ -115,12 +120,12 @@ func TestServersThatAreNotKDCs(t *testing.T) {
 
 			next := refusingKDC(t, errorcode.KDC_ERR_CLIENT_REVOKED)
 			_, err = newClient(t, settingsFor(t, "", addr, next)).Begin(t.Context(), "kafka.test")
-			require.ErrorContains(t, err, "is locked", "the next KDC decides")
+			require.ErrorContains(t, err, "is locked", "the error must come from the second KDC")
 		})
 	}
 }
 
-func TestKDCWithOnlyUDP(t *testing.T) {
+func TestLoginFallsBackToUDPIfTheKDCRefusesTCP(t *testing.T) {
 	conn, err := net.ListenPacket("udp", kafkatest.ReserveAddr(t))
 	require.NoError(t, err)
 	defer conn.Close()
@@ -129,26 +134,28 @@ func TestKDCWithOnlyUDP(t *testing.T) {
 			_, _ = conn.WriteTo(refusalWith(t, errorcode.KDC_ERR_CLIENT_REVOKED), client)
 		}
 	}()
+
 	_, err = newClient(t, settingsFor(t, "", conn.LocalAddr().String())).Begin(t.Context(), "kafka.test")
 	require.ErrorContains(t, err, "is locked")
 }
 
-// strictKDC demands pre-authentication, and refuses every key after a delay. It counts these failed logins.
+// strictKDC starts a KDC that requires pre-authentication and then rejects every key after the given delay. It counts
+// each rejection in failures, and returns the KDC's address.
 func strictKDC(t *testing.T, failures *atomic.Int32, delay time.Duration) string {
 	t.Helper()
 	return serveTCP(t, func(encoded []byte) []byte {
 		var request messages.ASReq
 		assert.NoError(t, request.Unmarshal(encoded))
 		if len(request.PAData) == 0 {
-			return sized(refusalWith(t, errorcode.KDC_ERR_PREAUTH_REQUIRED))
+			return withLengthPrefix(refusalWith(t, errorcode.KDC_ERR_PREAUTH_REQUIRED))
 		}
 		failures.Add(1)
 		<-time.After(delay)
-		return sized(refusalWith(t, errorcode.KDC_ERR_PREAUTH_FAILED))
+		return withLengthPrefix(refusalWith(t, errorcode.KDC_ERR_PREAUTH_FAILED))
 	})
 }
 
-func TestSlowKDCsCountOneFailedLogin(t *testing.T) {
+func TestWrongKeyIsSentToOnlyOneKDCEvenIfThatKDCIsSlow(t *testing.T) {
 	var failures atomic.Int32
 	settings := settingsFor(t, "", strictKDC(t, &failures, 2*nextKDCAfter), strictKDC(t, &failures, 2*nextKDCAfter))
 	_, err := newClient(t, settings).Begin(t.Context(), "kafka.test")

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestRefusedKeyDoesNotLockTheAccount(t *testing.T) {
+func TestRefusedKeyIsRarelyRetriedToAvoidAnAccountLockout(t *testing.T) {
 	var failures atomic.Int32
 	kdc := strictKDC(t, &failures, 0)
 	settings := settingsFor(t, "", kdc)
@@ -22,6 +22,7 @@ func TestRefusedKeyDoesNotLockTheAccount(t *testing.T) {
 		_, err := client.Begin(t.Context(), "kafka.test")
 		assert.ErrorContains(t, err, "coordsvc tries again when the key changes, and otherwise only every 2 hours")
 	}
+
 	var clusters sync.WaitGroup
 	for _, client := range []*Client{client, newClient(t, settings), newClient(t, settingsFor(t, "", kdc))} {
 		clusters.Go(func() { logIn(client) })
@@ -32,7 +33,7 @@ func TestRefusedKeyDoesNotLockTheAccount(t *testing.T) {
 	history := loginHistoryOf(client.keytab.Get(), []string{kdc})
 	history.refusedAt = time.Now().Add(-3 * 30 * time.Minute)
 	logIn(client)
-	require.EqualValues(t, 1, failures.Load(), "three instances must leave 30 minutes without a failure")
+	require.EqualValues(t, 1, failures.Load(), "the pause must let the KDC reset its count (30 minutes), even with three instances")
 	history.refusedAt = time.Now().Add(-2 * time.Hour)
 	logIn(client)
 	logIn(client)

@@ -15,12 +15,13 @@ import (
 )
 
 // The keytab has only an AES-128 key, and the KDC only an AES-256 key.
-func TestKeytabLacksTheEncryptionTypeOfTheKDC(t *testing.T) {
+func TestErrorNamesTheEncryptionTypeThatTheKeytabLacks(t *testing.T) {
 	const aes256 = etypeID.AES256_CTS_HMAC_SHA1_96
 	must := func(encoded []byte, err error) []byte {
 		require.NoError(t, err)
 		return encoded
 	}
+
 	name := types.PrincipalName{NameString: []string{"app"}}
 	demand := messages.NewKRBError(name, "A.TEST", errorcode.KDC_ERR_PREAUTH_REQUIRED, "")
 	hint := types.PAData{PADataType: patype.PA_ETYPE_INFO2, PADataValue: must(asn1.Marshal(types.ETypeInfo2{{EType: aes256}}))}
@@ -29,18 +30,20 @@ func TestKeytabLacksTheEncryptionTypeOfTheKDC(t *testing.T) {
 	reply := messages.ASRep{KDCRepFields: messages.KDCRepFields{
 		MsgType: msgtype.KRB_AS_REP, CRealm: "A.TEST", CName: name, Ticket: messages.Ticket{SName: name, EncPart: sealed}, EncPart: sealed,
 	}}
-	for name, response := range map[string][]byte{"with pre-authentication": must(demand.Marshal()), "without": must(reply.Marshal())} {
+
+	for name, response := range map[string][]byte{"with pre-authentication": must(demand.Marshal()), "without pre-authentication": must(reply.Marshal())} {
 		t.Run(name, func(t *testing.T) {
 			var requests atomic.Int32
 			client := newClient(t, settingsFor(t, "", serveTCP(t, func([]byte) []byte {
 				requests.Add(1)
-				return sized(response)
+				return withLengthPrefix(response)
 			})))
+
 			for range 2 {
 				_, err := client.Begin(t.Context(), "kafka.test")
 				require.ErrorContains(t, err, "the keytab has no key for app@A.TEST with an encryption type that the KDC uses (aes256-cts-hmac-sha1-96); ")
 			}
-			require.EqualValues(t, 2, requests.Load(), "no login has failed, so there is no pause")
+			require.EqualValues(t, 2, requests.Load(), "the KDC has rejected no key, so the second login is not delayed")
 		})
 	}
 }

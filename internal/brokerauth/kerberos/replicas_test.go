@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// withRealmLines adds lines to the realm in the krb5.conf of settingsFor.
+// withRealmLines takes settings from settingsFor, and adds lines to the realm's block in their krb5.conf.
 func withRealmLines(t *testing.T, settings config.KafkaKerberos, lines string) config.KafkaKerberos {
 	t.Helper()
 	text, err := os.ReadFile(settings.ConfigFile)
@@ -26,7 +26,7 @@ func withRealmLines(t *testing.T, settings config.KafkaKerberos, lines string) c
 	return settings
 }
 
-func TestThePrimaryKDCGetsTheOnlyProof(t *testing.T) {
+func TestPreauthenticationGoesOnlyToThePrimaryKDC(t *testing.T) {
 	for name, lines := range map[string]string{
 		"primary_kdc":     "kdc = PRIMARY\nprimary_kdc = PRIMARY",
 		"master_kdc":      "kdc = PRIMARY\nmaster_kdc = PRIMARY",
@@ -38,40 +38,44 @@ func TestThePrimaryKDCGetsTheOnlyProof(t *testing.T) {
 			replica := strictKDC(t, &atReplica, 0)
 			addrs := strings.NewReplacer("PRIMARY", strictKDC(t, &atPrimary, 0), "REPLICA", replica)
 			client := newClient(t, withRealmLines(t, settingsFor(t, "", replica), addrs.Replace(lines)))
-			synctest.Test(t, func(t *testing.T) { // time stands still during I/O, so the primary is never late
+
+			synctest.Test(t, func(t *testing.T) { // simulated time stops during I/O, so the primary never seems slow
 				for range 3 {
 					_, err := client.Begin(t.Context(), "kafka.test")
 					require.ErrorContains(t, err, "wait for replication")
 					require.ErrorContains(t, err, "a restart ends this pause")
 				}
 			})
+
 			require.EqualValues(t, 1, atPrimary.Load())
 			require.Zero(t, atReplica.Load())
 		})
 	}
 }
 
-func TestAReplicaStandsInForThePrimaryKDC(t *testing.T) {
+func TestLoginFallsBackToAReplicaIfThePrimaryKDCFails(t *testing.T) {
 	for name, primary := range map[string]string{
-		"down":   kafkatest.ReserveAddr(t),
-		"silent": refusingKDC(t, 0),
-		"sick":   refusingKDC(t, errorcode.KDC_ERR_SVC_UNAVAILABLE),
+		"down":        kafkatest.ReserveAddr(t),
+		"silent":      refusingKDC(t, 0),
+		"unavailable": refusingKDC(t, errorcode.KDC_ERR_SVC_UNAVAILABLE),
 	} {
 		t.Run(name, func(t *testing.T) {
 			var failures atomic.Int32
 			client := newClient(t, withRealmLines(t, settingsFor(t, "", strictKDC(t, &failures, 0)), "primary_kdc = "+primary))
+
 			start := time.Now()
 			for range 2 {
 				_, err := client.Begin(t.Context(), "kafka.test")
 				require.ErrorContains(t, err, "the keytab has an old or wrong key")
 			}
+
 			require.Less(t, time.Since(start), kdcTimeout, "the login must not wait until the primary times out")
 			require.EqualValues(t, 1, failures.Load())
 		})
 	}
 }
 
-func TestThePrimaryKDCIsNotAskedForTheTicketsOfBrokers(t *testing.T) {
+func TestServiceTicketsAreNotRequestedFromThePrimaryKDC(t *testing.T) {
 	primary := serveTCP(t, func(encoded []byte) []byte {
 		assert.Error(t, new(messages.TGSReq).Unmarshal(encoded))
 		return nil

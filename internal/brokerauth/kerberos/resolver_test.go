@@ -19,7 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// hostsDNS replaces the LookupHost of fixedDNS.
+// hostsDNS is a fixedDNS that resolves host names with a custom function.
 type hostsDNS struct {
 	fixedDNS
 
@@ -30,9 +30,10 @@ func (d hostsDNS) LookupHost(ctx context.Context, host string) ([]string, error)
 	return d.lookup(ctx, host)
 }
 
-func byName(addr string) string { return strings.Replace(addr, "127.0.0.1", "kdc.test", 1) }
+func withHostName(addr string) string { return strings.Replace(addr, "127.0.0.1", "kdc.test", 1) }
 
-// beginWithDNS logs in as a connection does, in simulated time.
+// beginWithDNS starts a Kerberos login in simulated time, and resolves the KDCs' names with the given function. It
+// returns how long the attempt took.
 func beginWithDNS(t *testing.T, lookup dns.LookupFunc, kdcs ...string) (took time.Duration, err error) {
 	t.Helper()
 
@@ -50,31 +51,31 @@ func beginWithDNS(t *testing.T, lookup dns.LookupFunc, kdcs ...string) (took tim
 	return took, err
 }
 
-func TestWrongKeyCostsOneFailedLoginWithSlowDNS(t *testing.T) {
+func TestWrongKeyCausesOnlyOneFailedLoginEvenIfDNSIsSlow(t *testing.T) {
 	for _, delay := range []time.Duration{0, time.Second, kdcTimeout, 3 * kdcTimeout} {
 		var failures atomic.Int32
-		took, err := beginWithDNS(t, dnstest.Slow(delay, "127.0.0.1"), byName(strictKDC(t, &failures, 0)), byName(strictKDC(t, &failures, 0)))
+		took, err := beginWithDNS(t, dnstest.Slow(delay, "127.0.0.1"), withHostName(strictKDC(t, &failures, 0)), withHostName(strictKDC(t, &failures, 0)))
 
 		require.ErrorContains(t, err, "the keytab has an old or wrong key")
 		require.EqualValues(t, 1, failures.Load())
-		require.Equal(t, delay, took, "the proof must not wait for DNS again")
+		require.Equal(t, delay, took, "the pre-authenticated request must not wait for DNS again")
 	}
 }
 
 func TestDeadDNSIsAnOutageUnlessAnotherKDCResponds(t *testing.T) {
 	kdc := refusingKDC(t, errorcode.KDC_ERR_CLIENT_REVOKED)
 
-	took, err := beginWithDNS(t, dnstest.Dead, byName(kdc))
+	took, err := beginWithDNS(t, dnstest.Dead, withHostName(kdc))
 	require.ErrorContains(t, err, "DNS did not resolve kdc.test")
 	require.True(t, pool.IsLoginOutage(err))
 	require.Equal(t, dnstest.GivesUpAfter, took)
 
-	took, err = beginWithDNS(t, dnstest.Dead, byName(kdc), kdc)
+	took, err = beginWithDNS(t, dnstest.Dead, withHostName(kdc), kdc)
 	require.ErrorContains(t, err, "is locked")
 	require.Equal(t, nextKDCAfter, took)
 }
 
-func TestTooManyOpenFilesIsNotTheFaultOfTheKDC(t *testing.T) {
+func TestLoginReportsRunningOutOfFileDescriptors(t *testing.T) {
 	noSocket := func(context.Context, string) ([]string, error) {
 		return nil, &net.DNSError{Err: "socket: " + syscall.EMFILE.Error()}
 	}
@@ -83,7 +84,7 @@ func TestTooManyOpenFilesIsNotTheFaultOfTheKDC(t *testing.T) {
 	require.True(t, pool.IsOutOfFiles(err), err)
 }
 
-func TestSlowDNSCompletesAShortNameAfterItWasTried(t *testing.T) {
+func TestShortHostNameIsTriedBeforeTheFullNameIfDNSIsSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := hostsDNS{fixedDNS{reverse: "kafka1.corp.test"}, dnstest.Slow(5*time.Second, "192.0.2.1")}
 		names := new(conf).namesOf("kafka1", &queries{resolver: slow, watch: new(dns.Watch)})
