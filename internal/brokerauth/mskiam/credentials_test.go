@@ -26,8 +26,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// profile makes a settings file for AWS the only one, and returns a function that replaces its content.
-func profile(t *testing.T, lines string) (write func(lines string)) {
+// useProfile points the AWS SDK at a temporary config file, in which the profile "kafka" has the given lines. It returns
+// a function that replaces those lines.
+func useProfile(t *testing.T, lines string) (write func(lines string)) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "config")
 	t.Setenv("AWS_CONFIG_FILE", path)
@@ -39,7 +40,7 @@ func profile(t *testing.T, lines string) (write func(lines string)) {
 	return write
 }
 
-// login returns the access key id and the session token of a message.
+// login signs a login message, and returns the access key ID and the session token in that message.
 func login(t *testing.T, s *Signer) (accessKeyID, token string, err error) {
 	t.Helper()
 	message, err := s.Message(t.Context(), mskHost)
@@ -52,21 +53,23 @@ func login(t *testing.T, s *Signer) (accessKeyID, token string, err error) {
 	return accessKeyID, fields["x-amz-security-token"], nil
 }
 
-func keys(id, token string) string {
+func keyLines(id, token string) string {
 	return fmt.Sprintf("aws_access_key_id = %s\naws_secret_access_key = hunter2\naws_session_token = %s", id, token)
 }
 
-// Other programs replace the keys in the files every few hours.
-func TestKeysInFilesAreReplaced(t *testing.T) {
-	write := profile(t, keys("ONE", "token-1"))
+// Tools that issue temporary AWS keys rewrite the config file every few hours. If the new file is invalid, the previous
+// keys stay in use.
+func TestAWSKeysAreReloadedWhenTheConfigFileChanges(t *testing.T) {
+	write := useProfile(t, keyLines("ONE", "token-1"))
 	var log bytes.Buffer
 	s, err := New(config.KafkaAWS{Profile: "kafka"}, slog.New(slog.NewTextHandler(&log, nil)))
 	require.NoError(t, err)
+
 	for _, step := range []struct{ content, id, token string }{
-		{keys("ONE", "token-1"), "ONE", "token-1"},
-		{keys("OTHER", "token-2"), "OTHER", "token-2"},
+		{keyLines("ONE", "token-1"), "ONE", "token-1"},
+		{keyLines("OTHER", "token-2"), "OTHER", "token-2"},
 		{"role_arn = arn:aws:iam::1:role/a\nsource_profile = missing", "OTHER", "token-2"},
-		{keys("THIRD", ""), "THIRD", ""},
+		{keyLines("THIRD", ""), "THIRD", ""},
 	} {
 		write(step.content)
 		for range 2 {
@@ -76,19 +79,20 @@ func TestKeysInFilesAreReplaced(t *testing.T) {
 			require.Equal(t, step.token, token)
 		}
 	}
+
 	require.Equal(t, 1, strings.Count(log.String(), "cannot be used"), log.String())
 	require.NotContains(t, log.String(), "hunter2")
 }
 
-func TestMissingProfile(t *testing.T) {
-	profile(t, keys("ONE", ""))
+func TestNewRejectsAnUnknownAWSProfile(t *testing.T) {
+	useProfile(t, keyLines("ONE", ""))
 	_, err := New(config.KafkaAWS{Profile: "kafak"}, slog.Default())
 	require.ErrorContains(t, err, "kafka.sasl.aws.profile: neither "+os.Getenv("AWS_CONFIG_FILE")+" nor ")
 	require.ErrorContains(t, err, `has the AWS profile "kafak"; correct its name`)
 }
 
-// The process prints credentials. Errors must not repeat them.
-func TestCredentialProcess(t *testing.T) {
+// The output of a credential_process contains secrets, so errors must not include it.
+func TestCredentialProcessIsUsedAndErrorsHideItsOutput(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("the AWS SDK runs a credential_process with sh")
 	}
@@ -102,7 +106,7 @@ func TestCredentialProcess(t *testing.T) {
 		"credential_process = echo '{\"SecretAccessKey\":\"hunter2\"'": "the credential_process of the AWS profile failed; run it to see why",
 		"credential_process = exit 3":                                  "exit status 3",
 	} {
-		profile(t, content)
+		useProfile(t, content)
 		s, err := New(config.KafkaAWS{Profile: "kafka"}, slog.Default())
 		require.NoError(t, err)
 		id, _, err := login(t, s)
@@ -116,15 +120,15 @@ func TestCredentialProcess(t *testing.T) {
 	}
 }
 
-// issuer is STS and the credentials endpoint of a container.
-type issuer struct {
-	asked chan url.Values // one value for each request
+// fakeAWS acts as STS and as the credentials endpoint for containers.
+type fakeAWS struct {
+	asked chan url.Values // receives the form of each request
 	hold  chan struct{}   // if not nil, responses wait until it is closed
 }
 
-func newIssuer(t *testing.T) *issuer {
+func startFakeAWS(t *testing.T) *fakeAWS {
 	t.Helper()
-	s := &issuer{asked: make(chan url.Values, 100)}
+	s := &fakeAWS{asked: make(chan url.Values, 100)}
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
 	t.Setenv("AWS_ENDPOINT_URL_STS", server.URL)
@@ -132,7 +136,7 @@ func newIssuer(t *testing.T) *issuer {
 	return s
 }
 
-func (s *issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s *fakeAWS) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = r.ParseForm()
 	s.asked <- r.Form
 	if s.hold != nil {
@@ -157,31 +161,34 @@ const (
 	refusedRole = "arn:aws:iam::123456789012:role/refused"
 )
 
-// The session name stays the same: brokers do not let a connection change it.
-func TestRoles(t *testing.T) {
+// The role's session name must be fixed instead of random, because brokers don't let a connection change that name when
+// it re-authenticates.
+func TestRoleCredentialsAreFetchedOnceForAllConnections(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(token, []byte("jwt"), 0o600))
+
 	for name, test := range map[string]struct {
 		profile  string
 		settings config.KafkaAWS
 		id       string
-		request  url.Values // a part of it
+		request  url.Values // parameters that the request must contain
 	}{
 		"setting": {"", config.KafkaAWS{RoleARN: aRole, RoleSessionName: "one", RoleExternalID: "two"}, "ROLE",
 			url.Values{"Action": {"AssumeRole"}, "RoleArn": {aRole}, "RoleSessionName": {"one"}, "ExternalId": {"two"}}},
-		"profile": {keys("ONE", "") + "\n[profile role]\nrole_arn = " + aRole + "\nsource_profile = kafka", config.KafkaAWS{Profile: "role"}, "ROLE",
+		"profile": {keyLines("ONE", "") + "\n[profile role]\nrole_arn = " + aRole + "\nsource_profile = kafka", config.KafkaAWS{Profile: "role"}, "ROLE",
 			url.Values{"Action": {"AssumeRole"}, "RoleArn": {aRole}, "RoleSessionName": {"coordsvc"}}},
-		"profile with a session name": {keys("ONE", "") + "\n[profile role]\nrole_session_name = mine\nrole_arn = " + aRole + "\nsource_profile = kafka", config.KafkaAWS{Profile: "role"}, "ROLE",
+		"profile with a session name": {keyLines("ONE", "") + "\n[profile role]\nrole_session_name = mine\nrole_arn = " + aRole + "\nsource_profile = kafka", config.KafkaAWS{Profile: "role"}, "ROLE",
 			url.Values{"RoleSessionName": {"mine"}}},
 		"web identity": {"web_identity_token_file = " + token + "\nrole_arn = " + aRole, config.KafkaAWS{Profile: "kafka"}, "ROLE",
 			url.Values{"Action": {"AssumeRoleWithWebIdentity"}, "RoleArn": {aRole}, "RoleSessionName": {"coordsvc"}, "WebIdentityToken": {"jwt"}}},
 		"container": {"region = eu-west-1", config.KafkaAWS{Profile: "kafka"}, "CONTAINER", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			aws := newIssuer(t)
-			profile(t, test.profile)
+			aws := startFakeAWS(t)
+			useProfile(t, test.profile)
 			s, err := New(test.settings, slog.New(slog.DiscardHandler))
 			require.NoError(t, err)
+
 			var all sync.WaitGroup
 			for range 20 {
 				all.Go(func() {
@@ -192,6 +199,7 @@ func TestRoles(t *testing.T) {
 				})
 			}
 			all.Wait()
+
 			require.Len(t, aws.asked, 1, "all connections share the credentials")
 			request := <-aws.asked
 			for name := range test.request {
@@ -201,9 +209,9 @@ func TestRoles(t *testing.T) {
 	}
 }
 
-// Bootstrap brokers may have a name of their own, and the others that of AWS.
-func TestHostsWithAndWithoutRegion(t *testing.T) {
-	aws := newIssuer(t)
+// A bootstrap address may be a custom DNS name without a region, while the brokers advertise their AWS host names.
+func TestHostWithoutARegionUsesTheRegionOfAnEarlierHost(t *testing.T) {
+	aws := startFakeAWS(t)
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	for range 2 {
@@ -216,15 +224,15 @@ func TestHostsWithAndWithoutRegion(t *testing.T) {
 	require.Len(t, aws.asked, 1)
 }
 
-func TestRefusedRole(t *testing.T) {
-	newIssuer(t)
+func TestAccessDeniedErrorSuggestsCheckingTheTrustPolicy(t *testing.T) {
+	startFakeAWS(t)
 	s, err := New(config.KafkaAWS{RoleARN: refusedRole}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	_, err = s.Message(t.Context(), mskHost)
 	require.EqualError(t, err, "AWS refused to issue credentials; check the IAM role and its trust policy: AccessDenied: not authorized to perform sts:AssumeRole")
 }
 
-func TestOutagesOfAWS(t *testing.T) {
+func TestOnlyTemporarySTSErrorsCountAsOutages(t *testing.T) {
 	answer := func(status int, code string) string {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(status)
@@ -234,6 +242,7 @@ func TestOutagesOfAWS(t *testing.T) {
 		return server.URL
 	}
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")
+
 	for endpoint, isOutage := range map[string]bool{
 		answer(http.StatusServiceUnavailable, "ServiceUnavailable"): true,
 		answer(http.StatusBadRequest, "Throttling"):                 true,
@@ -245,6 +254,7 @@ func TestOutagesOfAWS(t *testing.T) {
 		t.Setenv("AWS_ENDPOINT_URL_STS", endpoint)
 		s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
 		require.NoError(t, err)
+
 		_, err = s.Message(t.Context(), mskHost)
 		require.Error(t, err)
 		require.Equal(t, isOutage, errors.Is(err, ErrOutage), "%v", err)
@@ -254,24 +264,28 @@ func TestOutagesOfAWS(t *testing.T) {
 	}
 }
 
-// While AWS is silent, each connection waits only until its own deadline. Then all use the response.
-func TestSilentAWS(t *testing.T) {
-	aws := newIssuer(t)
+// While STS doesn't respond, each connection waits only until its own deadline. When the response arrives, all
+// connections use it without a second request.
+func TestCallersTimeOutIndependentlyWhileSTSHangs(t *testing.T) {
+	aws := startFakeAWS(t)
 	aws.hold = make(chan struct{})
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
+
 	patient := make(chan error, 1)
 	go func() {
 		_, err := s.Message(t.Context(), mskHost)
 		patient <- err
 	}()
 	<-aws.asked
+
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
 	_, err = s.Message(ctx, mskHost)
 	require.ErrorIs(t, err, context.DeadlineExceeded)
 	require.ErrorContains(t, err, "did not respond within kafka.dial-timeout")
 	require.ErrorIs(t, err, ErrOutage)
+
 	close(aws.hold)
 	require.NoError(t, <-patient)
 	_, _, err = login(t, s)
@@ -279,17 +293,18 @@ func TestSilentAWS(t *testing.T) {
 	require.Empty(t, aws.asked)
 }
 
-// This is the SDK's error after a search without success. No test searches as far as the metadata address.
-func TestNoCredentials(t *testing.T) {
+// The test builds the error that the AWS SDK returns when it finds no credentials, because a real search would contact
+// the EC2 metadata service.
+func TestMissingCredentialsErrorSaysHowToProvideThem(t *testing.T) {
 	sdk := fmt.Errorf("no EC2 IMDS role found, %w", &smithy.OperationError{ServiceID: imds.ServiceID, OperationName: "GetMetadata", Err: errors.New("connection refused")})
 	require.False(t, isOutage(sdk))
 	require.ErrorContains(t, explain(sdk, ""), "found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: no EC2")
 }
 
-func TestHugeFilesOfAWS(t *testing.T) {
+func TestNewRejectsOversizedAWSFiles(t *testing.T) {
 	for _, variable := range []string{"AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CA_BUNDLE", "AWS_WEB_IDENTITY_TOKEN_FILE"} {
 		t.Run(variable, func(t *testing.T) {
-			profile(t, keys("ONE", ""))
+			useProfile(t, keyLines("ONE", ""))
 			huge := filepath.Join(t.TempDir(), "huge")
 			require.NoError(t, os.WriteFile(huge, nil, 0o600))
 			require.NoError(t, os.Truncate(huge, 1<<32))
@@ -300,7 +315,7 @@ func TestHugeFilesOfAWS(t *testing.T) {
 	}
 }
 
-func TestSilentProxyToAWS(t *testing.T) {
+func TestSTSErrorNamesTheProxyThatDoesNotRespond(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		cancel()
@@ -313,11 +328,12 @@ func TestSilentProxyToAWS(t *testing.T) {
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
+
 	_, err = s.Message(ctx, mskHost)
 	require.ErrorContains(t, err, "(through the proxy "+proxy.URL+" in HTTPS_PROXY)")
 }
 
-func TestProxyRefusesAWS(t *testing.T) {
+func TestSTSErrorNamesTheProxyThatRefusedTheRequest(t *testing.T) {
 	kafkatest.RefusingProxy(t, "HTTPS_PROXY", http.StatusForbidden)
 	t.Setenv("AWS_ENDPOINT_URL_STS", kafkatest.BehindProxy(t, "https"))
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")

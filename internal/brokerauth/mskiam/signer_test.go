@@ -19,8 +19,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// TestMain catches requests to AWS and to metadata addresses: they go to a proxy of its own, and the tests fail. Package
-// kafkatest sets keys and disables the metadata address besides.
+// TestMain makes sure that no test contacts AWS or the EC2 metadata service. It routes all outgoing requests to a local
+// proxy, and fails the run if the proxy receives any. In addition, package kafkatest sets fake AWS keys and disables the
+// metadata service.
 func TestMain(m *testing.M) {
 	var caught atomic.Bool
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -44,7 +45,7 @@ func TestMain(m *testing.M) {
 
 const mskHost = "b-1.demo-us-west-1-app.abc123.c2.kafka.eu-west-1.amazonaws.com"
 
-func TestRegions(t *testing.T) {
+func TestRegionIsParsedFromMSKHostNames(t *testing.T) {
 	for host, want := range map[string]string{
 		mskHost: "eu-west-1",
 		"boot-abc123.c1.kafka-serverless.us-gov-west-1.amazonaws.com": "us-gov-west-1",
@@ -57,7 +58,7 @@ func TestRegions(t *testing.T) {
 	}
 }
 
-// connect gets a connection to a broker with these settings.
+// connect opens one connection to the broker at addr, logs in with the given AWS settings, and returns any error.
 func connect(t *testing.T, network *kafkatest.Network, addr string, settings config.KafkaAWS) error {
 	t.Helper()
 	c := newCluster(t, network, addr, settings)
@@ -85,8 +86,9 @@ func awsUsers() map[string]string {
 	return map[string]string{kafkatest.AWSAccessKeyID: kafkatest.AWSSecretAccessKey}
 }
 
-// A setting wins over the host name, and the host name over the environment.
-func TestRegionOfTheSignature(t *testing.T) {
+// The region comes from kafka.sasl.aws.region if that is set, otherwise from the broker's host name, and otherwise from
+// AWS_REGION.
+func TestSigningRegionComesFromSettingThenHostNameThenEnvironment(t *testing.T) {
 	for _, test := range []struct{ host, setting, environment, want, says string }{
 		{mskHost, "", "us-east-1", "eu-west-1", ""},
 		{mskHost, "eu-north-1", "us-east-1", "eu-north-1", ""},
@@ -99,6 +101,7 @@ func TestRegionOfTheSignature(t *testing.T) {
 			network := kafkatest.NewNetwork()
 			stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: test.host + ":9098"})
 			stub.RequireSASL(&kafkatest.SASL{Users: awsUsers(), Region: test.want})
+
 			err := connect(t, network, stub.Addr(), config.KafkaAWS{Region: test.setting})
 			if test.says == "" {
 				require.NoError(t, err, "%+v", test)
@@ -110,17 +113,19 @@ func TestRegionOfTheSignature(t *testing.T) {
 	}
 }
 
-// A connection authenticates again before its session ends (KIP-368).
-func TestSessionsAreRenewed(t *testing.T) {
+// KIP-368 lets a connection re-authenticate without reconnecting.
+func TestConnectionReauthenticatesBeforeItsSessionExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := kafkatest.NewNetwork()
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: mskHost + ":9098"})
 		sasl := &kafkatest.SASL{Users: awsUsers(), Session: 10 * time.Minute}
 		stub.RequireSASL(sasl)
 		c := newCluster(t, network, stub.Addr(), config.KafkaAWS{})
+
 		c.Start()
 		time.Sleep(50 * time.Minute)
 		require.NoError(t, c.Close(t.Context()))
+
 		require.GreaterOrEqual(t, c.Stats().Renewals, int64(5))
 		require.Zero(t, c.Stats().FailedRenewals)
 		require.Equal(t, 1, stub.Accepted())
