@@ -10,12 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPausesGrowAndStartOver(t *testing.T) {
+func TestBackoffDoublesUpToALimitAndStartsOverAfterReset(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var backoff Backoff
 		for range 2 {
 			for _, seconds := range []time.Duration{1, 2, 4, 8, 10, 10} {
-				for range 3 { // brokers that fail together
+				for range 3 { // simultaneous failures count as one
 					require.Equal(t, io.EOF, backoff.Fail(io.EOF, 0))
 				}
 				time.Sleep(seconds*time.Second - time.Nanosecond)
@@ -29,7 +29,7 @@ func TestPausesGrowAndStartOver(t *testing.T) {
 	})
 }
 
-func TestRetryAfter(t *testing.T) {
+func TestRetryAfterParsesSecondsAndDatesAndCapsTheDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := func(d time.Duration) string { return time.Now().Add(d).UTC().Format(http.TimeFormat) }
 		for value, want := range map[string]time.Duration{
