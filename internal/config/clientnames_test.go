@@ -6,12 +6,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWrittenNames(t *testing.T) {
+func TestWrittenNamesTranslatesSettingsToTheNamesTheUserWrote(t *testing.T) {
 	const kerberos = `com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="/k" principal="app";`
-	stores := properties(t, "SASL_SSL", "ssl.keystore.location=/k.p12\nssl.truststore.location=/t.p12\nssl.protocol=TLSv1.2\n")
-	librdkafka := properties(t, "SASL_SSL", "ssl.certificate.location=/c.pem\nssl.key.location=/k.pem\nssl.ca.location=/ca.pem\n")
+	stores := writeProperties(t, "SASL_SSL", "ssl.keystore.location=/k.p12\nssl.truststore.location=/t.p12\nssl.protocol=TLSv1.2\n")
+	librdkafka := writeProperties(t, "SASL_SSL", "ssl.certificate.location=/c.pem\nssl.key.location=/k.pem\nssl.ca.location=/ca.pem\n")
 	withKeytab := writeFile(t, "bootstrap.servers=a:1\nsecurity.protocol=SASL_PLAINTEXT\nsasl.jaas.config="+kerberos)
 	jaas := writeFile(t, "KafkaClient { "+kerberos+" };")
+
 	for name, c := range map[string]struct {
 		settings string
 		want     map[string]string
@@ -49,9 +50,10 @@ func TestWrittenNames(t *testing.T) {
 			require.NoError(t, err)
 			clusters := loaded.Clusters()
 			last := clusters[len(clusters)-1]
+
 			for path, want := range c.want {
 				require.Equal(t, want, last.WrittenNames(path))
-				require.Equal(t, want, last.WrittenNames(want), "a text may be renamed twice")
+				require.Equal(t, want, last.WrittenNames(want), "a second call must not change the text")
 			}
 		})
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestClusters(t *testing.T) {
-	client := properties(t, "SASL_PLAINTEXT", "client.id=of-the-client\n")
+func TestNamedClustersInheritAndOverrideTheKafkaSection(t *testing.T) {
+	client := writeProperties(t, "SASL_PLAINTEXT", "client.id=of-the-client\n")
 	path := writeFile(t, `
 kafka:
   client-id: shared
@@ -25,6 +25,7 @@ clusters:
   dev:
     brokers: PLAINTEXT://dev:9092
 `)
+
 	loaded, err := Load(Sources{File: path, Environ: []string{"COORDSVC_KAFKA_REQUEST_TIMEOUT=3s"}, Require: []string{brokersSetting}})
 	require.NoError(t, err)
 	clusters := loaded.Clusters()
@@ -33,6 +34,7 @@ clusters:
 	for _, c := range clusters {
 		require.Equal(t, "3s", c.Kafka.RequestTimeout.String())
 	}
+
 	eu, staging, dev := clusters[0], clusters[1], clusters[2]
 	require.Equal(t, []string{"eu-1:9093", "eu-2:9093"}, eu.Kafka.Brokers)
 	require.Equal(t, "shared", eu.Kafka.ClientID)
@@ -41,7 +43,7 @@ clusters:
 	require.Equal(t, path+":9", eu.Origin("kafka.sasl.password-file").Name)
 
 	require.Equal(t, []string{"a:1"}, staging.Kafka.Brokers)
-	require.Equal(t, "of-the-client", staging.Kafka.ClientID, "what belongs to one cluster counts more")
+	require.Equal(t, "of-the-client", staging.Kafka.ClientID, "a cluster's own properties file overrides the kafka section")
 	require.Equal(t, KafkaTLS{}, staging.Kafka.TLS)
 	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", PasswordFile: client, Kerberos: noKerberos}, staging.Kafka.SASL)
 
@@ -50,7 +52,7 @@ clusters:
 	require.Equal(t, KafkaSASL{Kerberos: noKerberos}, dev.Kafka.SASL)
 }
 
-func TestEntriesOfClusters(t *testing.T) {
+func TestEntriesIncludeTheSettingsOfNamedClusters(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: hunter2}}\nclusters: {eu.1: {brokers: 'a:1'}}\n")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)
@@ -64,7 +66,7 @@ func TestEntriesOfClusters(t *testing.T) {
 	require.Equal(t, []string{"clusters", "eu.1", "sasl", "username"}, entries[2].Keys())
 }
 
-func TestClusterOfBrokersComesFirst(t *testing.T) {
+func TestClusterOfTheKafkaSectionIsListedBeforeNamedClusters(t *testing.T) {
 	path := writeFile(t, "kafka: {brokers: 'a:1', tls: {enabled: true}}\nclusters: {b: {brokers: 'b:1', tls: {enabled: no}}}\n")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)
@@ -75,7 +77,7 @@ func TestClusterOfBrokersComesFirst(t *testing.T) {
 	require.False(t, clusters[1].Kafka.TLS.Enabled)
 }
 
-func TestWrongClusters(t *testing.T) {
+func TestLoadRejectsAnInvalidClustersSection(t *testing.T) {
 	for text, want := range map[string]string{
 		"clusters: [a]":                            "clusters (file f:1): must map each cluster's name to its settings: write the name, and indent settings such as brokers: below it",
 		"clusters: {a: {brokers: 'x:1'}, A: {}}":   "clusters.A (file f:1): there is already a cluster a (file f:1), and names are case-insensitive",
@@ -96,19 +98,19 @@ func TestWrongClusters(t *testing.T) {
 	}
 }
 
-// A mistake in the section kafka appears once, and not again for each cluster.
-func TestSharedMistakesAppearOnce(t *testing.T) {
+// Every named cluster inherits the kafka section, but an error in that section must not be repeated for each cluster.
+func TestErrorInTheSharedKafkaSectionIsReportedOnce(t *testing.T) {
 	_, err := Load(Sources{File: writeFile(t, "kafka: {dial-timeout: soon}\nclusters: {a: {brokers: 'x:1'}, b: {brokers: 'x:2'}}")})
 	require.Equal(t, 1, strings.Count(err.Error(), "soon"), err)
 }
 
-func TestClustersWithoutEffect(t *testing.T) {
+func TestIgnoringTheKafkaSectionAlsoIgnoresNamedClusters(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, "clusters: {a: {brokers: 'x:1'}}"), Ignore: []string{"kafka"}})
 	require.NoError(t, err)
 	require.Empty(t, loaded.Clusters())
 }
 
-func TestFlagsOverrideClusters(t *testing.T) {
+func TestFlagsOverrideTheSettingsOfANamedCluster(t *testing.T) {
 	flags := NewFlags("kafka")
 	parser, err := kong.New(&struct {
 		Flags any `embed:""`
@@ -121,20 +123,24 @@ clusters:
   a: {brokers: 'a:1', client-id: own, sasl: {mechanism: PLAIN, username: u, password: p}}
   b: {brokers: 'b:1'}
 `)
+
 	loaded, err := Load(Sources{File: path, Flags: flags, OneCluster: true})
 	require.ErrorContains(t, err, "cannot read the file: open /missing")
+
 	a, err := loaded.Select("A")
 	require.NoError(t, err)
 	require.Equal(t, []string{"a:1"}, a.Kafka.Brokers)
 	require.Equal(t, "mine", a.Kafka.ClientID)
 	require.Equal(t, "me", a.Kafka.SASL.Username)
+
 	_, err = loaded.Select("b")
 	require.EqualError(t, err, "clusters.b.sasl.username (flag --kafka-sasl-username): it has no effect without clusters.b.sasl.mechanism")
 }
 
-// A password must not reach the brokers of another cluster without TLS, or with the name of another user.
-func TestClustersDoNotMixLogins(t *testing.T) {
-	client := properties(t, "PLAINTEXT", "")
+// A named cluster must not inherit the shared password if the cluster's protocol has no SASL, or if it sets another
+// username.
+func TestClusterInheritsThePasswordOnlyIfProtocolAndUserMatch(t *testing.T) {
+	client := writeProperties(t, "PLAINTEXT", "")
 	shared := "kafka: {brokers: ['SASL_SSL://k:1'], sasl: {mechanism: PLAIN, username: common, password: hunter2}}\nclusters:\n"
 	load := func(cluster string) (*Loaded, error) {
 		loaded, err := Load(Sources{File: writeFile(t, shared+"  a: "+cluster)})
@@ -143,6 +149,7 @@ func TestClustersDoNotMixLogins(t *testing.T) {
 		}
 		return loaded.Select("a")
 	}
+
 	for cluster, want := range map[string]struct {
 		tls      bool
 		username string
@@ -158,6 +165,7 @@ func TestClustersDoNotMixLogins(t *testing.T) {
 		require.Equal(t, want.username, a.Kafka.SASL.Username, cluster)
 		require.Equal(t, want.username == "", a.Kafka.SASL.Password == "", cluster)
 	}
+
 	_, err := load("{brokers: 'a:1', sasl: {username: other}}")
 	require.ErrorContains(t, err, "PLAIN needs clusters.a.sasl.password or clusters.a.sasl.password-file")
 	_, err = load("{brokers: 'u:hunter3@a:1'}")
@@ -165,8 +173,9 @@ func TestClustersDoNotMixLogins(t *testing.T) {
 	require.NotContains(t, err.Error(), "hunter")
 }
 
-// The settings of a file are those of the file that config -o yaml prints of it.
-func TestEntriesKeepTheProtocol(t *testing.T) {
+// The output of "coordsvc config -o yaml" must load as the same settings, so the broker addresses have to keep their
+// protocol.
+func TestEntriesKeepTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: p}}\nclusters: {a: {brokers: 'PLAINTEXT://a:1,b:1'}}")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)
@@ -174,8 +183,8 @@ func TestEntriesKeepTheProtocol(t *testing.T) {
 	require.Equal(t, "PLAINTEXT://a:1,PLAINTEXT://b:1", entries[0].Value)
 }
 
-// A mistake in one cluster does not matter for a command that uses another one.
-func TestOneCluster(t *testing.T) {
+// With Sources.OneCluster, an error in a named cluster is reported only when that cluster is selected.
+func TestInvalidClusterDoesNotStopACommandThatUsesAnother(t *testing.T) {
 	file := writeFile(t, "kafka: {brokers: 'SSL://k:1'}\nclusters: {a: {brokers: 'PLAINTEXT://a:1'}, b: {properties-file: /missing}, c: {brokers: 'c:1', sasl: {mechanism: PLAIN}}}")
 	_, err := Load(Sources{File: file})
 	require.Error(t, err)
@@ -192,7 +201,7 @@ func TestOneCluster(t *testing.T) {
 	require.ErrorContains(t, err, "PLAIN needs clusters.c.sasl.username")
 }
 
-func TestPersonalFile(t *testing.T) {
+func TestFileInTheUsersConfigDirectoryIsTheFallback(t *testing.T) {
 	home := t.TempDir()
 	folder := filepath.Join(home, ".config", "coordsvc")
 	require.NoError(t, os.MkdirAll(folder, 0o700))
@@ -202,13 +211,15 @@ func TestPersonalFile(t *testing.T) {
 		require.NoError(t, err)
 		return strings.Join(loaded.Kafka.Brokers, ",")
 	}
-	require.Empty(t, load(Sources{Personal: true}), "there need not be a file")
+
+	require.Empty(t, load(Sources{Personal: true}), "the file is optional")
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "config.yaml"), []byte("kafka: {brokers: 'mine:1'}"), 0o600))
 	require.Equal(t, "mine:1", load(Sources{Personal: true}))
 	require.Empty(t, load(Sources{}))
 	require.Empty(t, load(Sources{Personal: true, Environ: []string{"XDG_CONFIG_HOME=" + t.TempDir()}}))
 	require.Equal(t, "mine:1", load(Sources{Personal: true, Environ: []string{"XDG_CONFIG_HOME=relative"}}))
-	require.Empty(t, load(Sources{Personal: true, Environ: []string{"XDG_CONFIG_HOME=" + filepath.Join(folder, "config.yaml")}}), "no folder")
+	require.Empty(t, load(Sources{Personal: true, Environ: []string{"XDG_CONFIG_HOME=" + filepath.Join(folder, "config.yaml")}}), "XDG_CONFIG_HOME is not a directory")
+
 	other := writeFile(t, "kafka: {brokers: 'other:1'}")
 	require.Equal(t, "other:1", load(Sources{Personal: true, File: other}))
 	require.Equal(t, "other:1", load(Sources{Personal: true, Environ: []string{ConfigEnv + "=" + other}}))
@@ -220,5 +231,5 @@ func TestPersonalFile(t *testing.T) {
 	loaded, err := Load(Sources{Personal: true, Environ: []string{"HOME=" + home}})
 	require.NoError(t, err)
 	require.Equal(t, "/ca.pem", loaded.Clusters()[0].Kafka.TLS.CAFile)
-	require.Equal(t, filepath.Join(folder, "ca.pem"), loaded.Clusters()[1].Kafka.TLS.CAFile, "relative paths begin at the file")
+	require.Equal(t, filepath.Join(folder, "ca.pem"), loaded.Clusters()[1].Kafka.TLS.CAFile, "relative paths start at the directory of the settings file")
 }

@@ -20,7 +20,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite docs/configuration.md from the table")
 
-func TestDefaults(t *testing.T) {
+func TestDefaultsHaveTheExpectedValues(t *testing.T) {
 	require.Equal(t, Settings{
 		Kafka: Kafka{
 			ClientID:        "coordsvc",
@@ -57,22 +57,23 @@ func TestDefaults(t *testing.T) {
 	}, Defaults())
 }
 
-// The table and the settings must cover each other: a field that no row fills is
-// dead, a default that is not written as the service would print it confuses.
-func TestTableIsWellFormed(t *testing.T) {
+// Each row of the settings table must fill its own field of Settings, and every field must have a row. Each default must
+// be written the way that coordsvc prints it.
+func TestSettingsTableHasOneValidRowForEachField(t *testing.T) {
 	fields := map[any]string{}
 	settings := Defaults()
 	sections := map[string]bool{}
 	for _, s := range Sections {
 		sections[s.Name] = true
 	}
+
 	for s := range All() {
 		t.Run(s.Path, func(t *testing.T) {
 			require.True(t, sections[s.Section()], "the section is not in Sections")
 			require.NotEmpty(t, s.Type())
-			require.False(t, s.Required && s.Default != "", "what has a default is not required")
-			require.Equal(t, s.Default, s.format(&settings), "the default is printed as it is written")
-			require.True(t, strings.HasSuffix(s.Doc, "."), "documentation is whole sentences")
+			require.False(t, s.Required && s.Default != "", "a setting with a default must not be required")
+			require.Equal(t, s.Default, s.format(&settings), "the default must be written the way it is printed")
+			require.True(t, strings.HasSuffix(s.Doc, "."), "Doc must end with a period")
 			require.False(t, serviceLink.MatchString(s.Env()+"=tcp://10.0.0.1:80"), "Kubernetes may set %s", s.Env())
 			require.NotEqual(t, ConfigEnv, s.Env())
 			other, taken := fields[s.field(&settings)]
@@ -83,23 +84,24 @@ func TestTableIsWellFormed(t *testing.T) {
 			}
 		})
 	}
-	fields[&settings.Kafka.Protocol] = "kafka.brokers" // which fills two fields
+
+	fields[&settings.Kafka.Protocol] = "kafka.brokers" // this setting fills two fields
 	fields[&settings.Kafka.Properties], fields[&settings.Kafka.Variables] = propertiesFile, propertiesFile
-	require.Len(t, fields, leaves(reflect.TypeFor[Settings]()), "a field that no row fills is dead")
+	require.Len(t, fields, countLeafFields(reflect.TypeFor[Settings]()), "every field of Settings needs a row in the table")
 }
 
-// leaves counts the fields of a struct and of those in it.
-func leaves(t reflect.Type) (n int) {
+// countLeafFields counts the fields of a struct that are not structs themselves, including those of nested structs.
+func countLeafFields(t reflect.Type) (n int) {
 	if t.Kind() != reflect.Struct {
 		return 1
 	}
 	for field := range t.Fields() {
-		n += leaves(field.Type)
+		n += countLeafFields(field.Type)
 	}
 	return n
 }
 
-func TestNames(t *testing.T) {
+func TestSettingDerivesItsFlagEnvVarSectionAndSummary(t *testing.T) {
 	s := find(table, "pool.max-connections-per-broker")
 	require.Equal(t, "pool-max-connections-per-broker", s.Flag())
 	require.Equal(t, "COORDSVC_POOL_MAX_CONNECTIONS_PER_BROKER", s.Env())
@@ -107,7 +109,7 @@ func TestNames(t *testing.T) {
 	require.Equal(t, "Maximum number of connections to one broker.", s.Summary())
 }
 
-// parseFlags runs the arguments through kong as a command would.
+// parseFlags parses command-line arguments with the kong library, as a coordsvc command does.
 func parseFlags(t *testing.T, table []*Setting, args ...string) *Flags {
 	t.Helper()
 	flags := newFlags(table, nil)
@@ -128,10 +130,11 @@ func writeFile(t *testing.T, text string) string {
 	return path
 }
 
-func TestPrecedence(t *testing.T) {
+func TestFlagsOverrideTheEnvironmentWhichOverridesTheFile(t *testing.T) {
 	const path = "kafka.client-id"
 	file := writeFile(t, "# a comment\nkafka:\n  client-id: of-the-file\n")
 	env := "COORDSVC_KAFKA_CLIENT_ID=of-the-environment"
+
 	for _, tc := range []struct {
 		name   string
 		file   string
@@ -158,7 +161,7 @@ func TestPrecedence(t *testing.T) {
 	}
 }
 
-func TestEveryTypeFromEverySource(t *testing.T) {
+func TestEveryValueTypeLoadsFromFlagsEnvironmentAndFile(t *testing.T) {
 	want := func(t *testing.T, loaded *Loaded, err error) {
 		t.Helper()
 		require.NoError(t, err)
@@ -168,31 +171,35 @@ func TestEveryTypeFromEverySource(t *testing.T) {
 		require.Equal(t, 7, loaded.Lookup.ChunkKeys)
 		require.Equal(t, "json", loaded.Log.Format)
 	}
+
 	t.Run("flags", func(t *testing.T) {
 		loaded, err := Load(Sources{Flags: parseFlags(t, table, "--kafka-brokers=a:1", "--kafka-brokers", "[::1]:2",
 			"--kafka-discover-brokers=false", "--pool-max-idle-time=1m30s", "--lookup-chunk-keys", "7", "--log-format=json")})
 		want(t, loaded, err)
 	})
+
 	t.Run("environment", func(t *testing.T) {
 		loaded, err := Load(Sources{Environ: []string{"HOME=/", "COORDSVC_KAFKA_BROKERS=a:1, [::1]:2", "COORDSVC_KAFKA_DISCOVER_BROKERS=false",
 			"COORDSVC_POOL_MAX_IDLE_TIME=90s", "COORDSVC_LOOKUP_CHUNK_KEYS=7", "COORDSVC_LOG_FORMAT=json"}})
 		want(t, loaded, err)
 	})
+
 	utf16 := []byte("\xff\xfe")
 	for _, unit := range "kafka: {brokers: ['a:1', '[::1]:2'], discover-brokers: no}\r\npool: {max-idle-time: 90s}\r\nlookup: {chunk-keys: 7}\r\nlog: {format: JSON}\r\n" {
 		utf16 = append(utf16, byte(unit), 0)
 	}
 	for name, text := range map[string]string{
-		"file, UTF-16":        string(utf16),
-		"file":                "kafka:\n  brokers:\n    - a:1 # first\n    - '[::1]:2'\n  discover-brokers: false\npool:\n  max-idle-time: 90s\nlookup: {chunk-keys: 7}\nlog:\n  format: json\n",
-		"file, list by comma": "kafka:\n  brokers: a:1,[::1]:2\n  discover-brokers: \"false\"\npool:\n  max-idle-time: '90s'\nlookup:\n  chunk-keys: '7'\nlog:\n  format: |-\n    json\n",
-		"file, Windows":       "\xef\xbb\xbfkafka:\r\n  brokers: [a:1, '[::1]:2']\r\n  discover-brokers: false\r\npool:\r\n  max-idle-time: 90s\r\nlookup:\r\n  chunk-keys: 7\r\nlog:\r\n  format: json\r\n",
+		"file, UTF-16":               string(utf16),
+		"file":                       "kafka:\n  brokers:\n    - a:1 # first\n    - '[::1]:2'\n  discover-brokers: false\npool:\n  max-idle-time: 90s\nlookup: {chunk-keys: 7}\nlog:\n  format: json\n",
+		"file, comma-separated list": "kafka:\n  brokers: a:1,[::1]:2\n  discover-brokers: \"false\"\npool:\n  max-idle-time: '90s'\nlookup:\n  chunk-keys: '7'\nlog:\n  format: |-\n    json\n",
+		"file, Windows":              "\xef\xbb\xbfkafka:\r\n  brokers: [a:1, '[::1]:2']\r\n  discover-brokers: false\r\npool:\r\n  max-idle-time: 90s\r\nlookup:\r\n  chunk-keys: 7\r\nlog:\r\n  format: json\r\n",
 	} {
 		t.Run(name, func(t *testing.T) {
 			loaded, err := Load(Sources{File: writeFile(t, text)})
 			want(t, loaded, err)
 		})
 	}
+
 	t.Run("a boolean flag alone is true", func(t *testing.T) {
 		loaded, err := Load(Sources{Environ: []string{"COORDSVC_KAFKA_DISCOVER_BROKERS=false"}, Flags: parseFlags(t, table, "--kafka-discover-brokers")})
 		require.NoError(t, err)
@@ -200,7 +207,7 @@ func TestEveryTypeFromEverySource(t *testing.T) {
 	})
 }
 
-func TestFilesWithoutSettings(t *testing.T) {
+func TestFileWithoutSettingsYieldsTheDefaults(t *testing.T) {
 	for _, text := range []string{"", "\n", "# only a comment\n", "---\n", "kafka:\n", "kafka:\n  # brokers: a:1\n", "kafka:\n  brokers:\nlog: ~\n", "{}", "kafka: {}\n"} {
 		t.Run(text, func(t *testing.T) {
 			loaded, err := Load(Sources{File: writeFile(t, text)})
@@ -210,8 +217,7 @@ func TestFilesWithoutSettings(t *testing.T) {
 	}
 }
 
-// Every mistake names the setting, the place and what to do.
-func TestMistakes(t *testing.T) {
+func TestLoadErrorsNameTheSettingItsSourceAndTheProblem(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		yaml string
@@ -221,7 +227,7 @@ func TestMistakes(t *testing.T) {
 	}{
 		{name: "unknown key", yaml: "kafka:\n  broker: a:1\n",
 			want: "kafka.broker (file FILE:2): there is no such setting; did you mean kafka.brokers?"},
-		{name: "unknown key far from all", yaml: "kafka:\n  xyzzy-plugh: 1\n",
+		{name: "unknown key without a similar setting", yaml: "kafka:\n  xyzzy-plugh: 1\n",
 			want: "kafka.xyzzy-plugh (file FILE:2): there is no such setting"},
 		{name: "unknown section", yaml: "\nkafak:\n  brokers: a:1\n",
 			want: "kafak (file FILE:2): there is no such setting; did you mean kafka?"},
@@ -262,7 +268,7 @@ func TestMistakes(t *testing.T) {
 
 		{name: "unknown variable", env: []string{"COORDSVC_KAFKA_BROKER=a:1"},
 			want: "COORDSVC_KAFKA_BROKER: there is no setting with this environment variable; did you mean COORDSVC_KAFKA_BROKERS?"},
-		{name: "variable of the file", env: []string{"COORDSVC_CONFG=a"},
+		{name: "misspelled COORDSVC_CONFIG", env: []string{"COORDSVC_CONFG=a"},
 			want: "COORDSVC_CONFG: there is no setting with this environment variable; did you mean COORDSVC_CONFIG?"},
 		{name: "file missing", env: []string{"COORDSVC_CONFIG=/nowhere/c.yaml"},
 			want: "environment COORDSVC_CONFIG: cannot read the settings file: open /nowhere/c.yaml: no such file or directory"},
@@ -271,7 +277,7 @@ func TestMistakes(t *testing.T) {
 
 		{name: "duration without unit", args: []string{"--kafka-dial-timeout=5"},
 			want: `kafka.dial-timeout (flag --kafka-dial-timeout): "5" has no unit; write 5s for seconds, or use ms, m or h`},
-		{name: "duration of words", yaml: "kafka:\n  dial-timeout: soon\n",
+		{name: "text instead of a duration", yaml: "kafka:\n  dial-timeout: soon\n",
 			want: `kafka.dial-timeout (file FILE:2): "soon" is not a duration; write for example 500ms, 5s, 3m or 1h30m`},
 		{name: "duration too short", env: []string{"COORDSVC_KAFKA_DIAL_TIMEOUT=0s"},
 			want: "kafka.dial-timeout (environment COORDSVC_KAFKA_DIAL_TIMEOUT): 0s is out of range; give 10ms to 5m"},
@@ -279,17 +285,17 @@ func TestMistakes(t *testing.T) {
 			want: "shutdown.drain-delay (flag --shutdown-drain-delay): -1s is out of range; give 0s to 10m"},
 		{name: "integer too small", args: []string{"--lookup-chunk-keys=0"},
 			want: "lookup.chunk-keys (flag --lookup-chunk-keys): 0 is out of range; give 1 to 10000"},
-		{name: "integer of words", args: []string{"--lookup-max-keys=many"},
+		{name: "text instead of an integer", args: []string{"--lookup-max-keys=many"},
 			want: `lookup.max-keys (flag --lookup-max-keys): "many" is not a whole number`},
 		{name: "integer with a fraction", yaml: "lookup:\n  max-keys: 1.5\n",
 			want: `lookup.max-keys (file FILE:2): "1.5" is not a whole number`},
 		{name: "integer beyond 64 bits", yaml: "lookup:\n  max-keys: 99999999999999999999\n",
 			want: "lookup.max-keys (file FILE:2): 99999999999999999999 is out of range"},
-		{name: "boolean of words", yaml: "kafka:\n  discover-brokers: perhaps\n",
+		{name: "text instead of a boolean", yaml: "kafka:\n  discover-brokers: perhaps\n",
 			want: `kafka.discover-brokers (file FILE:2): "perhaps" is neither true nor false`},
-		{name: "boolean flag of words", args: []string{"--kafka-discover-brokers=maybe"},
+		{name: "text in a boolean flag", args: []string{"--kafka-discover-brokers=maybe"},
 			want: `kafka.discover-brokers (flag --kafka-discover-brokers): "maybe" is neither true nor false`},
-		{name: "not one of", args: []string{"--log-level=trace"},
+		{name: "value that is not an allowed choice", args: []string{"--log-level=trace"},
 			want: `log.level (flag --log-level): "trace" is not one of debug, info, warn, error`},
 		{name: "empty flag", args: []string{"--kafka-client-id="},
 			want: "kafka.client-id (flag --kafka-client-id): the value is empty"},
@@ -297,7 +303,7 @@ func TestMistakes(t *testing.T) {
 			want: `kafka.client-id (flag --kafka-client-id): "a\x00b" contains a non-printable character`},
 		{name: "too long", args: []string{"--kafka-client-id=" + strings.Repeat("x", 256)},
 			want: "kafka.client-id (flag --kafka-client-id): the value has 256 bytes; at most 255 are allowed"},
-		{name: "all wrong entries", args: []string{"--kafka-brokers=a:0,b:1,c"},
+		{name: "every invalid list entry is reported", args: []string{"--kafka-brokers=a:0,b:1,c"},
 			want: `kafka.brokers (flag --kafka-brokers): "a:0": the port must be a number from 1 to 65535; "c" has no port; a broker is given as host:port, here for example c:9092`},
 		{name: "only empty entries", args: []string{"--kafka-brokers=,"},
 			want: "kafka.brokers (flag --kafka-brokers): the list is empty"},
@@ -305,11 +311,11 @@ func TestMistakes(t *testing.T) {
 			want: `lookup.max-keys (flag --lookup-max-keys): "10,000" is not a whole number; write it without separators, for example 10000`},
 		{name: "max-timeout below default-timeout", yaml: "lookup:\n  default-timeout: 20s\n", args: []string{"--lookup-max-timeout=10s"},
 			want: "lookup.max-timeout (flag --lookup-max-timeout): 10s is less than lookup.default-timeout, which is 20s (file FILE:2)"},
-		{name: "waiting keys below one call", args: []string{"--limits-max-waiting-keys=100"},
+		{name: "max-waiting-keys below max-keys", args: []string{"--limits-max-waiting-keys=100"},
 			want: "limits.max-waiting-keys (flag --limits-max-waiting-keys): 100 is less than lookup.max-keys, which is 10000 (default): the largest call could never be served"},
 		{name: "port taken", args: []string{"--http-address=127.0.0.1:9090"},
 			want: "http.address (flag --http-address): 127.0.0.1:9090 is already used by grpc.address, which is :9090 (default)"},
-		{name: "a mistake that a flag hides", yaml: "log:\n  level: loud\n", args: []string{"--log-level=info"},
+		{name: "invalid value that a flag overrides", yaml: "log:\n  level: loud\n", args: []string{"--log-level=info"},
 			want: `log.level (file FILE:2): "loud" is not one of debug, info, warn, error`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -331,12 +337,12 @@ func TestSyntaxErrorsNameTheLine(t *testing.T) {
 			file := writeFile(t, text)
 			_, err := Load(Sources{File: file})
 			require.ErrorContains(t, err, "file "+file+":")
-			require.NotContains(t, err.Error(), "\n", "one sentence, no drawing of the source")
+			require.NotContains(t, err.Error(), "\n", "the error must be one line, without an excerpt of the file")
 		})
 	}
 }
 
-func TestAllMistakesAtOnce(t *testing.T) {
+func TestLoadReportsAllErrorsAtOnce(t *testing.T) {
 	file := writeFile(t, "kafka:\n  brokers: kafka-1\n  clientid: x\npool:\n  max-waiters: none\n")
 	_, err := Load(Sources{File: file, Environ: []string{"COORDSVC_LOG_LEVEL=loud", "COORDSVC_LOOKUP=1"}, Flags: parseFlags(t, table, "--grpc-address=localhost")})
 	joined, ok := err.(interface{ Unwrap() []error })
@@ -352,14 +358,15 @@ func TestAllMistakesAtOnce(t *testing.T) {
 	}, strings.Split(err.Error(), "\n"))
 }
 
-func TestRequire(t *testing.T) {
+func TestMissingRequiredSettingIsReportedUnlessTheFileIsUnreadable(t *testing.T) {
 	_, err := Load(Sources{Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, "+
 		"for example kafka-1.example:9092,kafka-2.example:9092")
 	_, err = Load(Sources{Require: []string{"kafka.brokers"}, Environ: []string{"COORDSVC_KAFKA_BROKERS=a:1"}})
 	require.NoError(t, err)
 
-	// What was not read may well hold it.
+	// If the file or its kafka section can't be read, the required setting may be in there, so it is not reported as
+	// missing.
 	for text, want := range map[string]string{
 		"kafka:\n  brokers: [a:1\n": "not valid YAML",
 		"kafka.brokers: a:1\n":      "a key cannot contain a dot",
@@ -372,18 +379,20 @@ func TestRequire(t *testing.T) {
 		require.ErrorContains(t, err, want)
 		require.NotContains(t, err.Error(), "must be set", text)
 	}
+
 	_, err = Load(Sources{Require: []string{"kafka.brokers"}, File: filepath.Join(t.TempDir(), "none.yaml")})
 	require.ErrorContains(t, err, "cannot read the settings file")
 	require.NotContains(t, err.Error(), "must be set")
+
 	file := filepath.Join(t.TempDir(), "coordsvc.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("log:\n  levl: info\n"), 0o600))
 	_, err = Load(Sources{Require: []string{"kafka.brokers"}, File: file})
-	require.ErrorContains(t, err, "kafka.brokers: must be set", "a mistake elsewhere")
+	require.ErrorContains(t, err, "kafka.brokers: must be set", "an error in another section must not hide the missing setting")
 }
 
-// Kubernetes sets these in every pod that shares a namespace with a Service whose
-// name begins with coordsvc.
-func TestServiceLinksAreIgnored(t *testing.T) {
+// If a Service's name begins with "coordsvc", Kubernetes sets variables such as COORDSVC_SERVICE_HOST in every pod of the
+// namespace. Load must not reject them as unknown settings.
+func TestKubernetesServiceEnvVarsAreIgnored(t *testing.T) {
 	_, err := Load(Sources{Environ: []string{
 		"COORDSVC_SERVICE_HOST=10.0.0.1", "COORDSVC_SERVICE_PORT=9090", "COORDSVC_SERVICE_PORT_GRPC=9090",
 		"COORDSVC_PORT=tcp://10.0.0.1:9090", "COORDSVC_PORT_9090_TCP=tcp://10.0.0.1:9090", "COORDSVC_PORT_9090_TCP_PROTO=tcp",
@@ -396,7 +405,7 @@ func TestServiceLinksAreIgnored(t *testing.T) {
 	}
 }
 
-func TestBrokerAddresses(t *testing.T) {
+func TestCheckBrokerAddressRequiresAValidHostAndPort(t *testing.T) {
 	for address, want := range map[string]string{
 		"kafka-1.example:9092":          "",
 		"10.0.0.1:1":                    "",
@@ -440,7 +449,7 @@ func TestBrokerAddresses(t *testing.T) {
 	}
 }
 
-func TestListenAddresses(t *testing.T) {
+func TestCheckListenAddressRequiresAValidPortAndAllowsNoHost(t *testing.T) {
 	for address, want := range map[string]string{
 		":8080":            "",
 		"127.0.0.1:0":      "",
@@ -466,7 +475,7 @@ func TestListenAddresses(t *testing.T) {
 	}
 }
 
-func TestClash(t *testing.T) {
+func TestListenAddressesConflictOnTheSamePortAndOverlappingHosts(t *testing.T) {
 	for _, tc := range []struct {
 		a, b string
 		want bool
@@ -483,7 +492,7 @@ func TestClash(t *testing.T) {
 	}
 }
 
-// secretTable has a secret setting, which the real table has not yet.
+// secretTable returns the settings table plus two secret settings, a string and a number, and pointers to their values.
 func secretTable() ([]*Setting, *string, *int) {
 	value, number := new(string), new(int)
 	return append(slices.Clone(table),
@@ -511,7 +520,7 @@ func TestSecretsAreNeverShown(t *testing.T) {
 	require.Contains(t, err.Error(), "test.pin (flag --test-pin): the value is not valid; it is a secret and not shown here")
 }
 
-func TestEntries(t *testing.T) {
+func TestEntriesListsEverySettingWithItsValueAndOrigin(t *testing.T) {
 	loaded, err := Load(Sources{Environ: []string{"COORDSVC_KAFKA_BROKERS=a:1,b:2", "COORDSVC_POOL_MAX_IDLE_TIME=3600s"}})
 	require.NoError(t, err)
 	entries := loaded.Entries()
@@ -535,21 +544,21 @@ func TestFormatDuration(t *testing.T) {
 	}
 }
 
-func TestFlagsOfSomeSections(t *testing.T) {
+func TestNewFlagsCreatesFlagsOnlyForTheGivenSections(t *testing.T) {
 	flags := NewFlags("admin", "log")
 	require.Len(t, flags.settings, 5)
 	require.Empty(t, flags.values())
 }
 
-// Without one, kong shows the name of a Go type.
-func TestEveryFlagNamesItsValue(t *testing.T) {
+// If a flag has no placeholder for its value, the help text shows the name of a Go type instead.
+func TestEveryFlagHasAPlaceholderForTheHelpText(t *testing.T) {
 	for s := range All() {
 		require.NotEmpty(t, placeholder(s), s.Path)
 	}
 	require.Equal(t, "AUDIENCE,...", placeholder(find(table, "auth.oidc.audience")))
 }
 
-func TestDocumentation(t *testing.T) {
+func TestConfigurationDocumentationIsUpToDate(t *testing.T) {
 	const path = "../../docs/configuration.md"
 	if *update {
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
@@ -557,17 +566,17 @@ func TestDocumentation(t *testing.T) {
 	}
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.True(t, Markdown() == string(text), "%s is not what the table says: run make generate", path)
+	require.True(t, Markdown() == string(text), "%s is out of date: run make generate", path)
 
 	_, yaml, _ := strings.Cut(docsHead, "```yaml\n")
 	yaml, _, _ = strings.Cut(yaml, "```")
 	loaded, err := Load(Sources{File: writeFile(t, yaml)})
-	require.NoError(t, err, "the example of the documentation")
+	require.NoError(t, err, "the example in the documentation must load")
 	require.Len(t, loaded.Kafka.Brokers, 2)
 }
 
-// FuzzFile: whatever the file holds, every value and every mistake has a line of
-// it, and what is accepted keeps to the limits.
+// FuzzFile parses arbitrary settings files. Every value and every error must point to a line of the file, and every
+// accepted value must be accepted again after it has been printed.
 func FuzzFile(f *testing.F) {
 	for _, seed := range []string{
 		"kafka:\n  brokers: [a:1, 'b:2']\n  discover-brokers: false\n", "log: {level: info}\nlog: 1", "? kafka\n: brokers: x", "a: &b [*b]\n<<: *b",
@@ -576,16 +585,19 @@ func FuzzFile(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if len(text) > plainyaml.MaxSize {
 			return
 		}
+
 		r := parseFile(table, "f.yaml", "", []byte(text))
 		values, mistakes := r.values, r.mistakes
 		for _, c := range r.named {
 			requireLine(t, c.origin, strings.Count(text, "\n")+strings.Count(text, "\r")+2)
 			values = append(values, c.values...)
 		}
+
 		lines := strings.Count(text, "\n") + strings.Count(text, "\r") + 2
 		for _, v := range values {
 			require.NotNil(t, find(table, v.path))
@@ -597,10 +609,11 @@ func FuzzFile(f *testing.F) {
 			requireLine(t, mistake.Origin, lines)
 			require.NotEmpty(t, mistake.Reason)
 		}
+
 		loaded := &Loaded{table: table, origins: map[string]Origin{}}
 		for _, v := range values {
 			if s := find(table, v.path); s.assign(&loaded.Settings, v.value) == nil {
-				require.NoError(t, s.assign(new(Settings), raw{text: s.format(&loaded.Settings)}), "what is printed can be given again")
+				require.NoError(t, s.assign(new(Settings), raw{text: s.format(&loaded.Settings)}), "a printed value must be valid input")
 			}
 		}
 	})
@@ -616,19 +629,19 @@ func requireLine(t *testing.T, origin Origin, lines int) {
 	require.True(t, line >= 1 && line <= lines, "line %d of %d", line, lines)
 }
 
-func TestPortsOfOthersDoNotClashWithOnesOwn(t *testing.T) {
+func TestPortConflictsAreIgnoredIfTheCommandDoesNotListen(t *testing.T) {
 	_, err := Load(Sources{Flags: parseFlags(t, table, "--admin-address=127.0.0.1:8080")})
-	require.NoError(t, err, "healthcheck asks a port and opens none")
+	require.NoError(t, err, "a command such as healthcheck connects to the admin port, but listens on no port")
 }
 
-func TestJSONSchemaDocumentation(t *testing.T) {
+func TestJSONSchemaDocumentationIsUpToDateAndRejectsUnknownKeys(t *testing.T) {
 	const path = "../../docs/coordsvc.schema.json"
 	if *update {
 		require.NoError(t, os.WriteFile(path, []byte(FileSchema()), 0o644))
 	}
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.True(t, FileSchema() == string(text), "%s is not what the table says: run make generate", path)
+	require.True(t, FileSchema() == string(text), "%s is out of date: run make generate", path)
 
 	var schema struct {
 		Properties map[string]struct {
@@ -646,7 +659,7 @@ func TestJSONSchemaDocumentation(t *testing.T) {
 	}
 	require.Len(t, schema.Properties, len(Sections))
 	for name, section := range schema.Properties {
-		require.Equal(t, false, section.AdditionalProperties, "a misspelt key of %s must be refused", name)
+		require.Equal(t, false, section.AdditionalProperties, "a misspelled key of %s must be refused", name)
 		require.NotEmpty(t, section.Properties, name)
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What is wrong with the settings of TLS and SASL is said before anything is dialled,
-// by the name of the setting.
-func TestKafkaSecurityMistakes(t *testing.T) {
+// Load finds invalid TLS and SASL settings before any broker is dialed. Despite its prefix, this test needs no Kafka
+// cluster.
+func TestKafkaTLSAndSASLErrorsNameTheInvalidSetting(t *testing.T) {
 	for args, want := range map[string]string{
 		"":                          "",
 		"--kafka-tls-enabled":       "",
@@ -73,8 +73,8 @@ func TestKafkaSecurityMistakes(t *testing.T) {
 	}
 }
 
-// A secret in an environment variable loses what editors and echo add to it.
-func TestSecretsFromTheEnvironment(t *testing.T) {
+// Editors and echo may add a byte order mark or a trailing newline to a secret. Load removes both, but keeps spaces.
+func TestPasswordFromTheEnvironmentIsCleanedUpAndValidated(t *testing.T) {
 	for _, c := range []struct{ value, want string }{
 		{"hunter2", "hunter2"}, {"hunter2\n", "hunter2"}, {"hunter2\r\n", "hunter2"}, {"\ufeffhunter2", "hunter2"}, {" hunter2 ", " hunter2 "},
 	} {
@@ -84,6 +84,7 @@ func TestSecretsFromTheEnvironment(t *testing.T) {
 		require.NoError(t, err, "%q", c.value)
 		require.Equal(t, c.want, loaded.Kafka.SASL.Password, "%q", c.value)
 	}
+
 	for value, says := range map[string]string{
 		"\n": "it is empty", "hunter2\nhunter3": "it has more than one line", "hunter2\xfc": "line 1 contains a character that is not UTF-8",
 	} {

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The settings file that the Linux packages install must be up to date. It lists every setting once, commented out, with
+// its default value if it has one.
 func TestPackagedFileDocumentation(t *testing.T) {
 	const path = "../../deploy/packages/coordsvc.yaml"
 	if *update {
@@ -16,9 +18,9 @@ func TestPackagedFileDocumentation(t *testing.T) {
 	}
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.True(t, PackagedFile() == string(text), "%s is not what the table says: run make generate", path)
+	require.True(t, PackagedFile() == string(text), "%s is out of date: run make generate", path)
 
-	t.Run("as it is installed it sets nothing", func(t *testing.T) {
+	t.Run("the unedited file sets nothing", func(t *testing.T) {
 		loaded, err := Load(Sources{File: path, Require: []string{"kafka.brokers"}})
 		require.ErrorContains(t, err, "kafka.brokers: must be set")
 		for _, entry := range loaded.Entries() {
@@ -26,7 +28,7 @@ func TestPackagedFileDocumentation(t *testing.T) {
 		}
 	})
 
-	// A setting begins with a # that no space follows.
+	// In a commented-out setting, the name directly follows the #. An ordinary comment has a space there.
 	setting := regexp.MustCompile(`(?m)^( *)#([a-z])`)
 	require.Len(t, setting.FindAllString(PackagedFile(), -1), len(table))
 
@@ -38,16 +40,16 @@ func TestPackagedFileDocumentation(t *testing.T) {
 				text := PackagedFile()[:line[0]] + setting.ReplaceAllString(PackagedFile()[line[0]:line[1]], "$1$2") + PackagedFile()[line[1]:]
 				loaded, err := Load(Sources{File: writeFile(t, text)})
 				if loaded.Origin(s.Path).Source != SourceFile {
-					continue // the same name in another group
+					continue // this line is a setting with the same name in another section
 				}
 				given++
-				// Some are refused alone, as the key of a certificate without the certificate.
+				// A setting without a default may be invalid on its own, such as a key file without a certificate file.
 				if s.Default != "" {
 					require.NoError(t, err)
-					require.Equal(t, Defaults(), loaded.Settings, "what stands behind the # is the default")
+					require.Equal(t, Defaults(), loaded.Settings, "the commented-out value must be the default")
 				}
 			}
-			require.Equal(t, 1, given, "the setting stands in the file, in its group, with a value that is valid")
+			require.Equal(t, 1, given, "the file must list the setting once, in the right section, with a valid value")
 		})
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Every value that has only one meaning works, and means the same from every source.
-func TestValuesAsPeopleWriteThem(t *testing.T) {
+// Any unambiguous way to write a value is accepted, and means the same in a flag, an environment variable and the file.
+func TestAlternativeSpellingsOfAValueLoadTheSameFromEverySource(t *testing.T) {
 	for _, c := range []struct {
 		path   string
 		values []string
@@ -44,6 +44,7 @@ func TestValuesAsPeopleWriteThem(t *testing.T) {
 			quoted, err := json.Marshal(value) // valid YAML
 			require.NoError(t, err)
 			require.True(t, s.Limit.OneOf != nil || schemaAccepts(s, value), "the schema refuses %s %q", c.path, value)
+
 			group, name := c.path[:len(s.Section())], c.path[len(s.Section())+1:]
 			for source, sources := range map[string]Sources{
 				"flag":        {Flags: parseFlags(t, table, "--"+s.Flag()+"="+value)},
@@ -58,7 +59,7 @@ func TestValuesAsPeopleWriteThem(t *testing.T) {
 	}
 }
 
-// schemaAccepts reports whether a text has the patterns of the setting in the schema.
+// schemaAccepts reports whether the text matches the setting's regular expressions in the JSON schema.
 func schemaAccepts(s *Setting, text string) bool {
 	form := s.schema()
 	if shared, ok := forms()[s.Type()].(object); ok {
@@ -75,7 +76,7 @@ func schemaAccepts(s *Setting, text string) bool {
 	return regexp.MustCompile(pattern).MatchString(text) && regexp.MustCompile(quotes).MatchString(text)
 }
 
-// The schema accepts a text for a number, a duration or a boolean only if Load does.
+// For numbers, sizes, durations and booleans, the JSON schema must accept exactly the strings that Load accepts.
 func TestSchemaAcceptsWhatLoadAccepts(t *testing.T) {
 	for path, values := range map[string][]string{
 		"http.docs":                {"true", "No", " off ", `"yes"`, "'0'", "maybe", "", `"no`, `"no'`, `'"no"'`, `""no""`, "2", "tr ue"},
@@ -93,9 +94,8 @@ func TestSchemaAcceptsWhatLoadAccepts(t *testing.T) {
 	}
 }
 
-// Names, scopes and secrets may begin and end with any character. Only a line end at the end
-// of the value is not part of them.
-func TestFreeTextStaysAsWritten(t *testing.T) {
+// Names, scopes and secrets may begin and end with any character, so Load removes only a trailing newline from them.
+func TestFreeTextSettingsKeepTheirQuotesAndSpaces(t *testing.T) {
 	for _, path := range []string{
 		"kafka.client-id", "kafka.sasl.username", "kafka.sasl.password",
 		"kafka.sasl.oauth.client-id", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.scope", "kafka.sasl.oauth.audience",
@@ -111,8 +111,9 @@ func TestFreeTextStaysAsWritten(t *testing.T) {
 	}
 }
 
-// The entries of a YAML list may contain commas and quotes, if the setting allows them.
-func TestYAMLLists(t *testing.T) {
+// An entry in the list of brokers is split at commas, but an audience keeps its commas and quotes. Empty entries are
+// dropped.
+func TestYAMLListEntriesAreSplitAtCommasUnlessTheyAreFreeText(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, `
 kafka:
   brokers:
@@ -126,9 +127,8 @@ auth: {oidc: {issuer: "https://a", audience: ["a,b", "", '"c"']}}
 	require.Equal(t, []string{"a,b", `"c"`}, loaded.Auth.OIDC.Audience)
 }
 
-// The protocol of an address decides whether connections use TLS, and must not contradict
-// the other settings.
-func TestProtocolOfBrokers(t *testing.T) {
+// A prefix such as SSL:// in a broker address turns TLS on or off. It must not contradict the TLS and SASL settings.
+func TestProtocolPrefixOfBrokerAddressesControlsTLS(t *testing.T) {
 	const scram = "COORDSVC_KAFKA_SASL_MECHANISM=scram-sha-512 COORDSVC_KAFKA_SASL_USERNAME=a COORDSVC_KAFKA_SASL_PASSWORD=b "
 	for environ, want := range map[string]struct {
 		tls  bool
@@ -154,10 +154,12 @@ func TestProtocolOfBrokers(t *testing.T) {
 			require.ErrorContains(t, err, want.says, environ)
 			continue
 		}
+
 		require.NoError(t, err, environ)
 		require.Equal(t, []string{"a:1"}, loaded.Kafka.Brokers, environ)
 		require.Equal(t, want.tls, loaded.Kafka.TLS.Enabled, environ)
 	}
+
 	loaded, err := Load(Sources{Environ: []string{"COORDSVC_KAFKA_BROKERS=SSL://a:1"}})
 	require.NoError(t, err)
 	require.Equal(t, "environment COORDSVC_KAFKA_BROKERS", loaded.Origin("kafka.tls.enabled").String())

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// properties writes the settings file of a Kafka client with a login.
-func properties(t *testing.T, protocol, more string) string {
+// writeProperties writes a Kafka client's properties file with a PLAIN login and any extra lines, and returns its path.
+func writeProperties(t *testing.T, protocol, more string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "client.properties")
 	text := "bootstrap.servers=a:1\nsecurity.protocol=" + protocol + "\nsasl.mechanism=PLAIN\n" +
@@ -20,9 +20,9 @@ func properties(t *testing.T, protocol, more string) string {
 	return path
 }
 
-// Each value has the line of the properties file, unless another source sets it.
-func TestPropertiesFile(t *testing.T) {
-	path := properties(t, "SASL_SSL", "ssl.truststore.location=/ca.pem\nclient.id=payments\n")
+// The origin of each value is its line in the properties file, unless a flag, a variable or the YAML file overrides it.
+func TestPropertiesFileSuppliesValuesThatNoOtherSourceSets(t *testing.T) {
+	path := writeProperties(t, "SASL_SSL", "ssl.truststore.location=/ca.pem\nclient.id=payments\n")
 	yaml := writeFile(t, "kafka:\n  properties-file: "+path+"\n  client-id: of-the-file\n")
 	loaded, err := Load(Sources{File: yaml, Environ: []string{"COORDSVC_KAFKA_TLS_CA_FILE=/env.pem"}, Flags: parseFlags(t, table, "--kafka-brokers=b:2"), Require: []string{"kafka.brokers"}})
 	require.NoError(t, err)
@@ -44,9 +44,10 @@ func TestPropertiesFile(t *testing.T) {
 	require.Equal(t, []string{"a:1"}, loaded.Kafka.Brokers)
 }
 
-// Settings that belong together come from one source.
-func TestOverriddenProperties(t *testing.T) {
-	plaintext, ssl := properties(t, "SASL_PLAINTEXT", ""), properties(t, "SASL_SSL", "ssl.keystore.location=/store\n")
+// Related settings, such as a username and its password, must come from the same source.
+func TestFlagsReplaceAPropertiesFilesLoginOrCertificateAsAWhole(t *testing.T) {
+	plaintext, ssl := writeProperties(t, "SASL_PLAINTEXT", ""), writeProperties(t, "SASL_SSL", "ssl.keystore.location=/store\n")
+
 	for _, tc := range []struct {
 		args string
 		want KafkaSASL
@@ -68,12 +69,13 @@ func TestOverriddenProperties(t *testing.T) {
 			require.Equal(t, tc.cert, loaded.Kafka.TLS.CertFile+" "+loaded.Kafka.TLS.KeyFile)
 		}
 	}
+
 	_, err := Load(Sources{Flags: parseFlags(t, table, "--command-config="+plaintext, "--kafka-sasl-username=bob")})
-	require.ErrorContains(t, err, "PLAIN needs kafka.sasl.password or kafka.sasl.password-file", "the password is alice's")
+	require.ErrorContains(t, err, "PLAIN needs kafka.sasl.password or kafka.sasl.password-file", "bob must not inherit alice's password from the file")
 }
 
-func TestWrongPropertiesFile(t *testing.T) {
-	path := properties(t, "SASL_PLAINTEXT", "sasl.mechanism=NTLM\n")
+func TestLoadRejectsAnInvalidEmptyOrMissingPropertiesFile(t *testing.T) {
+	path := writeProperties(t, "SASL_PLAINTEXT", "sasl.mechanism=NTLM\n")
 	_, err := Load(Sources{Flags: parseFlags(t, table, "--command-config="+path), Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "sasl.mechanism (file "+path+":5): NTLM is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM or GSSAPI")
 	empty := writeFile(t, "# nothing\n")
@@ -83,9 +85,9 @@ func TestWrongPropertiesFile(t *testing.T) {
 	require.EqualError(t, err, "kafka.properties-file (flag --kafka-properties-file): cannot read the file: open /nowhere: no such file or directory")
 }
 
-// In `--command-config <(COMMAND)`, the file is a pipe.
-func TestPropertiesFromAPipe(t *testing.T) {
-	text, err := os.ReadFile(properties(t, "SASL_PLAINTEXT", ""))
+// With the shell's process substitution, as in `--command-config <(COMMAND)`, the file is a pipe.
+func TestPropertiesFileMayBeAPipe(t *testing.T) {
+	text, err := os.ReadFile(writeProperties(t, "SASL_PLAINTEXT", ""))
 	require.NoError(t, err)
 	reader, writer, err := os.Pipe()
 	require.NoError(t, err)
@@ -93,13 +95,15 @@ func TestPropertiesFromAPipe(t *testing.T) {
 	_, err = writer.Write(text)
 	require.NoError(t, err)
 	require.NoError(t, writer.Close())
+
 	loaded, err := Load(Sources{Flags: parseFlags(t, table, fmt.Sprintf("--command-config=/dev/fd/%d", reader.Fd()))})
 	require.NoError(t, err)
 	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", Password: "hunter2", Kerberos: noKerberos}, loaded.Kafka.SASL)
 }
 
-// The user of one client must not log in with another client, or at the endpoint of another cluster.
-func TestGrantsStayWithTheirClient(t *testing.T) {
+// A cluster with its own OAuth client must not inherit the username and password that belong to the shared client. The
+// second half checks that incomplete or conflicting OAuth and AWS settings are rejected.
+func TestClusterWithItsOwnOAuthClientDoesNotInheritTheUser(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, `
 kafka:
   brokers: a:1

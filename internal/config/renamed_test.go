@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// renamed is a table with settings that had other names. No real one has yet.
+// renamed is a settings table for tests, in which each setting has an old name. No real setting has been renamed yet.
 var renamed = []*Setting{
 	{Path: "pool.max-idle-time", Formerly: "pool.idle", Default: "3m", Doc: "How long.", Limit: durationRange(time.Second, time.Hour),
 		field: func(s *Settings) any { return &s.Pool.MaxIdleTime }},
@@ -19,9 +19,10 @@ var renamed = []*Setting{
 		field: func(s *Settings) any { return &s.Log.Format }},
 }
 
-func TestOldNamesWork(t *testing.T) {
+func TestOldSettingNamesStillWorkWithAWarning(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "c.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("test:\n  pass: hunter2\npool:\n  idle: 5m\n"), 0o600))
+
 	for name, c := range map[string]struct {
 		sources Sources
 		want    time.Duration
@@ -37,11 +38,12 @@ func TestOldNamesWork(t *testing.T) {
 			loaded, err := load(renamed, c.sources)
 			require.NoError(t, err)
 			require.Equal(t, c.want, loaded.Pool.MaxIdleTime)
+
 			warnings := strings.Join(loaded.Warnings, "\n")
 			require.NotContains(t, warnings, "hunter2")
 			require.Equal(t, boolToInt(c.warned != ""), strings.Count(warnings, "pool.idle"))
 			require.Contains(t, warnings, c.warned)
-			require.Len(t, loaded.Entries(), len(renamed), "they are shown under their names of today")
+			require.Len(t, loaded.Entries(), len(renamed), "Entries must list only the current names")
 		})
 	}
 }
@@ -53,15 +55,15 @@ func boolToInt(b bool) int {
 	return 0
 }
 
-func TestOldNamesAreChecked(t *testing.T) {
+func TestOldSettingNamesAreValidatedAndConflictWithNewNames(t *testing.T) {
 	for name, c := range map[string]struct {
 		environ []string
 		args    []string
 		want    string
 	}{
-		"both": {[]string{"COORDSVC_POOL_IDLE=6m"}, []string{"--pool-max-idle-time=6m"},
+		"both the old and the new name": {[]string{"COORDSVC_POOL_IDLE=6m"}, []string{"--pool-max-idle-time=6m"},
 			"pool.idle (environment COORDSVC_POOL_IDLE): is the old name of pool.max-idle-time, which is also set (flag --pool-max-idle-time): remove the old one"},
-		"out of range": {[]string{"COORDSVC_POOL_IDLE=6x"}, nil,
+		"invalid value": {[]string{"COORDSVC_POOL_IDLE=6x"}, nil,
 			`pool.max-idle-time (environment COORDSVC_POOL_IDLE): "6x" is not a duration; write for example 500ms, 5s, 3m or 1h30m`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -71,7 +73,7 @@ func TestOldNamesAreChecked(t *testing.T) {
 	}
 }
 
-func TestOldNamesAreDocumented(t *testing.T) {
+func TestOldSettingNamesAppearInTheReferenceAndTheJSONSchema(t *testing.T) {
 	var text strings.Builder
 	renamed[0].writeMarkdown(&text)
 	require.Contains(t, text.String(), "The old name `pool.idle` still works")
@@ -88,8 +90,7 @@ func TestOldNamesAreDocumented(t *testing.T) {
 	require.NotContains(t, pool["max-idle-time"], "deprecated")
 }
 
-// Old names must not be names of today, nor of each other.
-func TestOldNamesAreFree(t *testing.T) {
+func TestOldAndCurrentSettingNamesAreAllUnique(t *testing.T) {
 	names := map[string]bool{}
 	for _, s := range withOldNames(table) {
 		require.False(t, names[s.Path], s.Path)

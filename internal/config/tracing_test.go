@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTracingSettings(t *testing.T) {
+func TestTracingEndpointAndSampleRatioAreValidated(t *testing.T) {
 	for _, c := range []struct{ env, says string }{
 		{"TRACING_ENDPOINT=http://otel:4318", ""},
 		{"TRACING_ENDPOINT=https://otel.example/otlp", ""},
@@ -33,8 +33,9 @@ func TestTracingSettings(t *testing.T) {
 		require.ErrorContains(t, err, c.says, c.env)
 		require.NotContains(t, err.Error(), "hunter2")
 	}
+
 	loaded, err := Load(Sources{Environ: []string{"COORDSVC_TRACING_ENDPOINT=http://otel:4318"}, Flags: parseFlags(t, table, "--tracing-endpoint=", "--tracing-sample-ratio=0.25")})
 	require.NoError(t, err)
-	require.Empty(t, loaded.Tracing.Endpoint, "an empty flag turns it off")
+	require.Empty(t, loaded.Tracing.Endpoint, "an empty flag turns tracing off")
 	require.Equal(t, 0.25, loaded.Tracing.SampleRatio)
 }

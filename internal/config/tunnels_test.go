@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAddressMap(t *testing.T) {
+func TestAddressMapParsesHostPortPairsAndRejectsInvalidOnes(t *testing.T) {
 	var s Settings
 	setting := find(table, "kafka.address-map")
 	require.NoError(t, setting.assign(&s, raw{text: "Kafka-0.kafka:9092 = 127.0.0.1:19092, [::1]:1=b:2"}))
@@ -17,7 +17,7 @@ func TestAddressMap(t *testing.T) {
 	}
 }
 
-func TestProxyNeverShowsItsLogin(t *testing.T) {
+func TestProxySettingNeverShowsItsUsernameOrPassword(t *testing.T) {
 	setting := find(table, "kafka.proxy")
 	for text, valid := range map[string]bool{
 		"ada:s3cret@p:1080": true, "socks5://ada:s3cret@p:1080/": true, "SOCKS5H://ada:s3cret@p:1080": true, "p:1080": true,
@@ -33,7 +33,7 @@ func TestProxyNeverShowsItsLogin(t *testing.T) {
 	}
 }
 
-func TestOwnNames(t *testing.T) {
+func TestOwnNamesRewritesSettingPathsForANamedCluster(t *testing.T) {
 	l := &Loaded{Cluster: "kafka"}
 	const addresses = " kafka.proxy:1080 kafka.brokers.example my-kafka.proxy"
 	const want = "check clusters.kafka.brokers, clusters.kafka.tls.* and clusters.kafka.tls.ca-file." + addresses

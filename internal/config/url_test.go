@@ -7,9 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestURLsWithPasswordsAreNotShown: neither among the settings in force nor in the
-// mistake, whatever else is wrong with the URL.
-func TestURLsWithPasswordsAreNotShown(t *testing.T) {
+// The password must appear neither in the error nor in the printed settings, even if the URL is also malformed.
+func TestURLWithAPasswordIsRejectedWithoutShowingThePassword(t *testing.T) {
 	for path, others := range map[string][]string{
 		"auth.oidc.issuer":                    {"--auth-oidc-audience=a"},
 		"tracing.endpoint":                    nil,
@@ -20,7 +19,7 @@ func TestURLsWithPasswordsAreNotShown(t *testing.T) {
 			loaded, err := Load(Sources{Flags: parseFlags(t, table, append(slices.Clone(others), "--"+s.Flag()+"="+value)...)})
 			require.ErrorContains(t, err, path+" (flag --"+s.Flag()+"): the URL contains a user or a password", value)
 			require.NotContains(t, err.Error(), "hunter2", value)
-			require.NotContains(t, err.Error(), "\n", "it is one mistake")
+			require.NotContains(t, err.Error(), "\n", "Load must report only one error")
 			require.NotContains(t, s.format(&loaded.Settings), "hunter2", value)
 		}
 	}
