@@ -24,15 +24,18 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// FuzzProperties writes a value with Java's escapes, in lines of any width, and reads it again.
+// FuzzProperties checks that any value survives a round trip: the test escapes it as Java does, wraps it into
+// continuation lines of any width, and parses the result.
 func FuzzProperties(f *testing.F) {
 	f.Add(`C:\kafka\new`, uint8(1))
 	f.Add(" a = b #c\n😀\\", uint8(3))
+
 	f.Fuzz(func(t *testing.T, value string, width uint8) {
 		_, _ = parse([]byte(value))
 		if !utf8.ValidString(value) {
 			return
 		}
+
 		var text strings.Builder
 		for i, unit := range utf16.Encode([]rune(value)) {
 			if i%(int(width)+1) == 0 {
@@ -47,6 +50,7 @@ func FuzzProperties(f *testing.F) {
 				fmt.Fprintf(&text, `\u%04x`, unit)
 			}
 		}
+
 		entries, err := parse([]byte("a=" + text.String() + "\nb=c"))
 		require.NoError(t, err)
 		require.Equal(t, strings.TrimSpace(value), entries["a"].value)
@@ -54,7 +58,8 @@ func FuzzProperties(f *testing.F) {
 	})
 }
 
-// FuzzJAAS reads any text as a login, and then as the password of a valid login.
+// FuzzJAAS checks that parseJAAS returns either a result or an error for any text, and that the same text is read back
+// unchanged when it is quoted as a password.
 func FuzzJAAS(f *testing.F) {
 	f.Add(`a.B required a='\101' /* b */ c=d; // e`)
 	f.Add("KafkaClient { a.B required a=\"\\\n\"; };")

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestJAASFileNamesTheHomeDirectoryAsJavaDoes(t *testing.T) {
+func TestJAASFileExpandsTheUserHomeProperty(t *testing.T) {
 	t.Setenv("HOME", "/home/alice")
 	file, mistakes := ReadJAAS([]byte(`KafkaClient { ` + sunModule + ` required useKeyTab=true keyTab="${user.home}${/}a.keytab" principal=alice; };`))
 	require.Empty(t, mistakes)

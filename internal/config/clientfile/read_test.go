@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// read returns the settings as "path=value" by line, and the mistakes. FILE stands for the path
-// of the file, and DIR for the working directory.
+// read parses text as a properties file named "FILE". It returns the parsed file, its settings as "path=value", and the
+// error messages. In the values, it replaces the working directory with "DIR".
 func read(t *testing.T, text string) (*File, []string, []string) {
 	t.Helper()
 	dir, err := filepath.Abs(".")
@@ -29,8 +29,8 @@ func read(t *testing.T, text string) (*File, []string, []string) {
 	return file, settings, mistakes
 }
 
-// The most common forms of these files, as people copy them from their Kafka's manual.
-func TestTypicalFiles(t *testing.T) {
+// The cases are typical client properties files, as users copy them from their Kafka vendor's documentation.
+func TestReadTranslatesTypicalClientFilesToSettings(t *testing.T) {
 	for name, tc := range map[string]struct {
 		text     string
 		want     []string
@@ -119,14 +119,15 @@ ssl.truststore.location=missing.jks
 			require.Empty(t, mistakes)
 			require.Equal(t, tc.want, settings)
 			require.Equal(t, tc.password, file.Text("kafka.sasl.password-file"))
+
 			_, settings, mistakes = read(t, "\ufeff"+strings.ReplaceAll(tc.text, "\n", "\r\n"))
 			require.Empty(t, mistakes)
-			require.Equal(t, tc.want, settings, "as Windows saves it")
+			require.Equal(t, tc.want, settings, "with a byte order mark and CRLF line endings")
 		})
 	}
 }
 
-func TestMistakes(t *testing.T) {
+func TestReadReportsOneClearErrorForEachInvalidFile(t *testing.T) {
 	const sasl = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
 	const module = "org.apache.kafka.common.security.plain.PlainLoginModule"
 	for text, want := range map[string]string{
@@ -157,17 +158,17 @@ func TestMistakes(t *testing.T) {
 			_, _, mistakes := read(t, text)
 			require.Len(t, mistakes, 1)
 			require.Contains(t, mistakes[0], want)
-			require.NotContains(t, mistakes[0], "accept any host name", "a typo is no reason to turn off a check")
+			require.NotContains(t, mistakes[0], "accept any host name", "the error must not suggest turning off the host name check")
 		})
 	}
 }
 
-// Java's client sends exactly these passwords.
-func TestPasswords(t *testing.T) {
+// Each expected password is what Kafka's Java client sends for the same file.
+func TestPasswordsAreUnescapedAsInTheJavaClient(t *testing.T) {
 	for value, want := range map[string]string{
 		`"hunter2"`:             "hunter2",
 		`'it"s'`:                `it"s`,
-		`"a\\\\b"`:              `a\b`, // the file has escapes, and so has the login
+		`"a\\\\b"`:              `a\b`, // unescaped twice: as a property, and then as JAAS
 		`"a\\"b"`:               `a"b`,
 		`"a\\101\\n"`:           "aA\n",
 		`"gr\u00fcn"`:           "grün",
@@ -185,15 +186,17 @@ func TestPasswords(t *testing.T) {
 			require.Equal(t, want, file.Text("kafka.sasl.password-file"))
 		})
 	}
+
 	file, _ := Read("FILE", []byte("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.username=a\nsasl.password=gr\xfcn\n"))
 	require.Equal(t, "grün", file.Text("kafka.sasl.password-file"), "ISO 8859-1")
 }
 
-func TestOAuth(t *testing.T) {
+func TestJavaLibrdkafkaAndStrimziOAuthConfigsYieldTheSameSettings(t *testing.T) {
 	const sasl = "security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\n"
 	const module = "sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
 	want := []string{"kafka.tls.enabled=true", "kafka.sasl.oauth.token-endpoint-url=https://login.example/token", "kafka.sasl.oauth.client-id=payments",
 		"kafka.sasl.oauth.client-secret-file=FILE", "kafka.sasl.oauth.scope=kafka", "kafka.sasl.oauth.extensions=logicalCluster=lkc-1", "kafka.sasl.mechanism=OAUTHBEARER"}
+
 	for name, text := range map[string]string{
 		"Java": `sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerLoginCallbackHandler
 sasl.oauthbearer.token.endpoint.url=https://login.example/token
@@ -214,19 +217,22 @@ sasl.oauthbearer.extensions=logicalCluster=lkc-1`,
 			require.Equal(t, "hunter2", file.Text("kafka.sasl.oauth.client-secret-file"))
 		})
 	}
+
 	_, settings, _ := read(t, sasl+"sasl.oauthbearer.token.endpoint.url=file:///run/secrets/token\n")
 	require.Equal(t, []string{"kafka.tls.enabled=true", "kafka.sasl.token-file=/run/secrets/token", "kafka.sasl.mechanism=OAUTHBEARER"}, settings)
+
 	_, _, mistakes := read(t, sasl+module+`unsecuredLoginStringClaim_sub="a";`)
 	require.Len(t, mistakes, 1)
 	require.Contains(t, mistakes[0], "unsecuredLoginStringClaim_sub")
 }
 
-// Secrets often stand in other places.
-func TestProviders(t *testing.T) {
+// Kafka's config providers let a properties file refer to a secret in another file or in an environment variable.
+func TestConfigProviderReferencesAreResolved(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "secrets.properties"), []byte("kafka=hunter2\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "password"), []byte("hunter2\n"), 0o600))
 	t.Setenv("KAFKA_TEST_PASSWORD", "hunter2")
+
 	for name, tc := range map[string]struct{ class, value string }{
 		"file":      {"org.apache.kafka.common.config.provider.FileConfigProvider", "${a:" + dir + "/secrets.properties:kafka}"},
 		"directory": {"org.apache.kafka.common.config.provider.DirectoryConfigProvider", "${a:" + dir + ":password}"},
@@ -237,8 +243,10 @@ func TestProviders(t *testing.T) {
 		file, _, mistakes := read(t, login+"config.providers=a\nconfig.providers.a.class="+tc.class+"\n")
 		require.Empty(t, mistakes, name)
 		require.Equal(t, "hunter2", file.Text("kafka.sasl.password-file"), name)
+
 		file, _, _ = read(t, login)
 		require.Equal(t, tc.value, file.Text("kafka.sasl.password-file"), "plain text without config.providers")
+
 		_, _, mistakes = read(t, login+"config.providers=a\nconfig.providers.a.class=com.example.Vault\n")
 		require.Contains(t, mistakes[0], "line 5: config.providers.a.class: the class com.example.Vault is not supported", name)
 	}

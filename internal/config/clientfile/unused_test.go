@@ -20,7 +20,7 @@ const (
 	strimziLogin = withToken + loginHandler + "=" + strimziHandler + "\n" + tokenLogin + `oauth.token.endpoint.uri="https://login.example" oauth.client.id="a" `
 )
 
-// load returns the settings and the warnings of a file that has no mistake.
+// load parses a properties file that must have no errors, and returns its settings and warnings.
 func load(t *testing.T, text string) (settings []string, warnings string) {
 	t.Helper()
 	file, settings, mistakes := read(t, text)
@@ -32,11 +32,12 @@ func load(t *testing.T, text string) (settings []string, warnings string) {
 	return settings, warnings
 }
 
-func TestSettingsThatWeObey(t *testing.T) {
+func TestSupportedClientConfigsAreAppliedWithoutAWarning(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(token, []byte("hunter2"), 0o600))
 	const iamByToken = withToken + loginHandler + "=" + iamTokenHandler + "\n" + clientHandler + "=" + iamTokenHandler + "\n" + tokenLogin
 	const role = `awsRoleArn="arn" awsRoleAccessKeyId="ONE" awsRoleSecretAccessKey="hunter2" awsRoleSessionToken="t" awsStsRegion="eu-north-1";`
+
 	for _, tc := range []struct{ text, want, not string }{
 		{withTLS + "ssl.enabled.protocols=TLSv1.3", "tls.version=TLSv1.3", ""},
 		{withTLS + "ssl.enabled.protocols=TLSv1.2, TLSv1.1,TLSv1", "tls.version=TLSv1.2", ""},
@@ -69,8 +70,9 @@ func TestSettingsThatWeObey(t *testing.T) {
 	}
 }
 
-// The settings of the four clients that decide who logs in or whom we trust, and that we cannot obey.
-func TestSettingsThatGetAWarning(t *testing.T) {
+// These configs of the Java client, librdkafka, Strimzi and the MSK IAM library affect authentication or certificate
+// checks. coordsvc can't apply them as written here, so it must not ignore them silently.
+func TestEachUnsupportedSecurityConfigGetsOneWarning(t *testing.T) {
 	for start, lines := range map[string]string{
 		withTLS: `ssl.cipher.suites=A ssl.curves.list=A ssl.sigalgs.list=A ssl.provider=BCJSSE ssl.providers=fips security.providers=a.B
 			ssl.engine.location=/a ssl.engine.id=pkcs11 ssl.ca.certificate.stores=MY ssl.keystore.type=PKCS11 ssl.truststore.type=Windows-ROOT
@@ -95,6 +97,7 @@ func TestSettingsThatGetAWarning(t *testing.T) {
 			if strings.HasSuffix(start, " ") {
 				line += ";"
 			}
+
 			_, warnings := load(t, start+line)
 			require.Contains(t, warnings, " "+name+": ", line)
 			require.Equal(t, 1, strings.Count(warnings, "\n"), warnings)
@@ -102,7 +105,7 @@ func TestSettingsThatGetAWarning(t *testing.T) {
 	}
 }
 
-func TestOrdinarySettingsGetNoWarning(t *testing.T) {
+func TestHarmlessClientConfigsGetNoWarning(t *testing.T) {
 	for _, text := range []string{
 		plainLogin + `username="$ConnectionString" password="a\\\\b #" serviceName="kafka";` + `
 sasl.mechanisms=PLAIN
@@ -125,12 +128,12 @@ consumer.ssl.cipher.suites=A
 	}
 }
 
-func TestNoBreakSpaceInTheLogin(t *testing.T) {
+func TestErrorPointsOutANoBreakSpaceInTheJAASConfig(t *testing.T) {
 	_, _, mistakes := read(t, strings.Replace(plainLogin, " ", "\u00a0", 1)+"password=hunter2;")
 	require.Contains(t, strings.Join(mistakes, ""), "no-break space")
 }
 
-func TestSecretsInReferences(t *testing.T) {
+func TestConfigProviderErrorsDoNotShowPossibleSecrets(t *testing.T) {
 	providers := "config.providers=file,dir,env\n"
 	for name, class := range map[string]string{"file": "File", "dir": "Directory", "env": "EnvVar"} {
 		providers += "config.providers." + name + ".class=" + providerPackage + class + "ConfigProvider\n"
@@ -142,8 +145,9 @@ func TestSecretsInReferences(t *testing.T) {
 	}
 }
 
-// The value stays as the clients read it, because a real password can have any form.
-func TestLikelyMistakes(t *testing.T) {
+// A suspicious password gets a warning, but is still used as Kafka's clients would read it, because a real password can
+// look like anything.
+func TestSuspiciousValuesAndMisspelledConfigsGetAWarning(t *testing.T) {
 	for _, tc := range []struct{ text, warning, password string }{
 		{withPlain + `sasl.password="hunter2"`, "line 3: sasl.password: the value has quotes around it", `"hunter2"`},
 		{withPlain + `sasl.username='a'`, "sasl.username: the value has quotes around it", ""},
@@ -169,6 +173,7 @@ func TestLikelyMistakes(t *testing.T) {
 	} {
 		_, warnings := load(t, tc.text)
 		require.Contains(t, warnings, tc.warning, tc.text)
+
 		file, _, _ := read(t, tc.text)
 		require.Equal(t, tc.password, file.Text("kafka.sasl.password-file"))
 	}
