@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
-// nameServer answers every query with an error code.
+// nameServer starts a DNS server that answers every query with the given error code.
 func nameServer(t *testing.T, code dnsmessage.RCode) net.PacketConn {
 	server, err := net.ListenPacket("udp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -43,7 +43,7 @@ type deafConn struct{ *net.UDPConn }
 
 func (c deafConn) SetDeadline(time.Time) error { return c.SetReadDeadline(time.Unix(1, 0)) }
 
-func TestWhichFailuresOfGosResolverAreUnknownNames(t *testing.T) {
+func TestQueryDistinguishesUnknownHostsFromDNSFailures(t *testing.T) {
 	const short, full = "coordsvc-test-broker", "broker.coordsvc.test"
 
 	for name, tc := range map[string]struct {
