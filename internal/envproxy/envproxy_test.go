@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestRouteNamesTheVariableInUse(t *testing.T) {
+func TestRouteNamesTheProxyAndItsEnvironmentVariable(t *testing.T) {
 	kafkatest.SetProxy(t, "https_proxy", "ada:s3cret@lower:1")
 	require.Equal(t, " (through the proxy http://lower:1 in https_proxy)", Route("https://service"))
 	require.Empty(t, Route("http://service"))
@@ -24,12 +24,13 @@ func TestRouteNamesTheVariableInUse(t *testing.T) {
 	require.NotEmpty(t, Route("https://service"))
 }
 
-func TestFaultNeverShowsTheLogin(t *testing.T) {
+func TestProxyErrorsNeverShowTheUsernameOrPassword(t *testing.T) {
 	transport := &http.Transport{DialContext: func(_ context.Context, _, address string) (net.Conn, error) {
 		return nil, &net.DNSError{Err: "no such host", Name: address, IsNotFound: true}
 	}}
 	Use(transport)
 	const garbled = "the proxy in HTTPS_PROXY is not a valid URL; escape special characters of the user and the password"
+
 	for value, want := range map[string]string{
 		"http://ada:s3cret@proxy:1":  "the proxy http://proxy:1 in HTTPS_PROXY cannot be used (lookup proxy:1: no such host); check the proxy, or correct HTTPS_PROXY",
 		"http://ada:123/456@proxy:1": garbled,
