@@ -37,7 +37,7 @@ func subjects(t *testing.T, text []byte) []string {
 	return found
 }
 
-func TestTrusted(t *testing.T) {
+func TestTrustedReadsJKSAndPKCS12TruststoresAndChecksThePassword(t *testing.T) {
 	for _, name := range []string{"truststore.jks", "truststore.pkcs12"} {
 		found, err := store(t, name, "changeit").Trusted()
 		require.NoError(t, err, name)
@@ -45,6 +45,7 @@ func TestTrusted(t *testing.T) {
 		_, err = store(t, name, "hunter2").Trusted()
 		require.ErrorIs(t, err, ErrPassword, name)
 	}
+
 	found, err := store(t, "truststore.jks", "").Trusted()
 	require.NoError(t, err, "Java needs no password to read the certificates of a JKS store")
 	require.Equal(t, []string{"CN=ca"}, subjects(t, found))
@@ -52,7 +53,7 @@ func TestTrusted(t *testing.T) {
 	require.ErrorIs(t, err, ErrPassword)
 }
 
-func TestKeyPair(t *testing.T) {
+func TestKeyPairsReadsJKSAndPKCS12Keystores(t *testing.T) {
 	jks := store(t, "keystore.jks", "changeit")
 	jks.KeyPassword = "key-pass"
 	for _, s := range []Store{jks, store(t, "keystore.pkcs12", "changeit")} {
@@ -62,6 +63,7 @@ func TestKeyPair(t *testing.T) {
 		require.ElementsMatch(t, []string{"CN=client", "CN=ca"}, subjects(t, found[0]))
 		require.Contains(t, string(found[0]), "BEGIN PRIVATE KEY")
 	}
+
 	_, err := store(t, "keystore.jks", "changeit").KeyPairs()
 	require.ErrorIs(t, err, ErrPassword, "the key has a password of its own")
 	_, err = store(t, "truststore.jks", "changeit").KeyPairs()
@@ -70,7 +72,7 @@ func TestKeyPair(t *testing.T) {
 	require.ErrorContains(t, err, "cannot be read")
 }
 
-func TestPKCS12WithoutEncryption(t *testing.T) {
+func TestUnencryptedPKCS12StoreOpensWithAnyPassword(t *testing.T) {
 	authority := kafkatest.NewAuthority(t, "ca")
 	block, _ := pem.Decode(authority.PEM)
 	ca, err := x509.ParseCertificate(block.Bytes)
@@ -84,7 +86,7 @@ func TestPKCS12WithoutEncryption(t *testing.T) {
 	}
 }
 
-func TestOtherFiles(t *testing.T) {
+func TestOtherFormatsAndDamagedStoresAreRejected(t *testing.T) {
 	certificate := kafkatest.NewAuthority(t, "ca").Issue("a")
 	pair, err := tls.X509KeyPair(certificate.CertPEM, certificate.KeyPEM)
 	require.NoError(t, err)
@@ -92,16 +94,18 @@ func TestOtherFiles(t *testing.T) {
 	for _, content := range [][]byte{nil, certificate.CertPEM, pair.Certificate[0], key.Bytes} {
 		require.False(t, Is(content))
 	}
+
 	_, err = Store{Content: bytes.Repeat([]byte{0xce}, 100)}.Trusted()
 	require.ErrorContains(t, err, "JCEKS stores are not supported")
+
 	damaged := store(t, "truststore.jks", "changeit")
 	damaged.Content = damaged.Content[:100]
 	_, err = damaged.Trusted()
 	require.ErrorContains(t, err, "is damaged")
 }
 
-// Each key has its own chain, without the certificates of the other key.
-func TestSeveralKeys(t *testing.T) {
+// A key's chain must not include the certificates of the other key.
+func TestKeyPairsReturnsEachKeyWithItsOwnChain(t *testing.T) {
 	for _, name := range []string{"two-keys.jks", "two-keys.pkcs12"} {
 		pairs, err := store(t, name, "changeit").KeyPairs()
 		require.NoError(t, err, name)
@@ -121,13 +125,14 @@ func TestSeveralKeys(t *testing.T) {
 	}
 }
 
-func TestStoreThatTakesMinutes(t *testing.T) {
+func TestStoreWithTooManyHashIterationsIsRejected(t *testing.T) {
 	slow := store(t, "keystore.pkcs12", "changeit")
 	var outer pfx
 	_, err := asn1.Unmarshal(slow.Content, &outer)
 	require.NoError(t, err)
 	outer.MAC.Rounds = 1 << 30
 	slow.Content = marshal(outer)
+
 	_, err = slow.KeyPairs()
 	require.EqualError(t, err, "the store hashes its password more than 5000000 times")
 	_, err = slow.Trusted()
