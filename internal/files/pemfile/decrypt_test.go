@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The two encrypted files have the key of the third. OpenSSL wrote them.
-func TestDecrypt(t *testing.T) {
+// encrypted.pem and encrypted-old.pem were written by OpenSSL, and contain the same key as decrypted.pem.
+func TestDecryptReadsOpenSSLKeysAndRejectsAWrongPassword(t *testing.T) {
 	read := func(name string) []byte {
 		content, err := os.ReadFile("testdata/" + name)
 		require.NoError(t, err)
@@ -21,6 +21,7 @@ func TestDecrypt(t *testing.T) {
 		require.NoError(t, err)
 		return key
 	}
+
 	for _, name := range []string{"encrypted.pem", "encrypted-old.pem", "decrypted.pem"} {
 		found, err := Decrypt(read(name), "key-pass")
 		require.NoError(t, err, name)

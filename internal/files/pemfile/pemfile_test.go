@@ -24,16 +24,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
-// made is a certificate and its key.
-type made struct {
+// certAndKey is a certificate and its private key.
+type certAndKey struct {
 	*x509.Certificate
 
 	key crypto.Signer
 	pem string
 }
 
-// issue makes a CA, signed by another one or by itself.
-func issue(t testing.TB, name string, by *made, key crypto.Signer) *made {
+// issue creates a CA certificate. It is self-signed if by is nil, and gets a new key if key is nil.
+func issue(t testing.TB, name string, by *certAndKey, key crypto.Signer) *certAndKey {
 	t.Helper()
 	if key == nil {
 		var err error
@@ -52,15 +52,16 @@ func issue(t testing.TB, name string, by *made, key crypto.Signer) *made {
 	require.NoError(t, err)
 	certificate, err := x509.ParseCertificate(der)
 	require.NoError(t, err)
-	return &made{certificate, key, encode("CERTIFICATE", der)}
+	return &certAndKey{certificate, key, encode("CERTIFICATE", der)}
 }
 
 func encode(label string, der []byte) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: label, Bytes: der}))
 }
 
-// withNegativeSerial returns the certificate as an old CA would have made it. Go refuses it.
-func (m *made) withNegativeSerial(t testing.TB) []byte {
+// withNegativeSerial returns the certificate in DER with a negative serial number. Some old CAs issued such certificates,
+// and Go refuses to parse them.
+func (m *certAndKey) withNegativeSerial(t testing.TB) []byte {
 	t.Helper()
 	der := bytes.Replace(m.Raw, []byte{2, 1, 0x55}, []byte{2, 1, 0xd5}, 1)
 	_, err := x509.ParseCertificate(der)
@@ -79,7 +80,7 @@ func read(content string) (names string, log string, err error) {
 	return names, out.String(), err
 }
 
-func TestCACertificatesAsPeopleSaveThem(t *testing.T) {
+func TestCACertificatesToleratesCommonEncodingsAndFormatting(t *testing.T) {
 	a, b := issue(t, "a", nil, nil), issue(t, "b", nil, nil)
 	both := a.pem + b.pem
 	utf16 := func(mark unicode.BOMPolicy) string {
@@ -94,38 +95,40 @@ func TestCACertificatesAsPeopleSaveThem(t *testing.T) {
 	}
 	keyDER, err := x509.MarshalPKCS8PrivateKey(a.key)
 	require.NoError(t, err)
+
 	for name, content := range map[string]string{
-		"plain":                       both,
-		"without a line end":          strings.TrimSpace(a.pem) + b.pem,
-		"without the last line end":   strings.TrimSpace(both),
-		"with a mark":                 "\ufeff" + both,
-		"marks within":                "\ufeff" + a.pem + "\ufeff" + b.pem,
-		"lines of Windows":            strings.ReplaceAll(both, "\n", "\r\n"),
-		"lines of an old Mac":         strings.ReplaceAll(both, "\n", "\r"),
-		"PowerShell":                  utf16(unicode.UseBOM),
-		"UTF-16 without a mark":       utf16(unicode.IgnoreBOM),
-		"indented":                    "    " + strings.ReplaceAll(both, "\n", "\n    "),
-		"blanks at the ends of lines": strings.ReplaceAll(both, "\n", " \t\n"),
-		"empty lines":                 strings.ReplaceAll(both, "\n", "\n\n"),
-		"in one line":                 strings.ReplaceAll(both, "\n", " "),
-		"escaped, as in JSON":         `"` + strings.ReplaceAll(both, "\n", `\n`) + `"`,
-		"with text between":           "Bag Attributes\n    friendlyName: Z\xfcrich\n" + a.pem + "subject=CN = b\n" + b.pem,
-		"with comments":               "# BEGIN CERTIFICATE of a\n" + a.pem + "# " + strings.ReplaceAll(strings.TrimSpace(a.pem), "\n", "\n#") + "\n" + b.pem,
-		"with headings":               "----- BEGIN ROOT CA -----\n" + a.pem + "----- END ROOT CA -----\n--- Begin notes\nRenew in May\n--- End notes\n" + b.pem + "-----END OF FILE-----\n",
-		"in small letters":            strings.ReplaceAll(both, "BEGIN CERTIFICATE", "begin certificate"),
-		"two blanks":                  strings.ReplaceAll(both, " CERTIFICATE", "  CERTIFICATE"),
-		"blanks of a web page":        strings.ReplaceAll(both, " CERTIFICATE", "\u00a0CERTIFICATE"),
-		"a label of people":           strings.ReplaceAll(both, " CERTIFICATE", " ROOT CERTIFICATE"),
-		"a lost dash":                 both[1:],
-		"an old label":                strings.ReplaceAll(both, " CERTIFICATE", " X509 CERTIFICATE"),
-		"with a key":                  encode("PRIVATE KEY", keyDER) + both,
-		"trusted by OpenSSL":          trusted(struct{}{}) + b.pem,
+		"plain":                         both,
+		"without a line end":            strings.TrimSpace(a.pem) + b.pem,
+		"without the last line end":     strings.TrimSpace(both),
+		"with a BOM":                    "\ufeff" + both,
+		"a BOM before each certificate": "\ufeff" + a.pem + "\ufeff" + b.pem,
+		"CRLF line endings":             strings.ReplaceAll(both, "\n", "\r\n"),
+		"CR line endings":               strings.ReplaceAll(both, "\n", "\r"),
+		"PowerShell":                    utf16(unicode.UseBOM),
+		"UTF-16 without a BOM":          utf16(unicode.IgnoreBOM),
+		"indented":                      "    " + strings.ReplaceAll(both, "\n", "\n    "),
+		"blanks at the ends of lines":   strings.ReplaceAll(both, "\n", " \t\n"),
+		"empty lines":                   strings.ReplaceAll(both, "\n", "\n\n"),
+		"in one line":                   strings.ReplaceAll(both, "\n", " "),
+		"escaped, as in JSON":           `"` + strings.ReplaceAll(both, "\n", `\n`) + `"`,
+		"with text between":             "Bag Attributes\n    friendlyName: Z\xfcrich\n" + a.pem + "subject=CN = b\n" + b.pem,
+		"with comments":                 "# BEGIN CERTIFICATE of a\n" + a.pem + "# " + strings.ReplaceAll(strings.TrimSpace(a.pem), "\n", "\n#") + "\n" + b.pem,
+		"with headings":                 "----- BEGIN ROOT CA -----\n" + a.pem + "----- END ROOT CA -----\n--- Begin notes\nRenew in May\n--- End notes\n" + b.pem + "-----END OF FILE-----\n",
+		"lowercase BEGIN line":          strings.ReplaceAll(both, "BEGIN CERTIFICATE", "begin certificate"),
+		"two blanks":                    strings.ReplaceAll(both, " CERTIFICATE", "  CERTIFICATE"),
+		"no-break spaces":               strings.ReplaceAll(both, " CERTIFICATE", "\u00a0CERTIFICATE"),
+		"a nonstandard label":           strings.ReplaceAll(both, " CERTIFICATE", " ROOT CERTIFICATE"),
+		"a lost dash":                   both[1:],
+		"an old label":                  strings.ReplaceAll(both, " CERTIFICATE", " X509 CERTIFICATE"),
+		"with a key":                    encode("PRIVATE KEY", keyDER) + both,
+		"trusted by OpenSSL":            trusted(struct{}{}) + b.pem,
 	} {
 		names, log, err := read(content)
 		require.NoError(t, err, name)
 		require.Equal(t, "ab", names, name)
 		require.Empty(t, log, name)
 	}
+
 	serverAuth := []asn1.ObjectIdentifier{{1, 3, 6, 1, 5, 5, 7, 3, 1}}
 	names, _, err := read(string(a.Raw))
 	require.NoError(t, err, "DER")
@@ -139,8 +142,8 @@ func TestCACertificatesAsPeopleSaveThem(t *testing.T) {
 	require.ErrorContains(t, err, "line 1: the TRUSTED CERTIFICATE limits its use")
 }
 
-// No certificate disappears: a block that cannot be read is an error with its line.
-func TestDamagedFiles(t *testing.T) {
+// A damaged certificate must never be skipped silently. The error gives the line where its PEM block begins.
+func TestCACertificatesRejectsDamagedFilesAndOtherFormats(t *testing.T) {
 	a, b := issue(t, "a", nil, nil), issue(t, "b", nil, nil)
 	lines := strings.Count(a.pem, "\n")
 	second := "line " + big.NewInt(int64(lines+1)).String() + ": "
@@ -154,26 +157,27 @@ func TestDamagedFiles(t *testing.T) {
 		Content []byte
 	}{asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 7, 2}, make([]byte, 300)})
 	require.NoError(t, err)
+
 	for name, c := range map[string]struct{ content, says string }{
-		"END is missing":       {a.pem + strings.Replace(b.pem, "-----END CERTIFICATE-----", "", 1), second + "the CERTIFICATE that begins here has no END line"},
-		"END is missing first": {strings.Replace(a.pem, "-----END CERTIFICATE-----", "", 1) + b.pem, "line 1: the CERTIFICATE that begins here has no END line"},
-		"BEGIN is missing":     {a.pem + strings.Replace(b.pem, "-----BEGIN CERTIFICATE-----\n", "", 1), "END CERTIFICATE has no BEGIN line"},
-		"another END":          {a.pem + strings.Replace(b.pem, "END CERTIFICATE", "END PRIVATE KEY", 1), second + "BEGIN CERTIFICATE is followed by END PRIVATE KEY"},
-		"cut":                  {a.pem + b.pem[:200], second + "the CERTIFICATE that begins here has no END line; is the file complete?"},
-		"a lost character":     {a.pem + b.pem[:100] + b.pem[101:], second + "the CERTIFICATE that begins here is damaged"},
-		"a lost line":          {a.pem + b.pem[:28] + b.pem[28+65:], second + "the CERTIFICATE that begins here cannot be read"},
-		"an ellipsis":          {a.pem + "-----BEGIN CERTIFICATE-----\nMII...\n-----END CERTIFICATE-----\n", second + "the CERTIFICATE that begins here is damaged"},
-		"nothing between":      {"-----BEGIN CERTIFICATE-----\n-----END CERTIFICATE-----\n", "line 1: the CERTIFICATE that begins here is damaged: it is empty"},
-		"empty":                {"\n", "it contains no certificate in PEM format; it is empty"},
-		"a web page":           {"<html>404</html>", "it contains no certificate in PEM format"},
-		"a request":            {encode("CERTIFICATE REQUEST", []byte("x")), "it contains no certificate in PEM format, only CERTIFICATE REQUEST"},
-		"PKCS #7":              {encode("PKCS7", []byte("x")), "openssl pkcs7 -print_certs"},
-		"PKCS #7 in DER":       {string(signedData), "openssl pkcs7 -inform DER -print_certs"},
-		"PKCS #12":             {string(store), "it is a PKCS #12 store"},
-		"binary":               {"\x30\x82\x01\x00\x01", "it is binary (DER)"},
-		"Java":                 {"\xfe\xed\xfe\xed\x00\x00\x00\x02", "it is a Java keystore"},
-		"of a Secret":          {base64.StdEncoding.EncodeToString([]byte(a.pem)), "base64 -d"},
-		"without its lines":    {base64.StdEncoding.EncodeToString(a.Raw), "the BEGIN and END lines around the base64 text are missing"},
+		"END is missing":                  {a.pem + strings.Replace(b.pem, "-----END CERTIFICATE-----", "", 1), second + "the CERTIFICATE that begins here has no END line"},
+		"END is missing first":            {strings.Replace(a.pem, "-----END CERTIFICATE-----", "", 1) + b.pem, "line 1: the CERTIFICATE that begins here has no END line"},
+		"BEGIN is missing":                {a.pem + strings.Replace(b.pem, "-----BEGIN CERTIFICATE-----\n", "", 1), "END CERTIFICATE has no BEGIN line"},
+		"another END":                     {a.pem + strings.Replace(b.pem, "END CERTIFICATE", "END PRIVATE KEY", 1), second + "BEGIN CERTIFICATE is followed by END PRIVATE KEY"},
+		"truncated":                       {a.pem + b.pem[:200], second + "the CERTIFICATE that begins here has no END line; is the file complete?"},
+		"a lost character":                {a.pem + b.pem[:100] + b.pem[101:], second + "the CERTIFICATE that begins here is damaged"},
+		"a lost line":                     {a.pem + b.pem[:28] + b.pem[28+65:], second + "the CERTIFICATE that begins here cannot be read"},
+		"an ellipsis":                     {a.pem + "-----BEGIN CERTIFICATE-----\nMII...\n-----END CERTIFICATE-----\n", second + "the CERTIFICATE that begins here is damaged"},
+		"nothing between":                 {"-----BEGIN CERTIFICATE-----\n-----END CERTIFICATE-----\n", "line 1: the CERTIFICATE that begins here is damaged: it is empty"},
+		"empty":                           {"\n", "it contains no certificate in PEM format; it is empty"},
+		"a web page":                      {"<html>404</html>", "it contains no certificate in PEM format"},
+		"a request":                       {encode("CERTIFICATE REQUEST", []byte("x")), "it contains no certificate in PEM format, only CERTIFICATE REQUEST"},
+		"PKCS #7":                         {encode("PKCS7", []byte("x")), "openssl pkcs7 -print_certs"},
+		"PKCS #7 in DER":                  {string(signedData), "openssl pkcs7 -inform DER -print_certs"},
+		"PKCS #12":                        {string(store), "it is a PKCS #12 store"},
+		"binary":                          {"\x30\x82\x01\x00\x01", "it is binary (DER)"},
+		"Java":                            {"\xfe\xed\xfe\xed\x00\x00\x00\x02", "it is a Java keystore"},
+		"base64 from a Kubernetes Secret": {base64.StdEncoding.EncodeToString([]byte(a.pem)), "base64 -d"},
+		"no BEGIN and END lines":          {base64.StdEncoding.EncodeToString(a.Raw), "the BEGIN and END lines around the base64 text are missing"},
 	} {
 		names, _, err := read(c.content)
 		require.ErrorContains(t, err, c.says, name)
@@ -184,22 +188,24 @@ func TestDamagedFiles(t *testing.T) {
 	}
 }
 
-func TestCAThatGoCannotParse(t *testing.T) {
+func TestUnparsableCAIsSkippedWithAWarningUnlessItIsTheOnlyOne(t *testing.T) {
 	a, old := issue(t, "a", nil, nil), issue(t, "old CA", nil, nil)
 	refused := encode("CERTIFICATE", old.withNegativeSerial(t))
+
 	names, log, err := read(refused + a.pem)
 	require.NoError(t, err)
 	require.Equal(t, "a", names)
 	require.Equal(t, 1, strings.Count(log, "level=WARN"))
 	require.Contains(t, log, `subject="CN=old CA"`)
 	require.Contains(t, log, "setting=tls.client-ca-file")
+
 	_, _, err = read(refused)
 	require.ErrorContains(t, err, `line 1: the certificate of "CN=old CA" cannot be used: x509: negative serial number`)
 }
 
 var certFile, keyFile = reload.File{Setting: "tls.cert-file", Path: "tls.crt"}, reload.File{Setting: "tls.key-file", Path: "tls.key"}
 
-func TestKeyPair(t *testing.T) {
+func TestKeyPairSortsTheChainAndRejectsUnusableFiles(t *testing.T) {
 	root := issue(t, "root", nil, nil)
 	between := issue(t, "between", root, nil)
 	leaf := issue(t, "leaf", between, nil)
@@ -210,6 +216,7 @@ func TestKeyPair(t *testing.T) {
 	key := encode("PRIVATE KEY", pkcs8)
 	chain := leaf.pem + between.pem + root.pem
 	refused := encode("CERTIFICATE", between.withNegativeSerial(t))
+
 	for name, c := range map[string]struct{ cert, key string }{
 		"PKCS #8":                      {chain, key},
 		"SEC 1":                        {chain, "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n" + encode("EC PRIVATE KEY", sec1)},
@@ -228,8 +235,9 @@ func TestKeyPair(t *testing.T) {
 		require.True(t, leaf.Equal(pair.Leaf), name)
 		require.Equal(t, leaf.key.Public(), pair.PrivateKey.(crypto.Signer).Public(), name)
 	}
+
 	pair, err := KeyPair(certFile, keyFile, []byte(leaf.pem+root.pem+refused), []byte(key))
-	require.NoError(t, err, "the peer may read what Go does not")
+	require.NoError(t, err, "the peer may accept an intermediate certificate that Go can't parse")
 	require.Equal(t, [][]byte{leaf.Raw, between.withNegativeSerial(t), root.Raw}, pair.Certificate)
 
 	rsaKey, err := rsa.GenerateKey(rand.Reader, 2048)
@@ -243,18 +251,18 @@ func TestKeyPair(t *testing.T) {
 		file      reload.File
 		says      string
 	}{
-		"swapped":                {key, leaf.pem, certFile, "it contains no certificate in PEM format, only PRIVATE KEY; swap tls.cert-file and tls.key-file"},
-		"the certificate twice":  {leaf.pem, leaf.pem, keyFile, "it contains no private key in PEM format, only CERTIFICATE"},
-		"the key twice":          {key, key, certFile, "it contains no certificate in PEM format, only PRIVATE KEY"},
-		"of another":             {between.pem, key, keyFile, "it is not the key of the certificate in tls.crt (tls.cert-file); the private key does not match"},
-		"of another kind":        {old.pem, key, keyFile, "it is not the key of the certificate in tls.crt"},
-		"encrypted":              {leaf.pem, encode("ENCRYPTED PRIVATE KEY", []byte("x")), keyFile, "line 1: the key is encrypted; decrypt it"},
-		"encrypted as of old":    {leaf.pem, "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\nAAAA\n-----END RSA PRIVATE KEY-----\n", keyFile, "the key is encrypted"},
-		"for SSH":                {leaf.pem, encode("OPENSSH PRIVATE KEY", []byte("x")), keyFile, "it is an SSH key"},
-		"a damaged key":          {leaf.pem, encode("PRIVATE KEY", pkcs8[:100]), keyFile, "line 1: the PRIVATE KEY that begins here cannot be read"},
-		"a leaf that Go refuses": {encode("CERTIFICATE", leaf.withNegativeSerial(t)), key, certFile, "line 1: the CERTIFICATE that begins here cannot be read: x509: negative serial number"},
-		"a damaged issuer":       {leaf.pem + encode("CERTIFICATE", between.Raw[:200]), key, certFile, "the CERTIFICATE that begins here cannot be read"},
-		"an issuer without END":  {leaf.pem + between.pem[:200], key, certFile, "has no END line"},
+		"swapped":                    {key, leaf.pem, certFile, "it contains no certificate in PEM format, only PRIVATE KEY; swap tls.cert-file and tls.key-file"},
+		"the certificate twice":      {leaf.pem, leaf.pem, keyFile, "it contains no private key in PEM format, only CERTIFICATE"},
+		"the key twice":              {key, key, certFile, "it contains no certificate in PEM format, only PRIVATE KEY"},
+		"key of another certificate": {between.pem, key, keyFile, "it is not the key of the certificate in tls.crt (tls.cert-file); the private key does not match"},
+		"key of another algorithm":   {old.pem, key, keyFile, "it is not the key of the certificate in tls.crt"},
+		"encrypted":                  {leaf.pem, encode("ENCRYPTED PRIVATE KEY", []byte("x")), keyFile, "line 1: the key is encrypted; decrypt it"},
+		"legacy encryption":          {leaf.pem, "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\nAAAA\n-----END RSA PRIVATE KEY-----\n", keyFile, "the key is encrypted"},
+		"for SSH":                    {leaf.pem, encode("OPENSSH PRIVATE KEY", []byte("x")), keyFile, "it is an SSH key"},
+		"a damaged key":              {leaf.pem, encode("PRIVATE KEY", pkcs8[:100]), keyFile, "line 1: the PRIVATE KEY that begins here cannot be read"},
+		"a leaf that Go refuses":     {encode("CERTIFICATE", leaf.withNegativeSerial(t)), key, certFile, "line 1: the CERTIFICATE that begins here cannot be read: x509: negative serial number"},
+		"a damaged issuer":           {leaf.pem + encode("CERTIFICATE", between.Raw[:200]), key, certFile, "the CERTIFICATE that begins here cannot be read"},
+		"an issuer without END":      {leaf.pem + between.pem[:200], key, certFile, "has no END line"},
 	} {
 		_, err := KeyPair(certFile, keyFile, []byte(c.cert), []byte(c.key))
 		require.ErrorContains(t, err, c.says, name)
@@ -264,17 +272,20 @@ func TestKeyPair(t *testing.T) {
 	}
 }
 
-// Whatever the file holds, no certificate that encoding/pem finds is missing in the result.
+// FuzzCACertificates checks that, if a file is accepted, the result includes every certificate that encoding/pem finds in
+// it.
 func FuzzCACertificates(f *testing.F) {
 	a, b := issue(f, "a", nil, nil), issue(f, "b", nil, nil)
 	f.Add([]byte(a.pem + b.pem))
 	f.Add([]byte(strings.TrimSpace(a.pem) + b.pem))
 	f.Add(a.Raw)
+
 	f.Fuzz(func(t *testing.T, content []byte) {
 		got, err := CACertificates(caFile, content, slog.New(slog.DiscardHandler))
 		if err != nil {
 			return
 		}
+
 		require.NotEmpty(t, got)
 		for block, rest := pem.Decode(content); block != nil; block, rest = pem.Decode(rest) {
 			want, err := x509.ParseCertificate(block.Bytes)

@@ -9,8 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
-// Without its dashes and line ends, the data of a key looks like a part of its label.
-func TestErrorsDoNotShowKeys(t *testing.T) {
+// If the BEGIN line has lost its closing dashes and newline, the key's data looks like part of the PEM label, and an
+// error could quote it.
+func TestErrorsDoNotShowPrivateKeyData(t *testing.T) {
 	data := strings.Repeat("HUNTER22", 8)
 	for _, between := range []string{"", " "} {
 		text := []byte("-----BEGIN PRIVATE KEY" + between + data + "\n" + data + "\n-----END PRIVATE KEY-----")
