@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestLineOfDocuments(t *testing.T) {
+func TestLineReturnsWhereASecondYAMLDocumentBegins(t *testing.T) {
 	for text, want := range map[string]int{
 		"0\n---":          2, // nothing follows the dashes
 		"a: 1\n---\nb: 2": 3,
@@ -20,8 +20,7 @@ func TestLineOfDocuments(t *testing.T) {
 	require.Equal(t, 1, Line(nil))
 }
 
-// A message names characters that nobody can see.
-func TestInvisibleCharacters(t *testing.T) {
+func TestSyntaxErrorsPointOutInvisibleCharacters(t *testing.T) {
 	for text, want := range map[string]SyntaxError{
 		"a:\r\n\tb: 1\r\n":          {2, "not valid YAML: the line begins with a tab; indent with spaces"},
 		"a:\n  c: 2\n  b:\u00a01\n": {3, "not valid YAML: the line contains a no-break space (U+00A0); replace it with a normal space"},
@@ -34,14 +33,14 @@ func TestInvisibleCharacters(t *testing.T) {
 	}
 }
 
-func TestLinesOfWindows(t *testing.T) {
+func TestLineNumbersAreCorrectWithCRLFLineEndings(t *testing.T) {
 	tree, err := Parse([]byte("# a comment\r\n\r\na:\r\n  b: 1\r\n"))
 	require.Nil(t, err)
 	pairs, _ := Pairs(tree.Docs[0].Body)
 	require.Equal(t, 3, Line(pairs[0].Key))
 }
 
-func TestColonsInLists(t *testing.T) {
+func TestUnquotedHostAndPortInAFlowListIsReadAsText(t *testing.T) {
 	for text, want := range map[string][]string{
 		"a: {b: [kafka-1:9092, größe:1, 'c:2', d]}": {"kafka-1:9092", "größe:1", "c:2", "d"},
 		"a:\n  b: [kafka-1:9092, d]":                {"kafka-1:9092", "d"},
