@@ -21,7 +21,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// pair is made of two files that must hold the same.
+// pair is a value that is loaded from two files. It is valid only if both files have the same content.
 type pair struct{ text string }
 
 func parsePair(contents [][]byte) (*pair, error) {
@@ -47,7 +47,7 @@ func loadPair(t *testing.T) (v *Value[pair], a, b string) {
 	return v, a, b
 }
 
-func TestCheckFollowsTheFiles(t *testing.T) {
+func TestCheckReloadsChangedFilesAndKeepsTheLastValidValue(t *testing.T) {
 	v, a, b := loadPair(t)
 	require.Equal(t, "one", v.Get().text)
 	unchanged := func() {
@@ -58,15 +58,15 @@ func TestCheckFollowsTheFiles(t *testing.T) {
 	}
 	unchanged()
 
-	write(t, a, "two") // half of a change
+	write(t, a, "two") // only one of the two files has changed so far
 	changed, err := v.Check()
 	require.True(t, changed)
 	require.EqualError(t, err, "the two differ")
 	require.Equal(t, "one", v.Get().text)
-	unchanged() // said once
-	require.Error(t, v.Status().Err, "but it still stands")
+	unchanged() // Check reports the error only once
+	require.Error(t, v.Status().Err, "Status must keep reporting the error")
 
-	write(t, b, "two") // the other half
+	write(t, b, "two") // now the files match again
 	changed, err = v.Check()
 	require.True(t, changed)
 	require.NoError(t, err)
@@ -82,7 +82,7 @@ func TestCheckFollowsTheFiles(t *testing.T) {
 	require.Equal(t, "two", v.Get().text)
 	unchanged()
 
-	write(t, b, "two") // back to what is in use
+	write(t, b, "two") // restores the content that is already loaded
 	inUse := v.Get()
 	changed, err = v.Check()
 	require.True(t, changed)
@@ -91,7 +91,8 @@ func TestCheckFollowsTheFiles(t *testing.T) {
 	require.Same(t, inUse, v.Get())
 }
 
-// swap replaces the folder that ..data points to, as the kubelet does.
+// swap writes both files to a new directory and points the ..data symlink at it, as the kubelet does when it updates a
+// mounted Secret.
 func swap(t *testing.T, dir, version, text string) {
 	t.Helper()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, version), 0o700))
@@ -102,7 +103,7 @@ func swap(t *testing.T, dir, version, text string) {
 	require.NoError(t, os.Rename(next, filepath.Join(dir, "..data")))
 }
 
-func TestKubernetesSymlinkSwap(t *testing.T) {
+func TestCheckDetectsAKubernetesSymlinkSwap(t *testing.T) {
 	dir := t.TempDir()
 	swap(t, dir, "..v1", "one")
 	for _, name := range []string{"a", "b"} {
@@ -110,7 +111,8 @@ func TestKubernetesSymlinkSwap(t *testing.T) {
 	}
 	v, err := Load([]File{{"x.a-file", filepath.Join(dir, "a")}, {"x.b-file", filepath.Join(dir, "b")}}, parsePair)
 	require.NoError(t, err)
-	for i, text := range []string{"two", "three"} { // the second is the one that watches miss
+
+	for i, text := range []string{"two", "three"} { // inotify-based watchers tend to miss the second swap
 		swap(t, dir, "..v"+text, text)
 		require.NoError(t, os.RemoveAll(filepath.Join(dir, []string{"..v1", "..vtwo"}[i])))
 		changed, err := v.Check()
@@ -120,8 +122,9 @@ func TestKubernetesSymlinkSwap(t *testing.T) {
 	}
 }
 
-// A reading that fell between the two writes is read again before it is called wrong.
-func TestReadInTheMiddleOfAChange(t *testing.T) {
+// Check may read the files after one has been rewritten but before the other has. So it reads them again before it
+// reports an error.
+func TestCheckRetriesIfTheFilesChangeWhileItReadsThem(t *testing.T) {
 	v, a, b := loadPair(t)
 	v.parse = func(contents [][]byte) (*pair, error) {
 		made, err := parsePair(contents)
@@ -130,6 +133,7 @@ func TestReadInTheMiddleOfAChange(t *testing.T) {
 		}
 		return made, err
 	}
+
 	write(t, a, "two")
 	changed, err := v.Check()
 	require.NoError(t, err)
@@ -137,7 +141,7 @@ func TestReadInTheMiddleOfAChange(t *testing.T) {
 	require.Equal(t, "two", v.Get().text)
 }
 
-func TestLoadNamesSettingAndFile(t *testing.T) {
+func TestLoadErrorsNameTheSettingAndTheFile(t *testing.T) {
 	dir := t.TempDir()
 	pipe, large := filepath.Join(dir, "pipe"), filepath.Join(dir, "large")
 	require.NoError(t, syscall.Mkfifo(pipe, 0o600))
@@ -154,7 +158,7 @@ func TestLoadNamesSettingAndFile(t *testing.T) {
 	}
 }
 
-func TestReadableByAll(t *testing.T) {
+func TestReadableByAllDetectsWorldReadableFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a")
 	write(t, path, "x")
 	require.False(t, ReadableByAll(path))
@@ -162,7 +166,7 @@ func TestReadableByAll(t *testing.T) {
 	require.True(t, ReadableByAll(path))
 }
 
-func TestWatchSaysEachThingOnce(t *testing.T) {
+func TestWatchLogsEachErrorAndEachReloadOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v, a, b := loadPair(t)
 		log := &testenv.Buffer{}
@@ -172,6 +176,7 @@ func TestWatchSaysEachThingOnce(t *testing.T) {
 			defer close(done)
 			Watch(ctx, Interval, slog.New(slog.NewTextHandler(log, nil)), v)
 		}()
+
 		write(t, a, "two")
 		time.Sleep(Interval - 1)
 		synctest.Wait()
@@ -180,11 +185,13 @@ func TestWatchSaysEachThingOnce(t *testing.T) {
 		synctest.Wait()
 		require.Equal(t, 1, strings.Count(log.String(), "level=ERROR"), log.String())
 		require.Contains(t, log.String(), "the two differ")
+
 		write(t, b, "two")
 		time.Sleep(2 * Interval)
 		synctest.Wait()
 		require.Equal(t, 1, strings.Count(log.String(), "level=INFO"), log.String())
 		require.Equal(t, "two", v.Get().text)
+
 		stop()
 		<-done
 	})
