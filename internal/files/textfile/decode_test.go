@@ -11,8 +11,9 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-// saved returns the text as programs save it.
-func saved(t *testing.T, text string) map[string][]byte {
+// inAllEncodings returns the text in several encodings and with several line endings, keyed by a description. The tests
+// recognize the unsupported encodings by "without" or "32" in the key.
+func inAllEncodings(t *testing.T, text string) map[string][]byte {
 	t.Helper()
 	encode := func(endian unicode.Endianness, mark unicode.BOMPolicy) []byte {
 		content, err := unicode.UTF16(endian, mark).NewEncoder().Bytes([]byte(text))
@@ -34,9 +35,9 @@ func saved(t *testing.T, text string) map[string][]byte {
 	}
 }
 
-func TestDecode(t *testing.T) {
+func TestDecodeAcceptsOnlyUTF8AndUTF16WithAByteOrderMark(t *testing.T) {
 	const text = " Schlüssel 1 \r\n😀 2"
-	for name, content := range saved(t, text) {
+	for name, content := range inAllEncodings(t, text) {
 		got, err := Decode(content)
 		if strings.Contains(name, "without") || strings.Contains(name, "32") {
 			require.ErrorContains(t, err, "save it as UTF-8", name)
@@ -45,33 +46,35 @@ func TestDecode(t *testing.T) {
 		require.NoError(t, err, name)
 		require.Equal(t, text, got, name)
 	}
+
 	for content, want := range map[string]string{
 		"":                         "",
 		"\xff\xfe":                 "",
 		"\xef\xbb\xbf":             "",
 		"a":                        "a",
-		"a\x00bcdefgh":             "a\x00bcdefgh", // Kafka allows it in a key
+		"a\x00bcdefgh":             "a\x00bcdefgh", // Kafka allows a NUL byte in a key
 		"\xef\xbb\xbf\xef\xbb\xbf": "\ufeff",
-		"M\ufffdnchen":             "M\ufffdnchen", // an old mistake of another program
+		"M\ufffdnchen":             "M\ufffdnchen", // a replacement character that another program wrote is valid UTF-8
 	} {
 		got, err := Decode([]byte(content))
 		require.NoError(t, err, "%q", content)
 		require.Equal(t, want, got, "%q", content)
 	}
+
 	for content, says := range map[string]string{
 		"one\nM\xfcnchen":       "line 2 contains a character that is not UTF-8", // Latin-1
 		"\xef\xbb\xbf\xfc":      "line 1 ",
 		"\xff\xfea\x00\x00":     "line 1 ", // cut in the middle of a character
-		"\xff\xfe\x00\xd8a\x00": "line 1 ", // half of a pair
+		"\xff\xfe\x00\xd8a\x00": "line 1 ", // half of a surrogate pair
 	} {
 		_, err := Decode([]byte(content))
 		require.ErrorContains(t, err, says, "%q", content)
 	}
 }
 
-func TestNewReader(t *testing.T) {
+func TestNewReaderConvertsAStreamToUTF8(t *testing.T) {
 	text := strings.Repeat("group-ä😀\n", 5000)
-	for name, content := range saved(t, text) {
+	for name, content := range inAllEncodings(t, text) {
 		if strings.Contains(name, "without") || strings.Contains(name, "32") {
 			continue
 		}
@@ -81,11 +84,11 @@ func TestNewReader(t *testing.T) {
 	}
 	got, err := io.ReadAll(NewReader(strings.NewReader("a\xfc\n")))
 	require.NoError(t, err)
-	require.Equal(t, "a\xfc\n", string(got), "the reader leaves the check to its caller")
+	require.Equal(t, "a\xfc\n", string(got), "NewReader must pass invalid UTF-8 through unchanged")
 }
 
-func TestSecret(t *testing.T) {
-	for name, content := range saved(t, " hunter2 ") {
+func TestSecretKeepsSpacesAndRejectsEmptyOrMultilineContent(t *testing.T) {
+	for name, content := range inAllEncodings(t, " hunter2 ") {
 		got, err := Secret(content)
 		if strings.Contains(name, "without") || strings.Contains(name, "32") {
 			require.ErrorContains(t, err, "save it as UTF-8", name)
@@ -95,6 +98,7 @@ func TestSecret(t *testing.T) {
 		require.NoError(t, err, name)
 		require.Equal(t, " hunter2 ", got, name)
 	}
+
 	for content, says := range map[string]string{
 		"":                  "is empty",
 		"\xef\xbb\xbf\r\n":  "is empty",
@@ -110,8 +114,8 @@ func TestSecret(t *testing.T) {
 	}
 }
 
-func TestToken(t *testing.T) {
-	for name, content := range saved(t, "\n hunter2 ") {
+func TestTokenTrimsWhitespaceAndRejectsEmptyOrMultilineContent(t *testing.T) {
+	for name, content := range inAllEncodings(t, "\n hunter2 ") {
 		if !strings.Contains(name, "without") && !strings.Contains(name, "32") {
 			got, err := Token(content)
 			require.NoError(t, err, name)
