@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestShortageIsRecognizedInDialsAndDNSQueries(t *testing.T) {
+func TestFileDescriptorShortageIsDetectedInDialAndDNSErrors(t *testing.T) {
 	for errno, want := range map[syscall.Errno]error{
 		syscall.EMFILE:       errProcess,
 		syscall.ENFILE:       errMachine,
