@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestNameOfTheService(t *testing.T) {
+func TestClientReportsDNSAndDialFailuresWithinItsTimeout(t *testing.T) {
 	const timeout = 5 * time.Second
 
 	for says, lookup := range map[string]dns.LookupFunc{

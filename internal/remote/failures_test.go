@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestFailuresOfAProxy(t *testing.T) {
+func TestProxyErrorsNameTheProxyAndSayWhetherToRetry(t *testing.T) {
 	serve := func(start func(http.Handler) *httptest.Server, handle http.HandlerFunc) string {
 		server := start(handle)
 		t.Cleanup(server.Close)
@@ -34,6 +34,7 @@ func TestFailuresOfAProxy(t *testing.T) {
 		conn.Read(make([]byte, 1<<16))
 		fmt.Fprint(conn, "HTTP/1.1 403 Forbidden\r\n\r\n")
 	})
+
 	for _, c := range []struct {
 		variable, scheme, address, says string
 		retriable                       bool
@@ -56,6 +57,7 @@ func TestFailuresOfAProxy(t *testing.T) {
 			client, err := New(&config.Terminal{Server: config.Choice{Value: kafkatest.BehindProxy(t, scheme)}}, time.Second, "test", nil)
 			require.NoError(t, err)
 			defer client.Close()
+
 			_, err = client.ListClusters(t.Context(), &coordsvcv1.ListClustersRequest{})
 			require.ErrorContains(t, err, c.says)
 			require.ErrorContains(t, err, "the proxy "+c.scheme+"://"+c.address+" in "+c.variable)
