@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestShorten(t *testing.T) {
+func TestShortenTruncatesWithoutSplittingACharacter(t *testing.T) {
 	for _, c := range []struct {
 		text string
 		max  int
