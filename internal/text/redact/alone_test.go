@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestIsName(t *testing.T) {
+func TestIsNameDistinguishesIdentifiersFromPasswords(t *testing.T) {
 	for _, name := range []string{"pool", "dial-timeout", "clientID", "awsRoleArn", "kafkaOAuthSecret", "KAFKA_1_USER", "db1.password", "größe"} {
 		require.True(t, IsName(name), name)
 	}
@@ -20,7 +20,7 @@ func TestIsName(t *testing.T) {
 	}
 }
 
-func TestOrdinaryValuesAreNotRandom(t *testing.T) {
+func TestOrdinaryValuesAreNotMistakenForRandomSecrets(t *testing.T) {
 	for _, value := range []string{
 		"SCRAM-SHA-1024", "scramSha512", "kafka01,kafka02", "b-1.demo.a1b2c3d4.kafka.example", "1h30m", "TLSv1.1", "com.example.MyOAuthBearerLoginCallbackHandler",
 	} {
@@ -28,7 +28,7 @@ func TestOrdinaryValuesAreNotRandom(t *testing.T) {
 	}
 }
 
-func TestPath(t *testing.T) {
+func TestPathKeepsRealPathsAndRedactsPossibleSecrets(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.Mkdir("X7y8Z9", 0o700))
 	for _, path := range []string{
@@ -46,8 +46,8 @@ func TestPath(t *testing.T) {
 	require.Equal(t, filepath.Join("/etc", "ca.pem"), Join("/etc", "ca.pem"))
 }
 
-// Secrets as openssl rand makes them.
-func TestGeneratedSecretsAreNeitherNamesNorPaths(t *testing.T) {
+// The secrets are 32 random bytes in hex or base64, like the output of "openssl rand".
+func TestRandomSecretsAreNotMistakenForNamesOrPaths(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{31})
 	for range 1000 {
 		data := make([]byte, 32)

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestText(t *testing.T) {
+func TestTextRedactsSecretsAndLeavesOrdinaryValuesAlone(t *testing.T) {
 	for value, want := range map[string]string{
 		"alice sasl.password=hunter2":             "alice sasl.password=[redacted]",
 		"alice\n  password: hunter2":              "alice\n  password:[redacted]",
