@@ -1,3 +1,3 @@
 package shell_test
 
-import _ "github.com/coordsvc/coordsvc/internal/testkit/testenv" // keeps the developer's variables and home directory out
+import _ "github.com/coordsvc/coordsvc/internal/testkit/testenv" // hides the developer's environment and home directory

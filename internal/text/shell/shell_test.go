@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// names returns texts that are made of all that has a meaning in a shell or a terminal.
-func names() []string {
+// trickyArguments returns strings made of characters that have a special meaning in a shell or a terminal.
+func trickyArguments() []string {
 	pieces := append(strings.Split("' \" \\ $ ` ! * ? ~ = # % & ; | < > ( ) [ ] { } , ^ - a 7 ö 日 \t \n \r \x1b \x7f \u0085 \u00a0 \u202e \ufe0f \ufffd \xff", " "),
 		" ", "$HOME", "$(echo x)", "; echo x", `\n`, "$'", "ls")
 	list, random := append([]string{""}, pieces...), rand.New(rand.NewPCG(31, 8))
@@ -25,23 +25,26 @@ func names() []string {
 	return list
 }
 
-func TestShellsReadTheSameText(t *testing.T) {
-	list := names()
+func TestQuotedArgumentsReachTheProgramUnchangedInRealShells(t *testing.T) {
+	list := trickyArguments()
 	script := `program() { printf '%s\0' "$# $1"; }` + "\n"
 	for _, name := range list {
 		word := Quote(name)
 		require.Empty(t, strings.TrimFunc(word, func(r rune) bool { return unicode.IsPrint(r) && r != unicode.ReplacementChar }))
 		script += "program " + word + "\n"
 	}
+
 	for _, shell := range []string{"bash", "zsh", "sh"} {
 		t.Run(shell, func(t *testing.T) {
 			if _, err := exec.LookPath(shell); err != nil {
 				t.Skipf("%s is not installed", shell)
 			}
+
 			cmd := exec.Command(shell)
 			cmd.Dir, cmd.Stdin = t.TempDir(), strings.NewReader(script)
 			out, err := cmd.CombinedOutput()
 			require.NoError(t, err)
+
 			got := strings.Split(string(out), "\x00")
 			require.Len(t, got, len(list)+1)
 			for i, name := range list {
@@ -55,7 +58,7 @@ func TestShellsReadTheSameText(t *testing.T) {
 	}
 }
 
-func TestLine(t *testing.T) {
+func TestLineQuotesArgumentsAndRefusesNULBytes(t *testing.T) {
 	require.Equal(t, `curl 127.0.0.1:9090 '[::1]:9090' $'\342\200\256a'`, Line("curl", "127.0.0.1:9090", "[::1]:9090", "\u202ea"))
 	require.Empty(t, Line("coordsvc", "lookup", "a\x00b"))
 }
