@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestSlips(t *testing.T) {
+func TestSlipsCountsTyposAndIgnoresCaseAndSeparators(t *testing.T) {
 	const tooMany = -1
 	for pair, want := range map[[2]string]int{
 		{"ordres", "orders"}: 1, {"order", "orders"}: 1, {"Orders ", "orders"}: 0, {"\u200borders", "orders"}: 0, {"billing_daily", "billing-daily"}: 0,
@@ -23,8 +23,9 @@ func TestSlips(t *testing.T) {
 	}
 }
 
-// tableOfSlips fills the whole table of the optimal string alignment distance.
-func tableOfSlips(a, b Folded) int {
+// referenceDistance returns the edit distance (optimal string alignment) by the textbook algorithm, which fills the whole
+// table.
+func referenceDistance(a, b Folded) int {
 	d := make([][]int, len(a)+1)
 	for i := range d {
 		d[i] = make([]int, len(b)+1)
@@ -44,10 +45,11 @@ func tableOfSlips(a, b Folded) int {
 	return d[len(a)][len(b)]
 }
 
-func TestSlipsEqualTheTable(t *testing.T) {
+func TestTypoCountMatchesAReferenceEditDistance(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	letters := []rune("aaaabbcB-é")
 	letter := func() rune { return letters[random.IntN(len(letters))] }
+
 	for range 20_000 {
 		var name []rune
 		for range 4 + random.IntN(24) {
@@ -66,8 +68,9 @@ func TestSlipsEqualTheTable(t *testing.T) {
 				slices.Reverse(other[at:min(at+2, len(other))])
 			}
 		}
+
 		typed := NewTyped(string(name))
-		want := tableOfSlips(typed.folded, Fold(string(other)))
+		want := referenceDistance(typed.folded, Fold(string(other)))
 		got, ok := typed.Slips(string(other))
 		require.Equal(t, want <= typed.limit, ok, "%q and %q", name, other)
 		if ok {
