@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestLongestCountsWaitsInProgress(t *testing.T) {
+func TestLongestWaitIncludesWaitsThatAreStillInProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		record := new(Record)
 		ctx := With(t.Context(), record)
@@ -23,7 +23,7 @@ func TestLongestCountsWaitsInProgress(t *testing.T) {
 	})
 }
 
-func TestContextWithoutARecord(t *testing.T) {
+func TestBeginDoesNothingIfTheContextHasNoRecord(t *testing.T) {
 	Begin(t.Context(), Wait{Cause: Turn})()
 	require.Zero(t, Of(t.Context()).Longest())
 }
