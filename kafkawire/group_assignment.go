@@ -11,7 +11,7 @@ import (
 type GroupAssignment struct {
 	// Epoch is the epoch of the target assignment. A classic group has none.
 	Epoch int32
-	// Members has one element for each member of the group, in the same order.
+	// Members has one element for each of [DescribedGroup.Members], at the same index.
 	Members []MemberAssignment
 	// Topics lists the topics that members subscribe to, and the topics in their current or target assignments. For a
 	// streams group, it lists the source topics. The list is cut off at 100 topics, and MoreTopics is then true.

@@ -37,7 +37,7 @@ Examples:
     coordsvc demo --http-address 127.0.0.1:18080 --log-level info`
 }
 
-// demoKeys are group ids whose coordinators are spread over all three brokers.
+// demoKeys are group ids that are easy to type. The demo's example commands use the first two.
 var demoKeys = []string{"orders", "payments", "shipping", "invoices", "search-index"}
 
 // Run starts the simulated cluster and the service, prints their addresses and some commands to try, and waits for

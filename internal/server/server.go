@@ -163,7 +163,7 @@ func (c Config) validate() error {
 	return nil
 }
 
-// Server serves one CoordinatorService over gRPC and REST.
+// Server serves the CoordinatorService API over gRPC and REST, for one or more Kafka clusters.
 type Server struct {
 	cfg    Config
 	logger *slog.Logger

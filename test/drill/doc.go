@@ -59,8 +59,8 @@
 //
 // During a transient fault, the witness keeps reading the ISRs from the two other brokers. SAFE is wrong if the broker
 // to stop has the only in-sync replica of a partition, and "healthy" is wrong if that partition is under-replicated.
-// coordsvc gets one second to finish a call, so an answer is wrong only if both brokers had reported the shrunken ISR
-// for longer than that.
+// The ISR may shrink between coordsvc's last check and the arrival of its answer. So an answer is wrong only if, when it
+// arrived, both brokers had been reporting the shrunken ISR for more than one second.
 //
 // A repetition of the fault counts only if it could have caught a wrong answer. That takes two things. Each polled
 // command must have answered SAFE or "healthy" both before the fault and after the repair. And the calls whose

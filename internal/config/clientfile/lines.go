@@ -72,7 +72,8 @@ func parse(content []byte) (map[string]entry, error) {
 	return entries, nil
 }
 
-// decode returns the text of a file. Like Java, it reads the file as ISO 8859-1 if it is neither UTF-8 nor UTF-16.
+// decode returns the text of a file. If the file is neither UTF-8 nor UTF-16, it is read as ISO 8859-1, which is Java's
+// encoding for properties files.
 func decode(content []byte) (string, error) {
 	text, err := textfile.Decode(content)
 	if err == nil || utf8.Valid(content) || strings.HasPrefix(string(content), "\xff\xfe") || strings.HasPrefix(string(content), "\xfe\xff") {

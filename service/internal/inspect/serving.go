@@ -332,9 +332,9 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns, for each partition in indexes, an unused key that hashes to that partition. The indexes must be
-// sorted. If Metadata left out some of the topic's partitions, madeUpKeys may find no key for a partition. It then uses
-// probeKey, which may hash to any partition.
+// madeUpKeys returns, for each partition in indexes, a key that hashes to it and that no real client uses. The indexes
+// must be sorted. Keys are hashed modulo t.Size(), so if Metadata left out partitions, an index may be too high for any
+// key. That index gets probeKey, which may hash to any partition.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // far more attempts than a partition needs
 	keys := fill(make([]string, len(indexes)), probeKey)
