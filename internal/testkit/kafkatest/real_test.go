@@ -31,7 +31,11 @@ func TestKafkaMixedReleases(t *testing.T) {
 	lost.Kill()
 	_, err = net.Dial("tcp", lost.Addr())
 	require.ErrorContains(t, err, "refused")
-	require.Eventually(t, func() bool { return coordinatorOf(other, key) != lost.ID }, 30*time.Second, 100*time.Millisecond)
+	hasOtherCoordinator := func() bool {
+		found, err := other.findAll(0, []string{key})
+		return err == nil && found[0].Node != lost.ID
+	}
+	require.Eventually(t, hasOtherCoordinator, 30*time.Second, 100*time.Millisecond)
 
 	require.NoError(t, lost.RestartAs(t.Context(), "3.7.2"))
 	require.Equal(t, "3.7.2", lost.Version())
@@ -39,14 +43,6 @@ func TestKafkaMixedReleases(t *testing.T) {
 	require.Equal(t, kafkawire.Version(3), offeredBy(t, other.Addr())[kafkawire.APIKeyFindCoordinator].Max)
 	require.Equal(t, kafkawire.Version(4), offeredBy(t, lost.Addr())[kafkawire.APIKeyFindCoordinator].Max)
 	require.NoError(t, lost.Pause()) // Close must not wait for a paused broker
-}
-
-func coordinatorOf(b *Broker, key string) int32 {
-	found, err := b.findAll(0, []string{key})
-	if err != nil {
-		return -1
-	}
-	return found[0].Node
 }
 
 // keyOf returns a consumer group whose coordinator is the given node.
