@@ -53,7 +53,7 @@ const (
 	modern      generation = iota // rejects an unknown version with error 35 and lists only ApiVersions (2.4 and later)
 	emptyRefuse                   // rejects an unknown version with error 35 and lists no APIs (0.10 to 2.3)
 	fullRefuse                    // rejects an unknown version with error 35 and lists all APIs (Redpanda)
-	resetsNewer                   // drops the connection on an unknown version (Azure Event Hubs)
+	resetsNewer                   // resets the connection on an unknown version (Azure Event Hubs)
 	closes                        // doesn't support ApiVersions, and closes the connection (0.8.2)
 	neverSays                     // doesn't support ApiVersions, and never responds to it (0.9.0.1)
 	controller                    // doesn't support FindCoordinator
