@@ -385,18 +385,18 @@ func TestCallerWaitingForANewerBrokerDoesNotBlockOtherCallers(t *testing.T) {
 		c := newCluster(t, network, kafkatest.Addrs(stubs...), withoutDiscovery, oneConnection)
 		held, err := c.Acquire(t.Context(), 6)
 		require.NoError(t, err)
-		second := make(chan struct{})
+		second := make(chan error, 1)
 		go func() {
 			l, err := c.Acquire(t.Context(), 6)
 			if err == nil {
 				l.Release()
 			}
-			close(second)
+			second <- err
 		}()
 		synctest.Wait()
 		require.Equal(t, stubs[0].Addr(), acquire(t, c).Addr())
 		held.Release()
-		<-second
+		require.NoError(t, <-second)
 	})
 }
 

@@ -107,7 +107,7 @@ func TestAddressThatMovesToAnotherClusterUnderLoadIsNotUsed(t *testing.T) {
 		c.Start()
 		time.Sleep(time.Second)
 
-		var moved atomic.Bool
+		var moved, servedAfterMove atomic.Bool
 		until := time.Now().Add(30 * time.Second)
 		var callers sync.WaitGroup
 		for range 32 {
@@ -120,6 +120,9 @@ func TestAddressThatMovesToAnotherClusterUnderLoadIsNotUsed(t *testing.T) {
 						continue
 					}
 					assert.False(t, already && addr == stubs[2].Addr(), "a lookup was answered by the other cluster")
+					if already {
+						servedAfterMove.Store(true)
+					}
 				}
 			})
 		}
@@ -130,6 +133,7 @@ func TestAddressThatMovesToAnotherClusterUnderLoadIsNotUsed(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 		moved.Store(true)
 		callers.Wait()
+		require.True(t, servedAfterMove.Load())
 	})
 }
 
