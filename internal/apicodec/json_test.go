@@ -36,7 +36,7 @@ func TestJSONEncoderWritesEveryField(t *testing.T) {
 		for variant := range 4 {
 			full := m.ProtoReflect().New()
 			fill(t, full, variant)
-			require.NotEqual(t, "{}", full.Interface())
+			require.Positive(t, proto.Size(full.Interface()))
 			requireSameAsProtojson(t, full.Interface())
 		}
 	}

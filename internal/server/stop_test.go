@@ -126,7 +126,15 @@ func TestServerIsNotReadyButStillServesDuringTheDrainDelay(t *testing.T) {
 	})
 	h := healthv1.NewHealthClient(r.conn)
 	require.Eventually(t, func() bool { return healthOf(t, h) == healthv1.HealthCheckResponse_SERVING }, 5*time.Second, 5*time.Millisecond)
-	require.Empty(t, r.do(t, "GET", "/v1/brokers", "").header.Get("Connection"))
+
+	// net/http removes "Connection: close" from a response's headers, and sets the Close field instead.
+	closesConnection := func() bool {
+		resp, err := r.http.Get("http://" + r.HTTPAddr().String() + "/v1/brokers")
+		require.NoError(t, err)
+		require.NoError(t, resp.Body.Close())
+		return resp.Close
+	}
+	require.False(t, closesConnection())
 
 	r.stop()
 	require.Equal(t, time.Hour, <-delay)
@@ -137,6 +145,8 @@ func TestServerIsNotReadyButStillServesDuringTheDrainDelay(t *testing.T) {
 	for name, call := range bothProtocols(r) {
 		require.NoError(t, call(t.Context(), "a"), name)
 	}
+	require.True(t, closesConnection())
+
 	// The server also still accepts new connections.
 	raw := exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\n\r\n")
 	require.Equal(t, 200, raw.status)
