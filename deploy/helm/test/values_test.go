@@ -45,6 +45,7 @@ func TestFlippedBooleansAndZeroNumbersAreNeverIgnored(t *testing.T) {
 				args := []string{"template", "release", chart, "--namespace", "kafka-tools", "--values", bases[base]}
 				if path == "metrics.podMonitor.enabled" {
 					args = append(args, podMonitor...)
+					rendered = render(t, program, "release", append([]string{"--values", bases[base]}, podMonitor...)...)
 				}
 				if path == "metrics.podMonitor.honorLabels" { // honorLabels needs a PodMonitor, which these values files lack
 					monitored := valuesArgs(t, `metrics: {serviceMonitor: {enabled: false}, podMonitor: {enabled: true}}`)
