@@ -125,7 +125,7 @@ func manyKeys(n int) []string {
 	return keys
 }
 
-func TestLargeCallSendsOnlyAFewKeysPerPartition(t *testing.T) {
+func TestLargeLookupAsksBrokersAboutOnlyAFewKeysPerPartition(t *testing.T) {
 	for _, release := range []string{"4.4.0", "2.4.1", "1.1.1"} {
 		t.Run(release, func(t *testing.T) {
 			withPartitionedCluster(t, release, func(p *partitionedCluster) {
@@ -175,7 +175,7 @@ func TestLargeCallSendsEveryKeyIfBrokersPartitionKeysDifferently(t *testing.T) {
 
 // A large call first sends a sample of its keys. If brokers never respond for one of the sampled keys, only that key
 // fails.
-func TestUnansweredSampleKeyDoesNotFailTheRestOfALargeCall(t *testing.T) {
+func TestOneUnansweredKeyDoesNotFailTheOtherKeysOfALargeLookup(t *testing.T) {
 	withPartitionedCluster(t, "4.4.0", func(p *partitionedCluster) {
 		keys := manyKeys(1000)
 		p.onLookup(func(r *kafkatest.Request) {

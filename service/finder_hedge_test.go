@@ -66,7 +66,7 @@ func TestSlowResponseIsAcceptedUntilTheDeadline(t *testing.T) {
 }
 
 // A call gets results only from requests that were sent after the call began, because an older result may be stale.
-func TestLateResponseIsNotGivenToACallThatStartedAfterTheRequest(t *testing.T) {
+func TestLookupIgnoresALateResponseToARequestSentBeforeItBegan(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 1, release, service.FinderConfig{}, func(r *rig) {
@@ -94,7 +94,8 @@ func TestLateResponseIsNotGivenToACallThatStartedAfterTheRequest(t *testing.T) {
 	}
 }
 
-// If one of three brokers doesn't respond, a call loses one second or half of its timeout, whichever is less.
+// If one of three brokers doesn't respond, a lookup is delayed by at most about one second or half of its timeout,
+// whichever is less.
 func TestUnresponsiveBrokerDelaysALookupByAtMostASecond(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
 		for limit, most := range map[time.Duration]time.Duration{

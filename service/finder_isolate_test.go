@@ -29,7 +29,7 @@ var badKeyReactions = []struct {
 
 // Brokers don't answer any request that contains the key "poison". Only that key fails, and other calls are delayed for a
 // limited time.
-func TestKeyThatBreaksRequestsDoesNotFailConcurrentCalls(t *testing.T) {
+func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, bad := range badKeyReactions {
@@ -60,7 +60,7 @@ func TestKeyThatBreaksRequestsDoesNotFailConcurrentCalls(t *testing.T) {
 	}
 }
 
-func TestKeysThatBreakRequestsDoNotFailOtherKeysOfTheCall(t *testing.T) {
+func TestKeysThatBrokersNeverAnswerDoNotFailTheRestOfALookup(t *testing.T) {
 	for _, bad := range badKeyReactions {
 		for _, c := range []struct{ keys, bad int }{{64, 1}, {64, 3}, {64, 8}, {5000, 2}} {
 			// The Finder first splits the keys into 8 batches. If each batch has a key that times out, the call is too
@@ -152,7 +152,7 @@ func TestCallsWithManyBadKeysDoNotFailOtherCalls(t *testing.T) {
 
 // After two closed connections, the Finder suspects a bad key and retries the keys in small batches, one batch at a time.
 // If one of these batches gets no response, it must not hold up the others for long.
-func TestHungRequestDoesNotStallTheSearchForABadKey(t *testing.T) {
+func TestOneHungRetryDoesNotStallALookupAfterTwoLostConnections(t *testing.T) {
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var seen atomic.Int64
 		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
@@ -173,7 +173,7 @@ func TestHungRequestDoesNotStallTheSearchForABadKey(t *testing.T) {
 
 // The brokers close their connections, and then answer new connections with HTTP. All keys must fail with
 // NOT_A_KAFKA_BROKER long before the deadline, even if the Finder has begun to search for a bad key.
-func TestAllKeysFailPromptlyIfReconnectsFindNoKafkaBroker(t *testing.T) {
+func TestLookupFailsPromptlyIfBrokersAnswerWithHTTPAfterAReconnect(t *testing.T) {
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
 			for _, s := range r.stubs {
@@ -219,7 +219,7 @@ func TestKeysAreFoundOnSlowBrokersAfterTwoLostConnections(t *testing.T) {
 
 // The brokers are so slow that the Finder resends the key twice, and then suspects it of breaking requests. The first
 // broker responds after all, so the next call for the key must run without delay.
-func TestKeyIsNoLongerTreatedAsBadAfterALateResponse(t *testing.T) {
+func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
@@ -237,7 +237,7 @@ func TestKeyIsNoLongerTreatedAsBadAfterALateResponse(t *testing.T) {
 // The first broker takes 1.5 s to send an invalid response, and the second broker doesn't respond. The Finder now suspects
 // a bad key, which normally means a timeout of 0.25 s. But it has seen that brokers are slow, so it must wait longer for
 // the third response.
-func TestTimeoutForASuspectedBadKeyAllowsForSlowBrokers(t *testing.T) {
+func TestRetryAfterTwoFailuresWaitsLongEnoughForASlowBroker(t *testing.T) {
 	const takes = 1500 * time.Millisecond
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var seen atomic.Int64

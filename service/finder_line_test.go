@@ -50,7 +50,7 @@ func TestKeyOfALargeCallCanMoveToTheQueueForSmallCalls(t *testing.T) {
 	require.Empty(t, n.keys)
 }
 
-func TestBatchSkipsKeysThatAlreadyTriedItsBroker(t *testing.T) {
+func TestBatchForABrokerSkipsKeysThatWereAlreadySentToThatBroker(t *testing.T) {
 	n := newLine(3, 0)
 	n.keys["short-1"].tried = []string{"a:1"}
 	require.Equal(t, []string{"short-0", "short-2"}, n.takeKeys(10, "a:1"))
@@ -73,7 +73,7 @@ func TestTakingABatchDoesNotCopyTheQueue(t *testing.T) {
 }
 
 // A key that is suspected of breaking requests has a limit on the size of its batch, in the field atMost.
-func TestBatchRespectsTheSmallestSizeLimitOfItsKeys(t *testing.T) {
+func TestEachKeyCanLimitTheSizeOfTheBatchThatContainsIt(t *testing.T) {
 	n := newLine(6, 0)
 	for i, atMost := range []int{8, 3, 8, 1, 8, 8} {
 		n.keys[fmt.Sprint("short-", i)].atMost = atMost

@@ -242,8 +242,9 @@ func (r *oddRig) limit(broker *kafkatest.OddBroker) time.Duration {
 	return r.promptLimit
 }
 
-// tryWithHealthyBrokers makes nine calls to a cluster with the odd broker and two healthy brokers. A key may fail only if
-// the odd broker returns a final error for that key. After any other fault, the healthy brokers must answer.
+// tryWithHealthyBrokers makes nine calls to a cluster with the odd broker and two healthy brokers. In a simulation, a key
+// may fail only if the odd broker returns a final error for that key. After any other fault, the healthy brokers must
+// answer.
 func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	r := newOddRig(t, s, broker, 2)
 

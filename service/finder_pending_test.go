@@ -46,8 +46,8 @@ func (r *rig) waitHalfALinger() {
 	synctest.Wait()
 }
 
-// warmConnections uses the given number of connections at once. The pool doesn't check a connection that was just used, so
-// the next lookups start without that delay.
+// warmConnections uses the given number of connections at once. The pool checks an idle connection before it lends it, but
+// skips the check if the connection was just used. So the next lookups start without delay.
 func (r *rig) warmConnections(connections int) {
 	r.withResponsesHeld(func(wg *sync.WaitGroup) {
 		for i := range connections {
@@ -58,7 +58,7 @@ func (r *rig) warmConnections(connections int) {
 	r.forgetRequests()
 }
 
-func TestBatchWaitsForMoreKeysOnlyIfTheFinderIsBusy(t *testing.T) {
+func TestBatchLingersOnlyWhenMoreThan16KeysArePending(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		check := func() {
 			t.Helper()
@@ -91,9 +91,9 @@ func TestBatchWaitsForMoreKeysOnlyIfTheFinderIsBusy(t *testing.T) {
 	})
 }
 
-// A busy Finder delays a batch briefly to collect more keys. 17 lookups of the same key make it busy, just as 17 different
-// keys do.
-func TestDuplicateKeysCountTowardMakingTheFinderBusy(t *testing.T) {
+// A busy Finder delays a batch briefly to collect more keys. 17 pending lookups of the same key make the Finder busy, just
+// as 17 different keys do.
+func TestDuplicateKeysCountTowardTheThresholdForDelayingABatch(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)
 		r.withResponsesHeld(func(wg *sync.WaitGroup) {

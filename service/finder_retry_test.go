@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-func TestDecideChoosesBetweenRetryAndFinalResult(t *testing.T) {
+func TestLookupErrorAndEarlierAttemptsDetermineWhetherToRetry(t *testing.T) {
 	code := func(c kafkawire.ErrorCode) *LookupError { return &LookupError{Contract: ContractOfCode(c)} }
 	own := func(r Reason) *LookupError { return failure(r, "") }
 	doubted := code(kafkawire.ErrGroupAuthorizationFailed)

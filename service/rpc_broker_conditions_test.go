@@ -22,8 +22,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Package partitions has a table that derives the state of a broker from what coordsvc has observed. These tests simulate
-// broker faults, and check that real calls arrive at the right state.
+// The package service/internal/partitions derives the state of a broker from what coordsvc has observed. These tests
+// simulate broker faults, and check that real calls arrive at the right state.
 
 // blockHandlerThreads simulates a broker whose request handler threads are stuck. It drops all requests except
 // ApiVersions, because on a SASL listener a network thread answers that request for a new connection.
@@ -257,7 +257,7 @@ func TestIsWholeSummaryStartsWithTheCrashedBroker(t *testing.T) {
 	})
 }
 
-func TestIgnoreQuorumDoesNotIgnoreAQuorumThatIsDown(t *testing.T) {
+func TestLostQuorumFailsTheChecksEvenWithTheIgnoreQuorumOption(t *testing.T) {
 	type quorum = kafkawire.DescribeQuorumResponse
 	for name, c := range map[string]struct {
 		alter func(*quorum)
@@ -350,9 +350,9 @@ func TestListBrokersReturnsQuicklyIfMetadataRequestsHang(t *testing.T) {
 	})
 }
 
-// The connection stays open, so coordsvc can't tell a lost response from a blocked broker thread. To avoid blocking more
-// threads, it doesn't repeat the request until coordsvc is restarted.
-func TestLostListTransactionsResponseGivesAdviceToRestartCoordsvc(t *testing.T) {
+// One ListTransactions request to broker 2 is lost. The connection stays open, so coordsvc can't tell a lost response
+// from a blocked broker thread. To avoid blocking more threads, it doesn't repeat the request until coordsvc is restarted.
+func TestListKeysAdvisesRestartingCoordsvcIfListTransactionsHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		list := func(s *CoordinatorService) *coordsvcv1.ListKeysResponse {

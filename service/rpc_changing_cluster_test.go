@@ -113,12 +113,14 @@ func (c *changingCluster) responses() map[string]int {
 
 const (
 	heldFor = 4500 * time.Millisecond
-	// changeAfter is how long the change is put off, so that the responses that aren't delayed still show the old state.
+	// changeAfter is how long the method hold waits before it changes the cluster, so that the responses that aren't delayed
+	// still show the old state.
 	changeAfter = 900 * time.Millisecond
 )
 
 // hold delays the responses of one kind for 4.5 seconds, counted from the next such response, and changes the cluster
-// during that time. The returned channel receives the time of the change.
+// during that time. The broker list is an exception: it is delayed only once per broker. The returned channel receives the
+// time of the change.
 func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time {
 	changedAt := make(chan time.Time, 1)
 	var until time.Time
@@ -227,8 +229,9 @@ var (
 	longTimeout  = durationpb.New(30 * time.Second)
 )
 
-// TestClusterChangesDuringACall delays each kind of response in turn, and changes the cluster in the meantime. A harmful
-// change must prevent a safe or healthy result, unless the call ends right after the change. A harmless change must not.
+// TestClusterChangesDuringACall delays one kind of response at a time, and changes the cluster in the meantime. A harmful
+// change must prevent a safe or healthy result, unless the call ends right after the change. After a harmless change, the
+// result must still be safe or healthy.
 func TestClusterChangesDuringACall(t *testing.T) {
 	t.Parallel()
 	for _, setup := range []struct {

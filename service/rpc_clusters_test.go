@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestChooseSelectsAClusterByNameOrExplainsWhyItCannot(t *testing.T) {
+func TestClusterIsSelectedByNameAndAMissingOrUnknownNameIsExplained(t *testing.T) {
 	for _, c := range []struct {
 		names, requested, want, says string
 	}{

@@ -17,8 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// startHealthWatch returns a service that runs WatchKeyPartitions on a cluster with the given layout. It waits until the
-// service has read the cluster's health for the first time.
+// startHealthWatch returns a service that runs WatchKeyPartitions on a cluster with the given layout. It sleeps for 20
+// seconds, so that the service can read the cluster's health for the first time.
 func startHealthWatch(t *testing.T, layout democluster.Layout) *CoordinatorService {
 	network := kafkatest.NewNetwork()
 	layout.Listen = func(node int32) (net.Listener, error) {

@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// If you add a repeated field to a request, this test fails until the field has a limit in entryLimits and its RPC checks
-// that limit.
+// If you add a repeated field to a request, this test fails until the field has a limit in entryLimits (rpc_limits.go) and
+// its RPC checks that limit.
 func TestEveryRepeatedRequestFieldHasALengthLimit(t *testing.T) {
 	s, _ := serviceOver(t)
 	clusters := NewClusters(1)

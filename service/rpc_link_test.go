@@ -62,7 +62,8 @@ func newLink(t *testing.T, layout democluster.Layout, roundTrip time.Duration, w
 	return l
 }
 
-// service returns a service that has just started. It knows the addresses of all brokers.
+// service returns a service that has just started. By default, the service has the addresses of all brokers as bootstrap
+// addresses.
 func (l *link) service(t *testing.T, changes ...func(*pool.Config)) *CoordinatorService {
 	cfg := pool.Config{Bootstrap: l.addrs, DiscoverBrokers: true, MaxAPIVersions: 3, Dial: l.dial}
 	for _, change := range changes {

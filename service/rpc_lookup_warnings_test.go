@@ -64,7 +64,8 @@ func TestLookupWarnsIfTheCoordinatorBecomesUnreachable(t *testing.T) {
 	}
 }
 
-// coordsvc often can't reach the advertised addresses although its callers can, so such an address is no sign of a fault.
+// coordsvc often can't reach the advertised addresses although its callers can. So if coordsvc has never reached a broker,
+// that doesn't mean the broker is down.
 func TestLookupDoesNotWarnAboutACoordinatorThatWasNeverReachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
@@ -160,7 +161,7 @@ func TestRunningServiceAvoidsABrokerWhileItIsFenced(t *testing.T) {
 // A lookup first checks whether its result came from a broker with stale metadata, and then builds the response. If the
 // pool notices the fenced broker between these steps, it is too late to ask another broker, and the response gets no
 // warning.
-func TestLookupDoesNotWarnIfTheBrokerIsFencedAfterTheStalenessCheck(t *testing.T) {
+func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool
 		s := newLink(t, layoutWithFencedBroker2(&fenced), time.Millisecond).service(t, addressChoices["no discovery"])

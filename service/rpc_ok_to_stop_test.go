@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func TestOkToStopRejectsNoBrokerAnUnknownBrokerAndTheOnlyBroker(t *testing.T) {
+func TestOkToStopRejectsAnEmptyListAnUnknownBrokerAndTheOnlyBroker(t *testing.T) {
 	s, _ := serviceOver(t)
 	for _, nodes := range [][]int32{nil, {7}, {1}} {
 		_, err := s.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: nodes})

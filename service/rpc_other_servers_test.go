@@ -24,7 +24,7 @@ func withoutAPIs(resp kafkawire.Response, keys ...kafkawire.APIKey) {
 	}
 }
 
-func TestAdviceOmitsKafkaACLsCommandIfBrokersLackDescribeACLs(t *testing.T) {
+func TestAdviceHasNoACLCommandIfBrokersDoNotSupportDescribeACLs(t *testing.T) {
 	for name, missing := range map[string][]kafkawire.APIKey{"with the API": nil, "without the API": {kafkawire.APIKeyDescribeACLs}} {
 		t.Run(name, func(t *testing.T) {
 			s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, Alter: func(_ int32, resp kafkawire.Response) {

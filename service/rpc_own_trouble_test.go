@@ -221,7 +221,7 @@ func TestFailedLoginAtTheCoordinatorIsNotReportedAsAnOutage(t *testing.T) {
 	})
 }
 
-func TestSlowOkToStopCallRecordsWhichRequestTookLongest(t *testing.T) {
+func TestSlowOkToStopRecordsWhichBrokerRequestTookLongest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("hidden-topic")
 		layout.Alter = func(_ int32, resp kafkawire.Response) {

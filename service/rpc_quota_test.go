@@ -19,7 +19,8 @@ import (
 const namesQuota = `the broker at broker-\d:9092 is throttling coordsvc because of a client quota`
 
 // withQuota runs a test on three brokers, and gives it two flags. While the flag throttle is set, each response of the
-// given API has a throttle time of 20 seconds. While the flag silent is set, FindCoordinator requests get no response.
+// given API has a throttle time of 20 seconds. If that API is FindCoordinator, its requests get no response while the flag
+// silent is set.
 func withQuota(t *testing.T, api kafkawire.APIKey, test func(t *testing.T, c *trio, throttle, silent *atomic.Bool)) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute) // until shared reads have ended
@@ -72,7 +73,7 @@ func TestLookupTimeoutMentionsTheClientQuotaWhileThrottled(t *testing.T) {
 	})
 }
 
-func TestListKeysIsWholeAndExplainErrorsMentionTheClientQuota(t *testing.T) {
+func TestErrorsMentionTheClientQuotaWhenMetadataRequestsAreThrottled(t *testing.T) {
 	timeout := durationpb.New(500 * time.Millisecond)
 	withQuota(t, kafkawire.APIKeyMetadata, func(t *testing.T, c *trio, throttle, _ *atomic.Bool) {
 		throttle.Store(true)

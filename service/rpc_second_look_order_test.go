@@ -14,9 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// newClusterWithBystander returns a cluster with an extra broker 4, whose only topic is also on broker 3 and no other. The
-// next call takes a second for its first read of the cluster. The given delay starts just before that read ends, so it
-// affects the call's final recheck.
+// newClusterWithBystander returns a cluster with an extra broker 4. That broker has only one topic, whose replicas are on
+// brokers 4 and 3. The next call takes a second for its first read of the cluster. The given delay starts just before that
+// read ends, so it affects the second read, with which the call confirms its verdict.
 func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) time.Duration) *changingCluster {
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
@@ -84,8 +84,9 @@ func TestOkToStopIsUnknownIfAReplicaMovesToAHungBrokerDuringTheCall(t *testing.T
 }
 
 // Both calls share their first read of the cluster. OkToStop then rereads the ISRs while IsWhole is still waiting for
-// broker 4, which leaves an ISR in the meantime. IsWhole would miss that if it reused the read of OkToStop.
-func TestConcurrentCallsEachRereadTheISRsForTheirFinalCheck(t *testing.T) {
+// broker 4. Afterward, broker 4 drops out of an ISR. IsWhole would miss that change if it reused the ISRs that OkToStop
+// has read.
+func TestConcurrentCallsEachRereadTheISRsBeforeGivingAVerdict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWithBystander(t, func(node int32, kind string) time.Duration {
 			if node == 4 && kind == brokerList {
@@ -110,7 +111,7 @@ func TestConcurrentCallsEachRereadTheISRsForTheirFinalCheck(t *testing.T) {
 	})
 }
 
-func TestFinalRecheckFinishesOrGivesUpWithinAShortDeadline(t *testing.T) {
+func TestVerdictMeetsAShortDeadlineEvenIfRereadingTheISRsIsSlow(t *testing.T) {
 	const (
 		deadline  = 200 * time.Millisecond
 		firstRead = 100 * time.Millisecond // with the wait for other calls, this leaves about 40 ms

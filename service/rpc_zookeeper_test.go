@@ -133,7 +133,7 @@ func TestLookupThatNeedsANewInternalTopicReportsThatZooKeeperIsDown(t *testing.T
 
 // A lookup that would create __transaction_state gets no response, which suggests that ZooKeeper is down. Other brokers
 // list the topic, but coordsvc keeps reporting ZOOKEEPER_SILENT until the broker that received the lookup lists it too.
-func TestZooKeeperCountsAsDownUntilTheAskedBrokerListsTheNewTopic(t *testing.T) {
+func TestZooKeeperCountsAsDownWhileATopicCreationSeemsStuck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var receiver atomic.Value // the address of the broker whose lookup was dropped
 		var showsTopic atomic.Bool
