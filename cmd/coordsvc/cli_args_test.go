@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestArgumentsLastMovesFlagsBeforePositionalArguments(t *testing.T) {
+func TestFlagsAreMovedInFrontOfPositionalArguments(t *testing.T) {
 	app, err := kong.New(newCLI())
 	require.NoError(t, err)
 
@@ -35,7 +35,7 @@ func TestArgumentsLastMovesFlagsBeforePositionalArguments(t *testing.T) {
 	}
 }
 
-func TestJoinBooleansAttachesAValueToItsBooleanFlag(t *testing.T) {
+func TestBooleanFlagTakesItsValueFromTheNextArgumentIfUnambiguous(t *testing.T) {
 	app, err := kong.New(newCLI())
 	require.NoError(t, err)
 

@@ -125,7 +125,7 @@ func TestInvalidCommandLinePrintsAUsageError(t *testing.T) {
 }
 
 // The synonyms are command and flag names that users know from other programs, such as --bootstrap-server.
-func TestCommandLineAcceptsSynonymsAndAnyCaseInValues(t *testing.T) {
+func TestCommandLineAcceptsSynonymsAndCaseInsensitiveValues(t *testing.T) {
 	const file = "COORDSVC_KAFKA_BROKERS=a:1"
 	shown := func(args ...string) string {
 		t.Helper()
@@ -226,7 +226,7 @@ func TestConfigPrintsTheSettingsAsATableJSONOrYAML(t *testing.T) {
 	})
 }
 
-func TestErrorWithoutAnExitCodeExitsWithOne(t *testing.T) {
+func TestExitCodeDefaultsToOneForAnUnclassifiedError(t *testing.T) {
 	var stderr bytes.Buffer
 	inv := &invocation{ctx: context.Background(), streams: streams{err: &stderr}}
 	require.Equal(t, exitFailed, inv.fail(os.ErrClosed))

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// config --terminal does not connect, so these hosts need not exist.
+// The command "config --terminal" does not connect to the server, so the hosts in the table need not exist.
 func TestCLIWarnsIfATokenWouldBeSentUnencryptedToARemoteHost(t *testing.T) {
 	kafkatest.SetProxy(t, "HTTP_PROXY", "")
 	const server = "--server=http://coordsvc.example:8080"

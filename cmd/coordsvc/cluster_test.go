@@ -394,7 +394,7 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-func TestOwnCommandReturnsTheShellCommandThatStartsCoordsvc(t *testing.T) {
+func TestDemoExamplesStartCoordsvcTheSameWayTheUserDid(t *testing.T) {
 	require.Equal(t, "coordsvc", ownCommand("coordsvc"))
 	require.Equal(t, "./coordsvc", ownCommand("./coordsvc"))
 	require.Equal(t, "go run ./cmd/coordsvc", ownCommand(filepath.Join(os.TempDir(), "go-build123", "b001", "exe", "coordsvc")))

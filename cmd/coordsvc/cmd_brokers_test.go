@@ -16,7 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Broker 1 accepts connections, but never responds to Metadata. The command repeats until it happens to ask that broker.
+// Broker 1 accepts connections, but never responds to Metadata. The test reruns the command until one run happens to ask
+// broker 1.
 func TestBrokersCommandListsAllBrokersEvenIfOneHangs(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {

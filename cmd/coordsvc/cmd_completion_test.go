@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// This test checks only the text of the scripts. The tests of the release packages load them into real shells.
+// This test checks only the text of the scripts. tools/release/release_test.go loads them into real shells.
 func TestCompletionScriptsListCommandsFlagsAndValues(t *testing.T) {
 	commands := []string{"serve", "demo", "lookup", "brokers", "healthcheck", "config", "version", "completion", "man"}
 	for shell, flag := range map[string]string{"bash": "--%", "zsh": "--%", "fish": " -l %"} {

@@ -71,7 +71,7 @@ func TestHealthcheckFailsAtItsTimeout(t *testing.T) {
 	require.Equal(t, exitFailed, got.code, "--timeout must apply instead of the default timeout")
 }
 
-func TestLocalAddressReplacesAWildcardHostWithLoopback(t *testing.T) {
+func TestWildcardListenAddressIsConvertedToALoopbackAddress(t *testing.T) {
 	for listen, want := range map[string]string{
 		":8081": "127.0.0.1:8081", "0.0.0.0:8081": "127.0.0.1:8081", "[::]:8081": "[::1]:8081", "10.0.0.1:80": "10.0.0.1:80", "localhost:1": "localhost:1",
 	} {

@@ -23,7 +23,7 @@ func failedCall(t *testing.T, retriable string) error {
 
 // Each letter of a script is the result of one call, and the last letter repeats: S is SAFE, N is NOT_SAFE, W is WAIT, L is
 // WAIT after a slow call, P is WAIT for a partition that is not served, E is a retriable error, and X is a permanent error.
-func TestWaitFlagPollsUntilTheStopHasBeenSafeForLongEnough(t *testing.T) {
+func TestOkToStopWithWaitFlagPollsUntilTheVerdictStaysSafe(t *testing.T) {
 	const second = time.Second
 	for name, c := range map[string]struct {
 		script           string
@@ -197,7 +197,7 @@ func TestOkToStopTableShowsWhatWouldHappenToThePartitions(t *testing.T) {
 	}, lines)
 }
 
-func TestSkippedChecksAreReportedOnceWithTheirWarning(t *testing.T) {
+func TestIsWholeAndOkToStopMentionASkippedCheckOnlyOnce(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "no-quorum-api").run(t, "is-whole")

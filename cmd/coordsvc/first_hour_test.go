@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestCommandsWarnIfTheOffsetsTopicNeedsMoreBrokers(t *testing.T) {
+func TestCommandsWarnOfTooFewBrokersToCreateTheOffsetsTopic(t *testing.T) {
 	t.Parallel()
 
 	const setting = "offsets.topic.replication.factor"

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestChecksRefuseTheDemoClusterIfARealOneIsAlsoConfigured(t *testing.T) {
+func TestOkToStopAndIsWholeRefuseTheDemoWhenARealClusterIsConfigured(t *testing.T) {
 	t.Parallel()
 	const (
 		demo    = "COORDSVC_SERVER=$url "
@@ -87,7 +87,7 @@ func TestChecksRefuseTheDemoClusterIfARealOneIsAlsoConfigured(t *testing.T) {
 	}
 }
 
-func TestServerVariableOverridesBrokersVariableOutsideTheDemo(t *testing.T) {
+func TestServerEnvVarOverridesBrokersEnvVarForARealCluster(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		layout := democluster.Scene("staging")
 		layout.Alter = func(_ int32, resp kafkawire.Response) {

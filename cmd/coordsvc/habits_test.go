@@ -113,7 +113,7 @@ func TestWatchDoesNotCountATimeoutAsACoordinatorChange(t *testing.T) {
 }
 
 // This test covers only the printing. The tests of package shell check that real shells parse the quoted words correctly.
-func TestSuggestedShellCommandIsPrintedUnchangedOrNotAtAll(t *testing.T) {
+func TestSuggestedShellCommandIsPrintedVerbatimOrOmittedWhenUnsafe(t *testing.T) {
 	for r := range rune(0x10000) {
 		var out strings.Builder
 		command := "kafka-acls.sh --group " + shell.Quote(`'\`+string(r))
@@ -125,8 +125,8 @@ func TestSuggestedShellCommandIsPrintedUnchangedOrNotAtAll(t *testing.T) {
 	require.Empty(t, out.String())
 }
 
-// This test needs real sockets, because the demo reopens the port of a broker itself.
-func TestExplainReportsEachStepOfTheDemosSimulatedOutage(t *testing.T) {
+// Like the demo, this test stops and restarts a broker on real sockets.
+func TestExplainDiagnosesEachStepOfTheOutageThatTheDemoSimulates(t *testing.T) {
 	s := realSockets.startStage(t, "staging")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

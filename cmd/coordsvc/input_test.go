@@ -57,7 +57,7 @@ func TestCtrlCInterruptsReadingKeysFromStdin(t *testing.T) {
 	require.ErrorIs(t, err, errInterrupted)
 }
 
-func TestCheckKeysRejectsOverlongAndMalformedKeys(t *testing.T) {
+func TestOverlongAndMalformedLookupKeysAreRejected(t *testing.T) {
 	long := strings.Repeat("k", kafkawire.MaxKeyLength)
 	require.NoError(t, checkKeys(kafkawire.KeyTypeGroup, []askedKey{{"", 0}, {"\t", 1}, {long, 2}}))
 

@@ -18,7 +18,7 @@ orders          purchases       0          4               4               0    
 orders          purchases       1          2               2               0               -               -               -
 `
 
-func TestKeyWarningDetectsInputThatIsProbablyNotAKey(t *testing.T) {
+func TestInputThatIsProbablyNotALookupKeyGetsAWarning(t *testing.T) {
 	const table = "; coordsvc treats it as one key. To look up several keys, pass them as separate arguments or on separate lines"
 	for in, want := range map[string]string{
 		"orders\npayments\n":      "",

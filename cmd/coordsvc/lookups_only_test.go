@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestIdleLookupsOnlyServiceSendsNoRequestThatNeedsAnACL(t *testing.T) {
+func TestIdleServiceInLookupsOnlyModeSendsNoRequestThatNeedsAnACL(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)
 		i.poll(t, 3*time.Minute)

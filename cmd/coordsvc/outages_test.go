@@ -24,7 +24,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// An outage is a test case: a cluster problem that Kafka's Metadata response doesn't reveal, and the expected results.
+// An outage is a test case: an unusual cluster state, and the expected results of commands in that state. Most of these
+// states can't be diagnosed from Kafka's Metadata response alone.
 type outage struct {
 	state, scene string
 	answers      []outageAnswer
@@ -267,7 +268,8 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 	}
 }
 
-// consoleWords maps each verdict, finding, partition health and error reason to the text that the console shows for it.
+// consoleWords maps the verdicts, findings, partition health values and error reasons that this test needs to the texts that
+// the console shows for them.
 var consoleWords = map[string]string{
 	"SAFE":               "SAFE to stop",
 	"NOT_SAFE":           "NOT SAFE to stop",

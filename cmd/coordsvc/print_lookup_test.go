@@ -106,7 +106,7 @@ func TestJSONPrintedInBatchesEqualsOneRESTResponse(t *testing.T) {
 	require.Equal(t, strings.ReplaceAll(string(want), "\u2028", `\u2028`)+"\n", out.String())
 }
 
-func TestDisplayTextEscapesUnprintableCharacters(t *testing.T) {
+func TestUnprintableCharactersAreEscapedForDisplay(t *testing.T) {
 	for in, want := range map[string]string{
 		"":             "",
 		"plain":        "plain",
@@ -123,7 +123,7 @@ func TestDisplayTextEscapesUnprintableCharacters(t *testing.T) {
 	}
 }
 
-func TestDisplayKeyQuotesEmptyPaddedOrUnprintableKeys(t *testing.T) {
+func TestEmptyPaddedOrUnprintableKeysAreDisplayedInQuotes(t *testing.T) {
 	for in, want := range map[string]string{"": `""`, "a b": "a b", " a": `" a"`, "a\t": `"a\t"`, "a:b:0": "a:b:0", "\xff": `"\xff"`, `"a"`: `"a"`} {
 		require.Equal(t, want, displayKey(in))
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func TestUnderReplicatedRowsAreSummarizedIfOtherPartitionsFail(t *testing.T) {
+func TestTableCollapsesUnderReplicatedPartitionsWhenOthersAreFailing(t *testing.T) {
 	t.Parallel()
 
 	table := func(fold bool, healths ...string) string {
@@ -55,7 +55,7 @@ func runOnTerminal(t *testing.T, scene string, words ...string) string {
 	return string(<-shown)
 }
 
-func TestPartitionRowsAreSummarizedOnlyWithProblemsFlagOnATerminal(t *testing.T) {
+func TestPartitionsTableIsCollapsedOnlyOnATerminalWithTheProblemsFlag(t *testing.T) {
 	t.Parallel()
 
 	const folded = "under-replicated partitions; to see every row"

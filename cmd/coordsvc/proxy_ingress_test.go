@@ -40,7 +40,7 @@ func advertiseRoutes(node int32, resp kafkawire.Response) {
 }
 
 // startIngress starts three brokers behind one TLS port, and returns that port's address and the flags that a client needs.
-// The map routes assigns TLS server names (SNI) to node ids. Any other server name goes to broker 1.
+// The parameter "routes" maps TLS server names (SNI) to node ids. Any other server name goes to broker 1.
 func (n network) startIngress(t *testing.T, routes map[string]int) (addr string, flags []string) {
 	t.Helper()
 	backends := n.startLayout(t, democluster.Layout{Brokers: 3, Alter: advertiseRoutes}).cluster.Addrs()

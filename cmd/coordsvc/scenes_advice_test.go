@@ -22,7 +22,7 @@ var outageScenes = []string{
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
 }
 
-func TestAdviceSuggestsIgnoreFlagsThatWorkAndRepeatsNoSentence(t *testing.T) {
+func TestSuggestedIgnoreFlagsWorkAndAdviceRepeatsNoSentence(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {

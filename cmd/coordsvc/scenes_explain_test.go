@@ -88,8 +88,8 @@ func TestExplainDiagnosesTheScenesWithStuckGroupsOrOneReplica(t *testing.T) {
 	}
 }
 
-// checkStrictRow is like checkRow, but allows --strict in the command. Only the CLI has that flag for explain, so it checks
-// the CLI's exit code with the flag, and everything else without it.
+// checkStrictRow is like checkRow, but allows --strict in the command. The REST API and the console have no such option for
+// explain, so checkStrictRow checks the CLI's exit code with --strict, and everything else without it.
 func (s *stage) checkStrictRow(t *testing.T, row sceneRow) {
 	strict := row
 	if row.command = strings.Replace(row.command, " --strict", "", 1); row.command != strict.command {

@@ -38,7 +38,7 @@ func (n network) startWithStuckLog(t *testing.T, args ...string) *backgroundComm
 	return b
 }
 
-func TestServiceAnswersAndStopsWhileNobodyReadsItsLog(t *testing.T) {
+func TestServiceStillRespondsAndShutsDownWhenItsLogOutputIsBlocked(t *testing.T) {
 	t.Parallel()
 
 	n := realTimeNetwork()

@@ -16,8 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A fault describes which requests fail. Of one kind of request, the first skip requests succeed and the following ones
-// fail, as often as the field times says. Requests are counted separately for each broker.
+// A fault describes which requests fail. It affects one kind of request. The field "skip" says how many requests succeed
+// first, and the field "times" says how many fail after that. Requests are counted separately for each broker.
 type fault struct {
 	request     string // the name of an API, or "dial"
 	how         faultKind
@@ -46,7 +46,7 @@ type requestCounts map[string]map[int]int
 
 // faults lists the faults that would affect at least one of the counted requests. The order is deterministic.
 func (sent requestCounts) faults() (all []fault) {
-	const maxSkipped = 8 // to limit the number of cases, a fault that skips this many requests fails only one
+	const maxSkipped = 8 // to limit the number of cases, a fault that skips at least this many requests fails only one
 
 	for _, request := range slices.Sorted(maps.Keys(sent)) {
 		kinds := []faultKind{closed, silenced, cutShort}

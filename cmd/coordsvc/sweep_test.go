@@ -130,7 +130,8 @@ func drawTargets() map[sweepTarget][]int {
 	return draws
 }
 
-// TestSweep injects random network faults, and checks that no command gives a misleading result.
+// TestSweep injects random network faults, and checks that no command gives a misleading result, apart from the exceptions
+// in sweepRun.isAccepted (sweep_rules_test.go).
 func TestSweep(t *testing.T) {
 	t.Parallel()
 
@@ -221,7 +222,7 @@ func TestCommandsHandleKnownNetworkFaultsCorrectly(t *testing.T) {
 
 // Without a controller quorum, Kafka keeps listing a dead broker. The pool then suspects that the broker's address is wrong,
 // but the commands must not report that.
-func TestNoWrongAddressIsReportedWhileTheQuorumIsUnreadable(t *testing.T) {
+func TestDeadBrokerIsNotMistakenForAWrongAddressWhenTheQuorumIsLost(t *testing.T) {
 	t.Parallel()
 
 	target := sweepTarget{scene: "no-controllers", age: 2 * time.Minute}

@@ -43,9 +43,9 @@ var branchValues = map[string][]string{
 	"KeyDescription.summary": {""},
 }
 
-// An unsafeTextAPI is a fake service that puts control characters into every string of its responses and errors. All other
-// values are random, so that many responses together cover all branches of the output code. It is not safe for concurrent
-// use.
+// An unsafeTextAPI is a fake service that puts control characters into the strings of its responses and errors, except where
+// it picks a string from branchValues. Most other values are random, so that many responses together cover all branches of
+// the output code. It is not safe for concurrent use.
 type unsafeTextAPI struct {
 	console.API
 
@@ -87,7 +87,8 @@ func (a *unsafeTextAPI) fill(m protoreflect.Message) {
 	}
 }
 
-// value returns a random value for the field. For a message field, it fills in the argument empty and returns it.
+// value returns a random value for the field. For a message field, it fills in and returns the message in the parameter
+// "empty".
 func (a *unsafeTextAPI) value(field protoreflect.FieldDescriptor, empty protoreflect.Value) protoreflect.Value {
 	number := a.random.IntN(4)
 

@@ -32,7 +32,7 @@ func TestCommandOutputMatchesTheGoldenTranscripts(t *testing.T) {
 	}
 }
 
-// commandsOf returns the commands in the argument first, followed by the rows' commands, without duplicates.
+// commandsOf returns the commands in the parameter "first", followed by the rows' commands, without duplicates.
 func commandsOf(rows []sceneRow, first ...string) []string {
 	commands := first
 	for _, row := range rows {
@@ -45,7 +45,7 @@ func commandsOf(rows []sceneRow, first ...string) []string {
 }
 
 // requireTranscript runs the commands, and compares their output with testdata/scenes/<name>.txt. The transcript also has
-// the headline of the console page that corresponds to each command.
+// the headline of the console page that corresponds to each command, except for the partitions command.
 func (s *stage) requireTranscript(t *testing.T, name string, commands []string) {
 	time.Sleep(time.Second) // let the service connect to the brokers
 
