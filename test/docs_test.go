@@ -20,7 +20,7 @@ import (
 // shellBlocks matches the sh code blocks of a Markdown document.
 var shellBlocks = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
-// The test runs the commands in README.md, docs/run.md and docs/rest.md, with other addresses and without waits. A
+// The test runs most of the commands in README.md, docs/run.md and docs/rest.md, with other addresses and without waits. A
 // service is already running, so the test replaces `coordsvc serve` with `coordsvc config`, which only checks the
 // settings.
 func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
@@ -79,7 +79,8 @@ func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 	require.NotContains(t, got, `"error"`)
 }
 
-// The test checks that coordsvc accepts each example settings file in docs/login.md.
+// The test checks that coordsvc accepts the example settings files in docs/login.md, except for one whose keytab is
+// missing here.
 func TestDocumentedLoginSettingsAreValid(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/login.md")
@@ -198,8 +199,8 @@ func anchorsOf(t *testing.T, document string) []string {
 	return anchors
 }
 
-// Each example in docs/rest.md must exit with an error if its REST call fails. People paste the examples into a shell
-// without pipefail, where a pipe hides the failure of its first command.
+// The example scripts in docs/rest.md must exit with an error if their REST call fails. People paste the examples into a
+// shell without pipefail, where a pipe hides the failure of its first command.
 func TestDocumentedCurlScriptsFailIfTheRESTCallFails(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash", "curl", "jq")

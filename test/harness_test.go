@@ -114,8 +114,8 @@ func serve(t testing.TB, bootstrap []string, flags ...string) *process {
 	return p
 }
 
-// follow copies the process's log to p.log, and takes the listeners' addresses from it. It closes the listening channel
-// once all three addresses are known.
+// follow copies the process's log to p.log, except for the lines about individual calls, and takes the listeners'
+// addresses from the log. It closes the listening channel once all three addresses are known.
 func (p *process) follow(stderr io.Reader, listening chan<- struct{}) {
 	lines := bufio.NewScanner(stderr)
 	lines.Buffer(nil, 1<<20)

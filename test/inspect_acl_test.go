@@ -15,7 +15,7 @@ import (
 
 // These subtests share a cluster of two brokers, in which ACLs can hide information from coordsvc, and only broker 1 has
 // the listener FIRST. The controller quorum consists of broker 1 and two dedicated controllers.
-func TestKafkaChecksReportACLQuorumAndListenerProblems(t *testing.T) {
+func TestKafkaProblemsWithACLsControllersAndListenersAreReported(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
 	const login = saslPackage + `plain.PlainLoginModule required user_coordsvc="s3cret" user_team="s3cret" user_admin="s3cret";`
@@ -58,8 +58,8 @@ func TestKafkaChecksReportACLQuorumAndListenerProblems(t *testing.T) {
 	t.Run("too few replicas are in sync", func(t *testing.T) { tooFewInSync(t, newOperator(t, cluster)) })
 }
 
-// aclsHideFacts grants permissions one after the other. For everything that ok-to-stop could not check, it must name the
-// missing permission. It must not report SAFE until it can read the information that the verdict depends on.
+// aclsHideFacts grants permissions one after the other. At each stage, ok-to-stop must name the permissions that it still
+// lacks. It must not report SAFE until it can read the information that the verdict depends on.
 func aclsHideFacts(t *testing.T, admin, user operator) {
 	for _, group := range admin.groupsOf(2, 3) {
 		admin.commitOffset(group)

@@ -55,7 +55,7 @@ func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 }
 
 // The internal topics have only one replica here, so the groups of a stopped broker have no coordinator.
-func TestKafkaChecksWithSingleReplicaInternalTopics(t *testing.T) {
+func TestKafkaOkToStopAndExplainHandleInternalTopicsWithOneReplica(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2.4.1", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
@@ -206,7 +206,7 @@ func storeOffsets(t *testing.T, cluster *kafkatest.Cluster, partitions []int32, 
 
 // The test creates __consumer_offsets by hand, with 10 partitions instead of the configured 50. A broker reads the actual
 // partition count only when it starts, so explain can report PARTITIONS_CHANGED until the broker restarts.
-func TestKafkaExplainDetectsOffsetsTopicWithOtherPartitionCount(t *testing.T) {
+func TestKafkaExplainDetectsAnUnexpectedOffsetsTopicPartitionCount(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
 	cluster := kafkatest.Start(t, kafkatest.Options{Version: "4.4.0", Properties: map[string]string{"offsets.topic.replication.factor": "3"}})

@@ -70,7 +70,7 @@ func TestKafkaKerberos(t *testing.T) {
 }
 
 // Kafka 0.10 has no SaslAuthenticate request, so the client sends its GSSAPI tokens without a Kafka request header.
-func TestKafkaKerberosLoginWorksWithoutSaslAuthenticate(t *testing.T) {
+func TestKafkaKerberosLoginWorksOnBrokersTooOldForSaslAuthenticate(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "0.10.2.2")
 	k := kerberized{new(securedCluster), kafkatest.StartKDC(t)}

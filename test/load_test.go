@@ -31,8 +31,8 @@ type load struct {
 	callers sync.WaitGroup
 }
 
-// startLoad starts goroutines that call ask repeatedly, with a pause after each call. They stop when the test ends, at
-// the latest.
+// startLoad starts goroutines that call the given function repeatedly, with a pause after each call. They stop when the
+// test ends, at the latest.
 func startLoad(t *testing.T, callers int, pause time.Duration, ask func(ctx context.Context, caller int)) *load {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -58,8 +58,8 @@ func (l *load) stop() {
 	l.callers.Wait()
 }
 
-// inSync returns an error unless the number of running brokers, and the ISR size of each partition of __consumer_offsets,
-// both equal replicas. An operator waits for this state before stopping the next broker.
+// inSync returns an error unless exactly the given number of brokers is running, and each partition of __consumer_offsets
+// has that many in-sync replicas. An operator waits for this state before stopping the next broker.
 func inSync(addr string, replicas int) error {
 	conn, err := net.DialTimeout("tcp", addr, time.Second)
 	if err != nil {

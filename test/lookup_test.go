@@ -81,7 +81,7 @@ func oddKeysOf(t coordsvcv1.KeyType) []string {
 	return oddKeys
 }
 
-// lookupCases are the sets of keys that the tests look up on every cluster, over gRPC, REST and the command line.
+// lookupCases are the sets of keys that runLookupCases looks up over gRPC, REST and the command line.
 var lookupCases = []struct {
 	name string
 	keys func(r *release, t coordsvcv1.KeyType) []string
@@ -138,7 +138,7 @@ func askInPath(t *testing.T, e *environment, keyType coordsvcv1.KeyType) {
 	}
 }
 
-func TestLookupsOnAnInProcessCluster(t *testing.T) {
+func TestLookupsFindTheRightCoordinatorsOnAFakeCluster(t *testing.T) {
 	t.Parallel()
 	fake := kafkatest.Fake(t, 3)
 	runLookupCases(t, newEnvironment(t, release{version: "fake", highest: 6, bulk: 5_000}, fake.ListenAddrs()))
@@ -155,7 +155,8 @@ func TestKafkaLookups(t *testing.T) {
 		r := expectationsFor(t, version)
 		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers, Partitions: cmp.Or(r.partitions, kafkatest.FewPartitions)})
 		e := newEnvironment(t, r, cluster.Bootstrap())
-		// On Kafka versions without transactions, coordsvc can't tell whether an internal topic exists.
+		// Skip this subtest on Kafka versions without transactions, where coordsvc can't tell whether an internal topic
+		// exists.
 		if r.transaction == "" {
 			t.Run("read-only commands create no topic", func(t *testing.T) { inspectCold(t, cluster) })
 		}
@@ -178,8 +179,9 @@ func TestKafkaLookups(t *testing.T) {
 	})
 }
 
-// askCold looks up keys through all interfaces at once, before the internal topics exist. The first lookup makes Kafka
-// create the topic, and each call must wait for that instead of failing.
+// askCold looks up keys through all interfaces before the internal topics exist, concurrently except on Kafka 0.9.0. If
+// the key type is supported, the first lookup makes Kafka create its topic, and each call must wait for the topic instead
+// of failing.
 func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 	topics, err := filepath.Glob(filepath.Join(cluster.Dir(), "broker-*", "data", "__*_*-*"))
 	require.NoError(t, err)

@@ -149,7 +149,7 @@ type unconfirmedResult struct {
 	asked, answered time.Time
 }
 
-// A slowCall records a call that took longer than the constant slow allows.
+// A slowCall records a call that took longer than the threshold "slow".
 type slowCall struct {
 	asked time.Time
 	took  time.Duration
@@ -288,8 +288,8 @@ func (l *lossTest) ask(ctx context.Context, caller int) {
 	l.witnesses.take(l.oracle, caller, begin, resp, err)
 }
 
-// lose takes a broker down by calling away, and waits until its keys have moved to other brokers. It then calls check to
-// verify the effect on the callers, and restores the broker by calling back, unless back is nil.
+// lose takes a broker down with the function "away", and waits until its keys have moved to other brokers. It then
+// verifies the effect on the callers with "check", and restores the broker with "back", if that function is not nil.
 func (l *lossTest) lose(t *testing.T, b *kafkatest.Broker, how string, away, back func(*kafkatest.Broker) error, check func(*testing.T, string)) {
 	t.Helper()
 	require.Positive(t, l.oracle.coordinates(b.ID), "broker %d coordinates no key, so losing it proves nothing", b.ID)

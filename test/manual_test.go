@@ -25,7 +25,7 @@ type step struct {
 var (
 	stepNumber = regexp.MustCompile(`(?m)^\d+\. `)
 	toolError  = regexp.MustCompile(`Error\b|Exception`)
-	// sharedSteps matches a step that consists of a link to the steps under another heading.
+	// sharedSteps matches a step that starts with a link to the steps under another heading.
 	sharedSteps = regexp.MustCompile(`^\[[^\]]+\]\(#([a-z-]+)\)`)
 )
 
@@ -117,7 +117,7 @@ func (term *terminal) run(commands string) string {
 	return out
 }
 
-// runUntil repeats the commands until they succeed and accept returns true for their output.
+// runUntil repeats the commands until they succeed with output for which the function accept returns true.
 func (term *terminal) runUntil(o operator, commands string, accept func(out string) bool) {
 	term.t.Helper()
 	var done bool

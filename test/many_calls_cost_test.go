@@ -75,7 +75,7 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 // garbage collection would fail the tests.
 const droppable = 8 << 20
 
-// TestCostOfManyCalls checks that no mix of calls makes the process outgrow its container.
+// TestCostOfManyCalls checks, for several mixes of calls, that the process stays within the memory limit of its container.
 func TestCostOfManyCalls(t *testing.T) {
 	onlyIfMeasuring(t)
 	addrs, groups := largeCluster(t, 3, 30_000, 200_000)

@@ -18,7 +18,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// The test calls every RPC and opens every page of the console, as callers with different permissions.
+// The test calls the REST API and opens pages of the console, as callers with different permissions.
 func TestAuthPolicyHidesForbiddenClustersAndKeys(t *testing.T) {
 	t.Parallel()
 	groups := []string{"orders-1", "secret-group", "Orders-2"}

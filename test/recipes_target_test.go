@@ -24,7 +24,7 @@ var (
 	waitingExample = regexp.MustCompile(`(?m)^ +coordsvc .*--wait (.*\\\n)*.*`)
 )
 
-// restartRecipes returns, as shell scripts, all examples in the manual and the help texts that check a cluster before or
+// restartRecipes returns, as shell scripts, the examples in the manual and the help texts that check a cluster before or
 // after a broker restart.
 func restartRecipes(t *testing.T) map[string]string {
 	t.Helper()

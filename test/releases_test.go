@@ -31,8 +31,8 @@ type release struct {
 	// brokers is the number of brokers to start (default 1), and bulk is the number of keys in a large call (default
 	// 1,000).
 	brokers, bulk int
-	// stopsBroker makes TestKafkaLookups also run manyKeysWhileBrokerStops. For other Kafka versions, that check is part
-	// of TestKafkaOkToStopPredictsTheNewLeaders.
+	// stopsBroker makes TestKafkaLookups also run manyKeysWhileBrokerStops. TestKafkaOkToStopPredictsTheNewLeaders runs
+	// the same check on two other Kafka versions.
 	stopsBroker bool
 	// partitions is the partition count of each internal topic. Zero means kafkatest.FewPartitions.
 	partitions int
@@ -196,7 +196,7 @@ func aroundTable(t *testing.T) (string, string) {
 }
 
 // The table in docs/protocol.md must list the same results that the tests on real Kafka expect.
-func TestDocumentedVersionTableMatchesExpectedResults(t *testing.T) {
+func TestDocumentedKafkaVersionTableMatchesWhatTheTestsExpect(t *testing.T) {
 	var rows []releaseRow
 	var versions []string
 	for i := range releases {
@@ -240,7 +240,7 @@ func expectationsFor(t *testing.T, version string) release {
 
 // The test empties the list of releases, so that expectationsFor has to derive each entry. The results must match the
 // list.
-func TestDerivedExpectationsMatchTheListedKafkaVersions(t *testing.T) {
+func TestExpectedLookupResultsCanBeDerivedForEachKnownKafkaVersion(t *testing.T) {
 	written := releases
 	defer func() { releases = written }()
 	releases = nil

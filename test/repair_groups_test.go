@@ -87,8 +87,8 @@ func (in *incident) commitForStreams(topic string, offset int64) {
 	in.eventually("a commit", func() bool { return in.commitTo(in.t.Context(), topic, in.stopped.streams, offset) == nil })
 }
 
-// advanceStoppedGroups sets the offsets of the streams group and the share group beyond the end of the out-of-sync
-// replica of "orders". That replica's end offset is at most cut.
+// advanceStoppedGroups sets the offsets of the streams group and the share group beyond the end of the out-of-sync replica
+// of "orders". The parameter cut is an upper bound for that replica's end offset.
 func (in *incident) advanceStoppedGroups(cut int64) {
 	if in.stopped == nil {
 		return

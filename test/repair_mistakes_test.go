@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// saveTooLittle runs the step that saves the leader epochs with wrong log directories or missing hosts. Each time, the
-// step must fail, and the leader election that comes next must fail too.
+// saveTooLittle gives wrong log directories, or too few hosts, to the repair step that saves the leader epochs. Each time,
+// the step must fail, and the leader election that comes next must fail too.
 func (in *incident) saveTooLittle(hosts string) {
 	firstHost, _, _ := strings.Cut(hosts, "\n")
 	for host := range strings.Lines(hosts) {
@@ -47,8 +47,8 @@ func (in *incident) saveAfterElection() {
 	require.Equal(in.t, saved, in.term.read("before.json"))
 }
 
-// enlargeCut adds so many partitions to cut.json that the file's content no longer fits into one command-line argument.
-// The later steps of the repair must still work.
+// enlargeCut adds partitions to cut.json, the file in which the repair records where each log was truncated. It adds so
+// many that the content no longer fits into one command-line argument. The later steps of the repair must still work.
 func (in *incident) enlargeCut() {
 	var cut map[string]int64
 	require.NoError(in.t, json.Unmarshal([]byte(in.term.read("cut.json")), &cut))

@@ -42,8 +42,9 @@ func (in *incident) followSteps(text string) {
 	}
 }
 
-// do performs one step of the manual. If the step's text contains one of the phrases below, do runs the matching action,
-// so the test stops or starts a client only where the manual says to. Any other step must have commands, which do runs.
+// do performs one step of the manual. If the step's text contains one of the phrases below, it runs the matching action,
+// so the test stops or starts a client only where the manual says to. For any other step, it runs the step's shell
+// commands, which must exist.
 func (in *incident) do(s step) {
 	in.t.Helper()
 	actions := map[string]func(step){

@@ -33,9 +33,10 @@ const (
 // TestKafkaRepairs damages a cluster, and follows the steps of docs/repairs.md while producers and consumers are running.
 // Afterward, each consumer must have read every record that is in its topic.
 //
-// The shell function streams_offsets in docs/repairs.md may look odd. It names each streams group explicitly, because
-// --all-groups omits streams groups, and kafka-streams-groups.sh omits their repartition topics. It also passes a made-up
-// group, because the export of a single group doesn't include the group's name.
+// One of the tested commands is not in this file but in docs/repairs.md: the shell function streams_offsets, which exports
+// the offsets of streams groups. It passes each group by name to kafka-consumer-groups.sh, because --all-groups omits
+// streams groups, and kafka-streams-groups.sh omits their repartition topics. It also passes a made-up group, because the
+// export of a single group doesn't include the group's name.
 func TestKafkaRepairs(t *testing.T) {
 	t.Parallel()
 	repairs := []struct {
@@ -253,9 +254,9 @@ func (in *incident) awaitRecords(n int64) {
 	}
 }
 
-// takePartitionsOffline stops staleBroker until its replicas are behind, and calls damage to destroy the replicas on
-// lostBroker. Afterward, "orders" and the first partition of __consumer_offsets have only an out-of-sync replica, and
-// "scratch" has no replica at all.
+// takePartitionsOffline stops staleBroker so that its replicas fall behind, calls the function damage to destroy replicas
+// on lostBroker, and restarts staleBroker. Afterward, "orders" and the first partition of __consumer_offsets have only an
+// out-of-sync replica, and "scratch" has no replica at all.
 func (in *incident) takePartitionsOffline(damage func()) {
 	in.reassign(offsetsTopic, lostBroker, staleBroker)
 	in.eventually("the reassignment", func() bool { return len(in.partition(offsetsTopic).Replicas) == 2 && in.replicasInSync() })

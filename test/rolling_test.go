@@ -43,7 +43,7 @@ func (u *upgrade) stages() map[string]int32 {
 	return now
 }
 
-// check records a failure if a call failed, or if a result has the wrong API version. The map before has each broker's
+// check records a failure if a call failed, or if a result has the wrong API version. The last parameter has each broker's
 // stage at the start of the call.
 func (u *upgrade) check(way string, keys []string, resp *coordsvcv1.FindCoordinatorsResponse, err error, before map[string]int32) {
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The first signal makes serve drain, and a second signal ends it at once. This must also work if the process started
-// with SIGINT ignored, which is how a shell script starts its background commands.
+// On the first signal, "coordsvc serve" starts to drain, and on a second signal it exits at once. This must also work if
+// the process started with SIGINT ignored, which is how a shell script starts its background commands.
 func TestSecondSignalEndsServeWithoutWaitingForTheDrain(t *testing.T) {
 	for name, end := range map[string]syscall.Signal{"SIGTERM": syscall.SIGTERM, "ignored SIGINT": syscall.SIGINT} {
 		t.Run(name, func(t *testing.T) { testSecondSignal(t, end) })
@@ -56,8 +56,8 @@ func testSecondSignal(t *testing.T, end syscall.Signal) {
 	require.Equal(t, end, exit.Sys().(syscall.WaitStatus).Signal(), "serve must end because of the second signal")
 }
 
-// When its terminal closes, serve gets SIGHUP and shuts down gracefully. Under nohup, which ignores SIGHUP, it keeps
-// running.
+// When its terminal closes, "coordsvc serve" gets SIGHUP and shuts down gracefully. Under nohup, which ignores SIGHUP, it
+// keeps running.
 func TestServeStopsOnSIGHUPExceptUnderNohup(t *testing.T) {
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, syscall.SIGHUP) // if the tests run under nohup, serve must not inherit an ignored SIGHUP

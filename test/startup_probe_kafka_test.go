@@ -27,8 +27,8 @@ const (
 )
 
 // TestKafkaStartupProbe restarts brokers while a producer writes with acks=all. Like Kubernetes, it waits for the probe
-// from docs/startup-probe.md after each restart. The test takes minutes, so it does nothing unless make test-probe passes
-// the Kafka versions.
+// from docs/startup-probe.md after each restart. The test takes minutes, so it does nothing unless the flag
+// -probe-versions lists Kafka versions. Run it with make test-probe.
 func TestKafkaStartupProbe(t *testing.T) {
 	for version := range strings.FieldsFuncSeq(*probeVersions, func(r rune) bool { return r == ',' }) {
 		t.Run(version, func(t *testing.T) {

@@ -170,7 +170,7 @@ func TestStartupProbeIsNotFooledByTextEchoedInTheResponse(t *testing.T) {
 
 // The probe searches the entire response for the text "whole":true, so no other field of the response may be named
 // "whole".
-func TestStartupProbePatternMatchesOnlyOneResponseField(t *testing.T) {
+func TestOnlyOneResponseFieldHasTheNameThatTheStartupProbeGrepsFor(t *testing.T) {
 	var matches []protoreflect.FullName
 	var visit func(protoreflect.MessageDescriptor)
 	visit = func(message protoreflect.MessageDescriptor) {
@@ -209,7 +209,7 @@ func TestDocumentedCommandForTryingTheStartupProbeWorks(t *testing.T) {
 	require.Contains(t, out, "Connection refused")
 }
 
-func TestStartupProbeWithTLSAndToken(t *testing.T) {
+func TestStartupProbeWorksWithTLSAndABearerToken(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "bash", "curl", "grep")
 	token := strings.Repeat("0123456789abcdef", 4)

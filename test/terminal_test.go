@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// readmeCommands returns the commands from the README's table as a script. It adds --until-stable to watch, so that the
-// command exits.
+// readmeCommands returns the commands from the README's table as a script. It adds --until-stable to "coordsvc watch", so
+// that this command exits.
 func readmeCommands(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../README.md")

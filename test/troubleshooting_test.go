@@ -20,8 +20,8 @@ var (
 	commandOrMetric = regexp.MustCompile("`coordsvc [a-z -]+|coordsvc_[a-z_]+")
 )
 
-// TestAlertsHaveRunbooks checks that each alert links to a runbook with all four parts, that the runbook
-// has the commands and metrics from the alert's description, and that the page names no other alerts.
+// TestAlertsHaveRunbooks checks that each alert links to a runbook with all four parts, that the runbook has the commands
+// and metrics from the alert's description, and that docs/troubleshooting.md names only alerts that exist.
 func TestAlertsHaveRunbooks(t *testing.T) {
 	const publicPage = "https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md"
 	page, err := os.ReadFile(troubleshooting)
@@ -58,8 +58,9 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 }
 
 // A reader who follows a link from a message lands in the middle of docs/repairs.md. Each linked section must therefore
-// state its conditions, and link to the section on what to do before any repair.
-func TestLinkedRepairSectionsStateTheirPreconditions(t *testing.T) {
+// state its conditions, and link to "Before you begin". The section on restoring the quorum is exempt, because that repair
+// comes first.
+func TestRepairGuideSectionsLinkedFromMessagesHavePreconditions(t *testing.T) {
 	source, err := os.ReadFile("../service/internal/partitions/repairs.go")
 	require.NoError(t, err)
 	links := regexp.MustCompile(`repairs \+ "#([a-z-]+)`).FindAllStringSubmatch(string(source), -1)

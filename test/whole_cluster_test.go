@@ -26,7 +26,7 @@ const (
 )
 
 // The test checks that a rolling restart guarded by ok-to-stop breaks no writes, and that ok-to-stop gives the right
-// verdict for each state of an application's topic. The ZooKeeper cluster has an authorizer, with coordsvc as a super
+// verdict for each state of an application's topic. The Kafka 2.7 cluster has an authorizer, with coordsvc as a super
 // user.
 func TestKafkaOkToStopProtectsApplicationTopics(t *testing.T) {
 	t.Parallel()
@@ -173,8 +173,9 @@ func eachStateHasItsVerdict(t *testing.T, o operator) {
 		"the added replica must still lag")
 }
 
-// If min.insync.replicas exceeds the replica count, offset commits fail before Kafka 3.7. Later versions cap the config
-// at the replica count, so commits succeed. The finding of explain must match on both sides of that change.
+// If min.insync.replicas exceeds the replica count, offset commits fail before Kafka 3.7. Later versions cap the config at
+// the replica count, so commits succeed. On both sides of that change, "coordsvc explain" must correctly report whether
+// commits work.
 func TestKafkaExplainHandlesMinISRAboveTheReplicaCount(t *testing.T) {
 	t.Parallel()
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {

@@ -10,7 +10,7 @@ import (
 
 const tableShown = `document.querySelector("table")?.checkVisibility()`
 
-func TestLongTableIsShownOnlyAfterTheFirstFrame(t *testing.T) {
+func TestLongTableIsHiddenUntilTheBrowserHasPaintedThePageOnce(t *testing.T) {
 	b := signedIn(t, "/console")
 	call(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
 		Source: `firstFrameHasTable = new Promise((done) => requestAnimationFrame(() => done(!!` + tableShown + `)))`,
@@ -24,7 +24,7 @@ func TestLongTableIsShownOnlyAfterTheFirstFrame(t *testing.T) {
 	}
 }
 
-func TestLongTableScrollsToThePositionAfterReloadOrAnchorLink(t *testing.T) {
+func TestLongTableKeepsItsScrollPositionOnReloadAndScrollsToAnchors(t *testing.T) {
 	b := signedIn(t, "/console/"+views["keys-30"])
 	b.await(tableShown)
 	eval[bool](b, "scrollTo(0, 1000); old = true")
