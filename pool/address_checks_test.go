@@ -14,7 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// withResolver makes the pool resolve host names with the function lookup. A dial of "kafka:9092" itself goes to 10.0.0.1.
+// withResolver makes the pool resolve host names by calling the given function. If the pool dials "kafka:9092" without
+// resolving it, the connection goes to 10.0.0.1.
 func withResolver(network *kafkatest.Network, lookup func(context.Context) []string) func(*Config) {
 	return func(cfg *Config) {
 		cfg.Dial = func(ctx context.Context, n, addr string) (net.Conn, error) {
@@ -67,7 +68,7 @@ func TestPoolConnectsAndReconnectsDespiteSlowDNS(t *testing.T) {
 
 // The first two IP addresses of a host name don't respond. The pool must not conclude that the broker at the third address
 // is too old to support ApiVersions.
-func TestTwoHungIPAddressesDoNotMakeTheThirdLookLikeOldKafka(t *testing.T) {
+func TestBrokerIsNotMistakenForOldKafkaAfterTwoOtherIPAddressesHang(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		startHungBroker(t, network, "10.0.0.1")
 		startHungBroker(t, network, "10.0.0.2")

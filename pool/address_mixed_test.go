@@ -116,7 +116,7 @@ func TestTopicThatIsStillPropagatingIsNotReportedAsMixedClusters(t *testing.T) {
 	})
 }
 
-func TestMixedClustersProblemClearsWhenTheBrokerJoinsOrStops(t *testing.T) {
+func TestMixedClustersProblemClearsWhenAStrayBrokerJoinsOrStops(t *testing.T) {
 	for name, end := range map[string]func(east, west *kafkatest.Stub){
 		"the broker joins": func(east, west *kafkatest.Stub) { west.SetBrokers(east.Broker(), west.Broker()) },
 		"the broker stops": func(_, west *kafkatest.Stub) { west.Down() },

@@ -116,7 +116,7 @@ func TestPoolDetectsMixedClustersByItselfAndUsesOnlyOneCluster(t *testing.T) {
 	})
 }
 
-func TestSilentBootstrapAddressDelaysOnlyTheFirstCheck(t *testing.T) {
+func TestSilentAddressDelaysOnlyTheFirstCallToCheckBootstrap(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := twoClusters(t, network)
 		stubs[1].Pause()
@@ -233,7 +233,7 @@ func TestBrokerIsStillUsedIfItsNodeIDCannotBeChecked(t *testing.T) {
 }
 
 // The error suggests a value for --kafka-address-map. The test applies that value, and checks that it solves the problem.
-func TestUnreachableAdvertisedAddressesGetAnAddressMapThatWorks(t *testing.T) {
+func TestErrorForUnreachableAdvertisedAddressesSuggestsAWorkingAddressMap(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, identifiableConfig(network))
 		advertise(stubs, "kafka-1", "kafka-2")

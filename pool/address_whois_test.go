@@ -11,7 +11,7 @@ import (
 )
 
 // brokersDenyingConfigs starts three brokers that deny DescribeConfigs, so the pool has to find their node ids in another
-// way, such as with OffsetFetch. The function code chooses the error code of each OffsetFetch response.
+// way, such as with OffsetFetch. The given function chooses the error code of each OffsetFetch response.
 func brokersDenyingConfigs(t *testing.T, network *kafkatest.Network, code func(node, coordinator int32) kafkawire.ErrorCode) []*kafkatest.Stub {
 	cfg := identifiableConfig(network)
 	cfg.APIs[kafkawire.APIKeyOffsetFetch] = kafkawire.Supported(kafkawire.APIKeyOffsetFetch)
@@ -58,7 +58,7 @@ func rejectWrongNodeIDs(stubs []*kafkatest.Stub) {
 	}
 }
 
-func TestWrongBrokerIsDetectedEvenIfDescribeConfigsIsDenied(t *testing.T) {
+func TestAddressLeadingToTheWrongBrokerIsDetectedWithoutDescribeConfigs(t *testing.T) {
 	for name, start := range map[string]func(*testing.T, *kafkatest.Network) []*kafkatest.Stub{
 		"by OffsetFetch": func(t *testing.T, network *kafkatest.Network) []*kafkatest.Stub {
 			return brokersDenyingConfigs(t, network, serveOwnGroups)
@@ -90,8 +90,8 @@ func TestWrongBrokerIsDetectedEvenIfDescribeConfigsIsDenied(t *testing.T) {
 	}
 }
 
-func TestCoordinatorChangesAreNotMistakenForAWrongBroker(t *testing.T) {
-	// keeps responds like a broker that still serves partitions whose leadership has moved to broker 2.
+func TestCoordinatorChangesAreNotMistakenForAWrongBrokerAddress(t *testing.T) {
+	// This function makes broker 1 keep serving the partitions whose leadership has moved to broker 2.
 	keeps := func(node, coordinator int32) kafkawire.ErrorCode { return serveOwnGroups(node+1, coordinator) }
 	for name, code := range map[string]func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode{
 		"leaders move": func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode {

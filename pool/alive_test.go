@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// yieldingLookup looks up a group as a low-priority caller (see [Yielding]). For such callers, the pool first pings the
-// broker to check that the connection is still alive.
+// yieldingLookup looks up a group as a low-priority caller (see [Yielding]). For such callers, the pool normally pings the
+// broker first, to check that the connection is still alive.
 func yieldingLookup(ctx context.Context, c *Cluster, want Want) error {
 	ctx, cancel := context.WithTimeout(Yielding(ctx, nil), 5*time.Second)
 	defer cancel()
@@ -71,7 +71,7 @@ func TestUnansweredPingMarksTheBrokerSuspectAndDialsOnceMore(t *testing.T) {
 	})
 }
 
-func TestReplacementConnectionToAnotherBrokerIsRejected(t *testing.T) {
+func TestReconnectFailsWhenTheAddressNowLeadsToAnotherBroker(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		for _, stub := range stubs {
@@ -98,7 +98,7 @@ func TestReplacementConnectionToAnotherBrokerIsRejected(t *testing.T) {
 	})
 }
 
-func TestRequestLostAtAFirewallPausesZooKeeperRequests(t *testing.T) {
+func TestRequestsThatNeedZooKeeperPauseAfterAFirewallDropsOne(t *testing.T) {
 	var firewall kafkatest.Firewall
 	behindFirewall := func(cfg *Config) {
 		dial := cfg.Dial

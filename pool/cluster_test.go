@@ -319,7 +319,7 @@ func TestWaitingCallerTakesAReleasedConnectionBeforeItsDialEnds(t *testing.T) {
 	})
 }
 
-func TestAcquirePicksOnlyBrokersWithTheMinimumAPIVersion(t *testing.T) {
+func TestAcquirePicksOnlyBrokersThatSupportTheRequiredAPIVersion(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		stubs[1].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 4})
@@ -361,7 +361,7 @@ func TestAcquirePicksOnlyBrokersWithTheMinimumAPIVersion(t *testing.T) {
 }
 
 // If the pool doesn't know yet which API versions a broker supports, it connects to find out.
-func TestAcquireDialsBrokersUntilOneHasTheMinimumAPIVersion(t *testing.T) {
+func TestAcquireDialsBrokersUntilOneSupportsTheRequiredAPIVersion(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		stubs[2].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 6})
@@ -502,7 +502,7 @@ func TestBrokerThatAnswersPingsButFailsLookupsIsAvoided(t *testing.T) {
 
 // A broker restart fails four lookups at once. The pool counts them as one failure, so it uses the broker again as soon as
 // it can reconnect.
-func TestLookupsThatFailTogetherCountAsOneFailure(t *testing.T) {
+func TestSimultaneousLookupFailuresCountOnlyOnceAgainstABroker(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -603,8 +603,8 @@ func TestLostConnectionClosesIdleConnectionsToTheSameBroker(t *testing.T) {
 	})
 }
 
-// After a broker has closed one connection, the pool distrusts its other connections to that broker, including those in
-// use.
+// After a broker has closed one connection, the pool stops reusing the other connections to that broker, including those
+// that callers are holding.
 func TestBorrowedConnectionIsClosedOnReleaseAfterAnotherIsLost(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})

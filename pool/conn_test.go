@@ -413,7 +413,7 @@ func TestUnexpectedBytesAfterApiVersionsFailTheDialWithBackoff(t *testing.T) {
 	})
 }
 
-// Otherwise the next caller would mistake the extra response for its own.
+// The broker sends its response twice. If the pool kept the connection, the next caller would read the second copy.
 func TestUnexpectedBytesAfterAResponseCloseTheConnection(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
@@ -454,7 +454,8 @@ type badDecoder struct {
 
 func (badDecoder) Decode([]byte, kafkawire.Version) error { panic("no answer is expected here") }
 
-// An expiringConn cancels a context, by calling its field end, just before the nth call to SetDeadline takes effect.
+// An expiringConn cancels a context just before the nth call to SetDeadline takes effect. The field named end holds the
+// cancel function.
 type expiringConn struct {
 	net.Conn
 	end     func()

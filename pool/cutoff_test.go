@@ -17,8 +17,8 @@ const (
 	noticeWithin = 3*refreshInterval + pingInterval
 )
 
-// behindAlias runs a test on a pool that discovered three brokers ten minutes ago through the bootstrap address in the
-// constant alias. The pool has not needed that address since.
+// behindAlias runs a test on a pool that discovered three brokers ten minutes ago. Its only bootstrap address is [alias],
+// which no broker advertises.
 func behindAlias(t *testing.T, test func(*testing.T, *Cluster, []*kafkatest.Stub)) {
 	t.Helper()
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -89,7 +89,7 @@ func TestStaleMetadataDoesNotMakeARestartedBrokerLookCutOff(t *testing.T) {
 	})
 }
 
-func TestDecommissionedBootstrapBrokerIsNotReportedAsLost(t *testing.T) {
+func TestBootstrapBrokerStopsCountingAsLostOnceItIsDecommissioned(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))

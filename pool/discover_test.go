@@ -162,7 +162,7 @@ func TestPoolReconnectsToABootstrapAddressThatComesBack(t *testing.T) {
 	}
 }
 
-// If the dial kept running and the broker came back, the pool would have two dials to the same broker.
+// If the pool didn't cancel the dial and the broker rejoined, the pool would have two dials to the same broker.
 func TestDialIsCanceledWhenItsBrokerLeavesTheCluster(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		front := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "front:9092"})

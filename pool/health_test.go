@@ -27,7 +27,7 @@ func (r *healthRig) lookupFails(closed bool) {
 }
 
 // The cases follow the table at the top of health.go. The durations have up to 20% of jitter, which the checks allow for.
-func TestEachKindOfFailureAvoidsTheBrokerForTheDocumentedTime(t *testing.T) {
+func TestBrokerIsAvoidedForTheDocumentedTimeAfterEachKindOfFailure(t *testing.T) {
 	failDials := func(kind ErrorKind, open bool, n int) func(*healthRig) {
 		return func(r *healthRig) {
 			for range n {

@@ -163,7 +163,7 @@ func TestNodeIDOfAnAddressIsUpdatedEvenWithoutDiscovery(t *testing.T) {
 
 // If the broker doesn't support Metadata, the pool never learns a cluster id, so it must not wait for an id after an
 // outage.
-func TestPoolWithoutMetadataRecoversFromAnOutageWithoutAClusterID(t *testing.T) {
+func TestPoolRecoversFromAnOutageWhenTheBrokerLacksTheMetadataAPI(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RemoveAPI(metadata)

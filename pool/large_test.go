@@ -69,7 +69,7 @@ func acquireExpectingSlow(t *testing.T, c *Cluster) *Lease {
 	return lease
 }
 
-func TestExpectSlowAllowsLargeResponsesUntilRelease(t *testing.T) {
+func TestLeaseMarkedAsSlowAcceptsLargerResponsesUntilItIsReleased(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		large := &kafkawire.MetadataResponse{Topics: make([]kafkawire.MetadataTopic, 600)} // 17 MiB
@@ -87,7 +87,7 @@ func TestExpectSlowAllowsLargeResponsesUntilRelease(t *testing.T) {
 	})
 }
 
-func TestTimeoutAfterExpectSlowDoesNotMarkTheBrokerSuspect(t *testing.T) {
+func TestTimeoutOnALeaseMarkedAsSlowDoesNotMakeTheBrokerSuspect(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

@@ -46,7 +46,7 @@ func newCluster(t testing.TB, network *kafkatest.Network, bootstrap []string, ad
 	return c
 }
 
-// wrapConns makes the pool pass each new connection through the function replace, and use the result instead.
+// wrapConns makes the pool pass each new connection to the given function, and use the result instead.
 func wrapConns(replace func(net.Conn) net.Conn) func(*Config) {
 	return func(cfg *Config) {
 		dial := cfg.Dial

@@ -15,14 +15,14 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An outage is a pool with three brokers whose ZooKeeper is down. The brokers don't respond to DescribeConfigs,
-// DescribeLogDirs or ListTransactions until the test calls end.Open.
+// An outage is a test setup with a pool and three brokers that act as if ZooKeeper were down. They don't respond to
+// DescribeConfigs, DescribeLogDirs or ListTransactions until the test opens the gate in the field named end.
 type outage struct {
 	*Cluster
 
 	stubs []*kafkatest.Stub
 	end   *kafkatest.Gate
-	held  atomic.Int32 // how many of these requests the brokers have received
+	held  atomic.Int32 // how many requests for those three APIs the brokers have received
 }
 
 func inOutage(t *testing.T, test func(*testing.T, *outage), adjust ...func(*Config)) {
@@ -109,7 +109,7 @@ func TestOnlyOneRequestIsLeftBlockedWhileZooKeeperIsDown(t *testing.T) {
 	})
 }
 
-func TestUnansweredDescribeLogDirsBlocksRepeatsOnlyAtTheSameBroker(t *testing.T) {
+func TestDescribeLogDirsIsHeldBackOnlyFromTheBrokerThatLeftOneUnanswered(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		requireKind(t, o.logDirs(t.Context(), 0), Timeout)
 		require.False(t, requireOverdue(t, o.logDirs(t.Context(), 0), "an earlier request (DescribeLogDirs)").ZooKeeper)
@@ -209,8 +209,8 @@ func TestBackgroundZooKeeperRequestsResumeOnlyAfterACallerSucceeds(t *testing.T)
 	})
 }
 
-// After a request to ZooKeeper is lost, the pool holds back background requests until ZooKeeper is known to work. A broker
-// can reject a topic without asking ZooKeeper, so a rejection proves nothing.
+// After a request that needs ZooKeeper is lost, the pool holds back background requests that need it too, until ZooKeeper
+// is known to work. A broker can reject a topic without asking ZooKeeper, so a rejection proves nothing.
 func TestOnlyAResponseWithTopicConfigsProvesThatZooKeeperIsUp(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,

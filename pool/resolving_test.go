@@ -22,7 +22,7 @@ func resolvingWith(lookup dns.LookupFunc) func(*Config) {
 	}
 }
 
-func TestSlowDNSLookupDoesNotDelayOtherBootstrapAddresses(t *testing.T) {
+func TestHungDNSLookupDelaysOtherBootstrapAddressesOnlyBriefly(t *testing.T) {
 	for range 10 { // the order of the addresses is random
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
 			kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.1:9092"})

@@ -246,7 +246,7 @@ func TestDisconnectDuringSASLSuggestsWrongCredentials(t *testing.T) {
 }
 
 // First the listener doesn't use SASL, and then the broker doesn't support the SaslHandshake API at all.
-func TestErrorSaysSoIfTheBrokerDoesNotSupportSASL(t *testing.T) {
+func TestLoginErrorExplainsThatTheBrokerDoesNotSupportSASL(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		_, err := newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), 0)

@@ -41,7 +41,7 @@ func TestBrokerStatusIsComparable(t *testing.T) {
 	require.True(t, status == BrokerStatus{NodeID: 1})
 }
 
-func TestDepartedListsBrokersThatMetadataNoLongerLists(t *testing.T) {
+func TestBrokerIsReportedAsDepartedWhileMetadataOmitsIt(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))

@@ -64,7 +64,7 @@ func TestBootstrapChecksBackOffAfterARejectedLogin(t *testing.T) {
 				case "a new password":
 					password.Store(new("another"))
 				case "another address accepts it":
-					m.point("a", dropsAddr) // a and b go down, so only a periodic check (a visit) can find that they are back
+					m.point("a", dropsAddr) // both addresses go down, so only a periodic check can find that they are back
 					m.point("b", dropsAddr)
 					m.east.Disconnect()
 					time.Sleep(5 * time.Second)

@@ -205,7 +205,7 @@ func TestClusterChangeIsDetectedWithManySlowBootstrapAddresses(t *testing.T) {
 	})
 }
 
-func TestReachingAnotherClusterOnceAfterAFailureIsNotReported(t *testing.T) {
+func TestAddressThatFailsAndThenReachesAnotherClusterOnceIsNotReported(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
@@ -254,7 +254,7 @@ func TestCorrectingTheBootstrapAddressesClearsMixedClusters(t *testing.T) {
 		m.startPool(t)
 
 		m.point("b", westAddr)
-		time.Sleep(oneRound - 10*time.Second) // b has never responded before, so one check is enough to report it
+		time.Sleep(oneRound - 10*time.Second) // address b has never responded before, so one check is enough to report it
 		require.Contains(t, requireOnlyProblem(t, m.Cluster, MixedClusters).Message, "belong to different clusters")
 
 		m.point("a", westAddr)

@@ -197,7 +197,7 @@ func TestLeaseNegotiatesAVersionForEachAPI(t *testing.T) {
 	})
 }
 
-func TestDoRejectsAnUnsupportedAPIAndKeepsTheConnection(t *testing.T) {
+func TestRequestForAnUnsupportedAPIFailsAndKeepsTheConnection(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RemoveAPI(metadata)

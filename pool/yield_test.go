@@ -98,7 +98,7 @@ func TestAdmitCallbackCanRejectAResponseBeforeItIsRead(t *testing.T) {
 	})
 }
 
-func TestPrepareOpensTheConnectionsThatLowPriorityCallersMayUse(t *testing.T) {
+func TestPrepareOpensConnectionsUpToTheLowPriorityLimit(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPrintableErrorKeepsTheCause(t *testing.T) {
+func TestEscapingAnErrorMessageKeepsTheWrappedError(t *testing.T) {
 	plain := errors.New("all is well with é")
 	require.Same(t, plain, asPrintable(plain))
 	require.ErrorIs(t, asPrintable(fmt.Errorf("\x00: %w", plain)), plain)
@@ -17,7 +17,7 @@ func TestPrintableErrorKeepsTheCause(t *testing.T) {
 }
 
 // Metadata may list 2,000 brokers, and an error message must stay short even if all of them fail.
-func TestCausesErrorListsAtMostTenCauses(t *testing.T) {
+func TestCombinedErrorMessageListsAtMostTenCauses(t *testing.T) {
 	var c Causes
 	for i := range 2000 {
 		c = append(c, fmt.Errorf("broker %d", i))
