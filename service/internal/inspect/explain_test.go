@@ -186,7 +186,7 @@ func TestLeaderChangeIsNotMistakenForAChangedPartitionCount(t *testing.T) {
 
 // KRaft also places replicas on brokers that are registered but not running, so three running brokers and one fenced
 // broker are enough for a replication factor of 4.
-func TestFencedBrokersCountTowardTheReplicationFactor(t *testing.T) {
+func TestExplainCountsFencedBrokersTowardTheReplicationFactor(t *testing.T) {
 	s := newFakeCluster(t)
 	s.removeTopics()
 	s.minInSync.Settings = []kafkawire.ConfigSetting{{Name: "offsets.topic.replication.factor", Value: "4"}}

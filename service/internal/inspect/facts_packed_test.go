@@ -66,7 +66,7 @@ func TestCompactMetadataDecodingMatchesTheRegularDecoder(t *testing.T) {
 
 // Decoding Metadata into the compact form must not allocate more than the memory limit estimates for it. The test uses the
 // worst case: topics with one partition and one replica need the most memory per byte of the response.
-func TestPackingAllocatesLittle(t *testing.T) {
+func TestCompactMetadataDecodingAllocatesLittle(t *testing.T) {
 	for _, v := range []kafkawire.Version{1, 9, internalTopicsByName} {
 		for _, nameLength := range []int{5, 17, 33} {
 			partition := kafkawire.MetadataPartition{Replicas: []int32{1}, ISR: []int32{1}}

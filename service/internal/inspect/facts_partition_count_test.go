@@ -30,7 +30,7 @@ func (s *fakeCluster) refuseLookups(code kafkawire.ErrorCode) {
 	}
 }
 
-func TestCheckResizesDetectsBrokersThatUseAnotherPartitionCount(t *testing.T) {
+func TestBrokerThatHashesKeysWithAnotherPartitionCountIsDetected(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(*fakeCluster, *Topic)
 		changed bool

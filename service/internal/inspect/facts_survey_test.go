@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// survey runs [Inspector.Survey] on all brokers. It counts the groups only of the brokers that are passed in counted.
+// survey runs [Inspector.Survey] on all brokers. It counts groups only on the brokers with the given node ids.
 func survey(t testing.TB, i *Inspector, counted ...int32) (*Survey, error) {
 	view, err := i.View(t.Context(), kafkawire.KeyTypeGroup)
 	if err != nil {

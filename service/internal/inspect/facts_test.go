@@ -151,7 +151,7 @@ func TestConcurrentCallsShareOneMetadataRequestForAllTopics(t *testing.T) {
 	}
 }
 
-func TestFactsReportWhetherACLsHideTopicsOnABroker(t *testing.T) {
+func TestTopicsHiddenByACLsAreDetectedInABrokersLogDirs(t *testing.T) {
 	stored := &kafkawire.DescribeLogDirsResponse{Dirs: []kafkawire.LogDir{{Topics: []kafkawire.LogDirTopic{
 		{Name: "__consumer_offsets"}, {Name: "orders"}, {Name: "denied"}, {Name: "just-deleted"},
 	}}}}
@@ -217,7 +217,7 @@ func TestUnansweredDescribeQuorumDoesNotMarkBrokersUnhealthy(t *testing.T) {
 	})
 }
 
-func TestNewQuorumFindsLaggingVotersByTimeOrElseByOffset(t *testing.T) {
+func TestLaggingQuorumVotersAreFoundByCatchUpTimeOrElseByOffset(t *testing.T) {
 	read := func(voters ...kafkawire.QuorumReplica) *Quorum {
 		for n := range voters {
 			voters[n].NodeID = int32(n + 1)

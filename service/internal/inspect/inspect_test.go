@@ -341,7 +341,7 @@ func TestGroupsListedByALoadingBrokerAreStillCounted(t *testing.T) {
 	})
 }
 
-// Listing 100,000 groups takes a broker seconds, so calls that arrive together share one request.
+// A broker needs seconds to list 100,000 groups, so calls that arrive together share one request.
 func TestConcurrentCallsShareOneListGroupsRequest(t *testing.T) {
 	s := newFakeCluster(t)
 	i, view := s.view(t)
@@ -370,8 +370,8 @@ func TestConcurrentCallsShareOneListGroupsRequest(t *testing.T) {
 	require.EqualValues(t, 2, s.listed.Load(), "a call never gets a list that was requested before it began")
 }
 
-// Each call first reads the partitions, so the ten calls need the group lists at different times. They must still share
-// them.
+// Each call first reads the partitions, so the ten calls need the group lists at different times. The calls must still
+// share one ListGroups request per broker.
 func TestConcurrentSurveysSendOneListGroupsRequestPerBroker(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		const calls = 10

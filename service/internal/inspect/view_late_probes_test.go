@@ -14,9 +14,9 @@ import (
 )
 
 // Two requests to a coordinator time out. They occupy the pool's only connection, so the pool can't ping, and in both
-// cases the broker ends up silent for seconds. The coordinator is to blame only if the broker sent some response in
+// subtests the broker ends up silent for seconds. The coordinator is to blame only if the broker sent some response in
 // between.
-func TestTwoTimeoutsBlameTheCoordinatorOnlyIfTheNetworkWorked(t *testing.T) {
+func TestCoordinatorIsBlamedForTwoTimeoutsOnlyIfItsBrokerAnsweredBetween(t *testing.T) {
 	for name, linkWorks := range map[string]bool{"a response between the probes": true, "no response": false} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
