@@ -197,7 +197,7 @@ func (rawCodec) Unmarshal(data []byte, v any) error {
 	return proto.Unmarshal(data, v.(proto.Message))
 }
 
-func TestHealthAndOpenAPINeedNoTokenButReflectionAndRESTDo(t *testing.T) {
+func TestTokenIsRequiredForReflectionAndRESTButNotHealthOrOpenAPI(t *testing.T) {
 	for name, c := range map[string]struct {
 		change     func(*Config)
 		reflection codes.Code // the result of a reflection call without a token

@@ -88,7 +88,7 @@ func TestNewCallsAreRefusedAfterShutdown(t *testing.T) {
 	require.Equal(t, 1, calls)
 }
 
-func TestCloseAndWaitWaitsForCallsInFlightUntilItsTimeout(t *testing.T) {
+func TestDrainingWaitsUntilCallsInFlightFinishOrTheTimeoutExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newInFlight(10)
 		require.NoError(t, f.enter())

@@ -22,7 +22,8 @@ func readBody(limits *limiter, text []byte) (*coordsvcv1.FindCoordinatorsRequest
 	return request, fields.fill()
 }
 
-// FuzzJSONBody checks that our parser accepts the request bodies that protojson accepts, and produces the same message.
+// FuzzJSONBody checks that our parser accepts the request bodies that protojson accepts, and produces the same message. It
+// skips bodies with an unknown key type or a timeout above longestSeconds.
 func FuzzJSONBody(f *testing.F) {
 	for _, text := range []string{
 		`{"keyType":"GROUP","keys":["orders","payments"]}`, `{"keyType":"TRANSACTION","keys":["a"],"timeout":"2.5s"}`,

@@ -194,7 +194,7 @@ func FuzzPathToKey(f *testing.F) {
 	})
 }
 
-// FuzzREST checks that no request causes a 5xx status, and that every response body is JSON.
+// FuzzREST checks that no request causes a 5xx status, and that every response other than a 204 has a JSON body.
 func FuzzREST(f *testing.F) {
 	f.Add("GET", "/v1/coordinators/GROUP/a", "")
 	f.Add("GET", "/v1/coordinators?keys=a&keyType=1&timeout=1s", "")

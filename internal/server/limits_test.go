@@ -30,8 +30,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-// blockingService returns a service whose GetCoordinator blocks until the test calls open or ends. Each call that arrives
-// sends a value on the returned channel.
+// blockingService returns a service whose GetCoordinator blocks until the test ends or calls the returned function.
+// Each GetCoordinator call sends a value on the returned channel when it arrives.
 func blockingService(t *testing.T) (svc *fakeService, inside chan struct{}, open func()) {
 	t.Helper()
 	gate, once := make(chan struct{}), sync.Once{}
@@ -112,7 +112,7 @@ func TestCallsBeyondMaxCallsInFlightAreRefusedAsOverloaded(t *testing.T) {
 	require.Equal(t, 200, r.do(t, "GET", "/v1/brokers", "").status)
 }
 
-func TestCallMemoryLimitIsHalfTheProcessLimitButFitsOneCall(t *testing.T) {
+func TestMemoryForCallsIsHalfTheProcessLimitButAtLeastEnoughForOne(t *testing.T) {
 	const MiB = 1 << 20
 	largest := DefaultConfig().largestCall()
 	require.EqualValues(t, 1024*MiB, chooseMemory(math.MaxInt64, largest))
@@ -166,7 +166,7 @@ func TestRejectedRESTCallsDoNotStayCountedAsInFlight(t *testing.T) {
 	eventually(t, func() bool { return r.inFlight.count() == 0 })
 }
 
-func TestMaxMessageBytesAppliesExactlyToGRPCAndREST(t *testing.T) {
+func TestGRPCAndRESTAcceptMaxMessageBytesAndRejectOneByteMore(t *testing.T) {
 	const most = 10_000
 	limits := &limitCounter{counts: map[string]int{}}
 	r := start(t, &fakeService{}, func(c *Config) { c.MaxMessageBytes, c.OnLimit = most, limits.met })
@@ -397,7 +397,7 @@ func BenchmarkOverload(b *testing.B) {
 	}
 }
 
-// A long token must work on both ports or on neither, and the error must say that the headers are too large.
+// A long token must work on both ports or on neither. If it is too long, the error must say that the headers are too large.
 func TestGRPCAndRESTHaveTheSameHeaderSizeLimit(t *testing.T) {
 	r := start(t, &fakeService{})
 	ask := func(size int) (restStatus int, grpcErr error) {
@@ -468,7 +468,7 @@ func TestBodyTimeoutIsShorterWhenTheServerIsBusy(t *testing.T) {
 	}
 }
 
-// The default timeout must be longer than that of load balancers, which close idle connections after 10 minutes (Google) or
+// The default idle timeout must exceed that of load balancers, which close idle connections after 10 minutes (Google) or
 // 60 minutes (Envoy).
 func TestIdleHTTPConnectionsAreClosedAfterTheIdleTimeout(t *testing.T) {
 	require.Greater(t, DefaultConfig().HTTPIdleTimeout, time.Hour)

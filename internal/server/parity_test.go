@@ -20,8 +20,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
-// Each case is one way in which a call can fail. Both protocols must return the same google.rpc.Status, and REST must also
-// use the matching HTTP status code.
+// Each case is one way in which a call can fail. Both protocols must return the same gRPC code, and REST must also use the
+// matching HTTP status. Except for INTERNAL errors, the whole google.rpc.Status must be the same.
 func TestErrorsAreTheSameOverGRPCAndREST(t *testing.T) {
 	cases := []struct {
 		name   string

@@ -30,8 +30,8 @@ type issuedCert struct {
 	pair      tls.Certificate
 }
 
-// issue has ca sign a certificate for 127.0.0.1 that expires after the given duration. sans are additional subject
-// alternative names, either DNS names or URIs.
+// issue returns a certificate for 127.0.0.1 that is signed by the given CA and expires after the given duration. The sans
+// arguments are additional subject alternative names, either DNS names or URIs.
 func issue(t testing.TB, ca *kafkatest.Authority, commonName string, good time.Duration, sans ...string) issuedCert {
 	t.Helper()
 	made := ca.IssueWith(func(template *x509.Certificate) {

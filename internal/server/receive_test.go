@@ -191,7 +191,7 @@ func FuzzCountField(f *testing.F) {
 }
 
 // The server reuses the timers that end slow gRPC streams. A reused timer must not fire early, or end another call's stream.
-func TestReusedBodyTimeoutTimersNeverEndACallEarly(t *testing.T) {
+func TestConcurrentGRPCCallsAreNeverRefusedAsTooSlowBeforeTheTimeout(t *testing.T) {
 	t.Parallel()
 	const limit = 100 * time.Millisecond
 	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout = limit })
@@ -237,8 +237,8 @@ func TestReusedBodyTimeoutTimersNeverEndACallEarly(t *testing.T) {
 	calls.Wait()
 }
 
-// This test simulates a version of grpc-go whose streams don't implement messageStream. The server must fall back to normal
-// decoding, and log that once.
+// This test simulates a version of grpc-go whose streams don't implement messageStream (see receive.go). The server must
+// fall back to normal decoding, and log the fallback only once.
 func TestCallsStillWorkIfGRPCGoLacksItsInternalStreamMethods(t *testing.T) {
 	log := new(testenv.Buffer)
 	limits := newLimiter(DefaultConfig())

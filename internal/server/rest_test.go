@@ -39,8 +39,9 @@ import (
 
 const asJSON = "application/json"
 
-// A successful case has the exact response body in its want field. A failing case expects a google.rpc.Status with the given
-// reason, and with a message that contains every string in its says field.
+// A successful case has the exact response body in its "want" field. A failing case expects a google.rpc.Status with the
+// given reason, and with a message that contains every string in its "says" field. Responses to HEAD, and those with status
+// 204, must have no body.
 func TestRESTResponsesToValidAndInvalidRequests(t *testing.T) {
 	const (
 		ordersFound = `{"key":"orders","coordinator":{"nodeId":0,"host":"kafka-2.example","port":9092},"apiVersion":6,"answeredBy":"kafka-1.example:9092"}`
@@ -418,7 +419,7 @@ func TestTruncatedBodyIsRejectedAsIncomplete(t *testing.T) {
 	requireStatus(t, httpResponse{400, resp.Header, body}, "INCOMPLETE_BODY")
 }
 
-// The server must respond when the body timeout expires, however much of the body is still missing.
+// The server must respond when the body timeout expires, whether a small or a large part of the body is still missing.
 func TestStalledRequestBodyTimesOut(t *testing.T) {
 	t.Parallel()
 	r := start(t, &fakeService{}, shortHeaderTimeout, func(c *Config) { c.bodyTimeout = 500 * time.Millisecond })
@@ -542,7 +543,7 @@ func TestValidRequestIDIsEchoedAndInvalidIDIsReplaced(t *testing.T) {
 	}
 }
 
-func TestRESTCallsHaveAPeerAddressAndReturnHeaderMetadata(t *testing.T) {
+func TestRESTForwardsTheClientAddressAndReturnsGRPCMetadataAsHeaders(t *testing.T) {
 	var from string
 	var fail bool
 	r := start(t, &fakeService{get: func(ctx context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {

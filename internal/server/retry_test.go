@@ -33,8 +33,8 @@ func retryable() error {
 	return newStatus(codes.Unavailable, "COORDINATOR_NOT_AVAILABLE", "retry", &errdetails.RetryInfo{RetryDelay: durationpb.New(20 * time.Millisecond)}).Err()
 }
 
-// A gRPC client retries a failed call only if the response is "Trailers-Only", which means that its first frame also ends
-// it. net/http presents such a response as headers without trailers.
+// A gRPC client retries a failed call only if the response is "Trailers-Only", which means that it consists of a single
+// HEADERS frame. net/http presents a Trailers-Only response as headers without trailers.
 func TestGRPCErrorsAreSentAsTrailersOnlyResponses(t *testing.T) {
 	t.Parallel()
 	const (
@@ -111,7 +111,7 @@ func TestGRPCErrorsAreSentAsTrailersOnlyResponses(t *testing.T) {
 			require.Empty(t, response.Trailer, "the response must end with its first frame")
 			require.Empty(t, body)
 			require.Equal(t, c.pushback, response.Header.Get("Grpc-Retry-Pushback-Ms"))
-			if c.name != "unknown method" { // grpc-go answers it before the interceptors
+			if c.name != "unknown method" { // grpc-go rejects an unknown method before the interceptors run
 				require.Equal(t, []string{"abc"}, response.Header.Values("X-Request-Id"))
 			}
 		})
@@ -125,7 +125,7 @@ func neverEnding(t *testing.T) io.Reader {
 	return body
 }
 
-// failingTwice returns a service whose first two lookups fail with a retriable error, and a counter of its calls.
+// failingTwice returns a service whose first two GetCoordinator calls fail with a retriable error, and a call counter.
 func failingTwice() (svc *fakeService, calls *atomic.Int32) {
 	calls = new(atomic.Int32)
 	return &fakeService{get: func(_ context.Context, request *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {

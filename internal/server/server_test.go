@@ -143,7 +143,7 @@ func start(t *testing.T, svc coordsvcv1.CoordinatorServiceServer, changes ...fun
 }
 
 // waitStopped waits until Run has returned without an error. It puts the result back on the channel, because the cleanup
-// that start registers also waits for it.
+// function registered by start() also reads that channel.
 func (r *runningServer) waitStopped(t *testing.T) {
 	t.Helper()
 	select {

@@ -20,7 +20,7 @@ func (anyClusters) ChooseFor(_ context.Context, name string) (string, error) { r
 func (anyClusters) Ready(string) bool                                        { return true }
 func (anyClusters) Several() bool                                            { return true }
 
-// A stallingServer blocks every call to the cluster "stalled" until the test closes the gate channel.
+// A stallingServer blocks FindCoordinators calls to the cluster "stalled" until the test closes the gate channel.
 type stallingServer struct {
 	*runningServer
 
@@ -151,7 +151,7 @@ func TestExplainCallThatCanNeverFitInMemoryIsRejectedAsTooLarge(t *testing.T) {
 	s.requireAllFree(t, 0)
 }
 
-func TestCachedListResultsMayUseAQuarterOfTheMemory(t *testing.T) {
+func TestCachedListResultsAreLimitedToAQuarterOfTheMemoryForCalls(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.MaxMemory = 400
 	limits := newLimiter(cfg)

@@ -24,7 +24,7 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-// bothProtocols returns two functions that look up one key, under the names "gRPC" and "REST".
+// bothProtocols returns a map from "gRPC" and "REST" to a function that looks up one key over that protocol.
 func bothProtocols(r *runningServer) map[string]func(context.Context, string) error {
 	return map[string]func(context.Context, string) error{
 		"gRPC": func(ctx context.Context, key string) error {
@@ -301,7 +301,7 @@ func TestOpenHealthAndReflectionStreamsDoNotDelayShutdown(t *testing.T) {
 	}
 }
 
-func TestRunEndsWhenAListenerFails(t *testing.T) {
+func TestServerStopsWithAnErrorWhenAListenerFails(t *testing.T) {
 	r := start(t, &fakeService{})
 	require.NoError(t, r.restListener.Close())
 	select {

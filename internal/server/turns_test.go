@@ -26,7 +26,7 @@ func sharesWith(memory int64, clusters bool) *shares {
 }
 
 // inspect reserves requestBytes of memory, and tries to admit an inspection, which is an expensive call such as OkToStop.
-// The call holds its share of the limits until the caller releases it, unless inspect returns an error.
+// An admitted call counts toward the limits until the test releases it. On an error, inspect releases everything itself.
 func inspect(t *testing.T, s *shares, cluster string, req any, requestBytes int64, timeout time.Duration) (*inspection, error) {
 	t.Helper()
 	call := &inspection{shares: s, memory: &reservation{of: s.limits.memory}}
@@ -41,7 +41,7 @@ func inspect(t *testing.T, s *shares, cluster string, req any, requestBytes int6
 	return call, err
 }
 
-func TestQueuedCallIsNotRefusedForMemoryThatThePreviousCallHeld(t *testing.T) {
+func TestQueuedCallsAreAdmittedAsEarlierCallsReleaseTheirMemory(t *testing.T) {
 	s := sharesWith(3*memoryPerInspection, false) // each call needs a third of the memory
 	var callers sync.WaitGroup
 	for range 20 {
