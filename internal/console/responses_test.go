@@ -18,7 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console"
 )
 
-// A scriptedAPI builds every response from the same JSON object, and ignores the fields that the response type lacks.
+// A scriptedAPI builds its responses from one JSON object, and ignores the fields that a response type lacks. ListClusters
+// is an exception: it always returns one reachable cluster.
 type scriptedAPI struct {
 	console.API
 
@@ -45,7 +46,7 @@ func (s scriptedAPI) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest
 func (s scriptedAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
 	resp := new(coordsvcv1.ListPartitionsResponse)
 	err := s.fill(resp)
-	resp.Brokers = resp.GetBrokers()[:1] // the others are down
+	resp.Brokers = resp.GetBrokers()[:1] // omit the other brokers, as if they were down
 	return resp, err
 }
 
@@ -129,7 +130,7 @@ func TestWarningSharedBySeveralPartitionsIsShownOnce(t *testing.T) {
 	require.Equal(t, 1, strings.Count(page.html, "It has one replica."))
 }
 
-// An okToStopAPI ignores the query string, and always parses it as the OkToStop request in its req field.
+// An okToStopAPI ignores the query string, and always uses the OkToStop request in its req field instead.
 type okToStopAPI struct {
 	scriptedAPI
 

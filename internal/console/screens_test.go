@@ -120,7 +120,7 @@ func TestScreensShowWhichBrokersAreDownOrCutOff(t *testing.T) {
 	}
 }
 
-func TestCouldNotCheckSectionIsExpandedOnlyForAMissingACL(t *testing.T) {
+func TestListOfIncompleteChecksStartsExpandedOnlyIfAnACLIsMissing(t *testing.T) {
 	c := startAsOnCall(t)
 	for cluster, want := range map[string][]string{"staging": nil, "outage": {""}, "crashed": {""}, "hidden": {" open"}} {
 		require.Equal(t, want, c.get("lookup?cluster="+cluster).findAll(`<details class="fold unchecked"([^>]*)>`), cluster)
@@ -161,7 +161,7 @@ func TestScreensExplainUnreachableClustersAndInvalidQueries(t *testing.T) {
 	require.Contains(t, missing.html, `href="../console.css`)
 }
 
-func TestBrokersPageAgreesWithTheOkToStopPage(t *testing.T) {
+func TestBrokersPageShowsTheSameVerdictsAsTheOkToStopPage(t *testing.T) {
 	t.Parallel()
 	c := startAsOnCall(t)
 	seen := map[string]bool{}

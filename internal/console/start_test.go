@@ -22,8 +22,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 )
 
-// A watchedAPI is a scriptedAPI with a hook, which runs before each RPC that would query Kafka and receives the RPC's name.
-// If the hook returns an error, the RPC fails with that error.
+// A watchedAPI is a scriptedAPI with a hook, which runs before IsWhole, ListBrokers, ListPartitions and ListKeys. The hook
+// receives a string that starts with the RPC's name. If the hook returns an error, the RPC fails with that error.
 type watchedAPI struct {
 	scriptedAPI
 
@@ -72,7 +72,7 @@ func record(pages http.Handler, path string) reply {
 	return reply{status: page.Code, html: page.Body.String()}
 }
 
-func TestStartPageSendsTheLookupFormBeforeKafkaResponds(t *testing.T) {
+func TestStartPageShowsTheLookupFormBeforeKafkaResponds(t *testing.T) {
 	responds := make(chan struct{})
 	site := httptest.NewServer(startPage(5, time.Hour, func(context.Context, string) error {
 		<-responds
