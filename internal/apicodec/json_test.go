@@ -42,7 +42,8 @@ func TestJSONEncoderWritesEveryField(t *testing.T) {
 	}
 }
 
-// fill sets every field of m. In a oneof, it sets only the member with the index variant, modulo the number of members.
+// fill sets every field of m, but leaves timestamps at the zero time. In a oneof, it sets only one member, whose index is
+// the variant argument modulo the number of members.
 func fill(t *testing.T, m protoreflect.Message, variant int) {
 	t.Helper()
 	fields := m.Descriptor().Fields()

@@ -15,7 +15,7 @@ import (
 )
 
 // filled sets the fields of m and returns it. It uses reflection, so it also covers fields that are added later. In a oneof,
-// it sets only the member with the index choice, modulo the number of members.
+// it sets only one member, whose index is the choice argument modulo the number of members.
 func filled(m protoreflect.Message, choice int) protoreflect.Message {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
