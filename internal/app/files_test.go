@@ -24,8 +24,9 @@ func writeIn(t *testing.T, dir, name, content string) string {
 	return path
 }
 
-// readFiles loads the settings and every file that they name, without opening any connection. It fails the test if that
-// takes more than a second of CPU time, which, unlike wall time, barely depends on the machine's load.
+// readFiles loads the settings and the files that coordsvc reads at startup, without opening any connection. It fails the
+// test if that takes more than a second of CPU time (20 seconds with the race detector). Unlike wall time, CPU time barely
+// depends on the machine's load.
 func readFiles(t *testing.T, settings string) error {
 	t.Helper()
 	took, err := timeReading(t, settings)
@@ -202,8 +203,8 @@ func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 	return nil
 }
 
-// The parsers for properties files and YAML must take linear time. Each case repeats a pattern n times, which brings the
-// file close to its size limit, so a quadratic parser would take minutes.
+// The parsers for properties files and YAML must take linear time. Each case builds a large file by repeating a pattern
+// that could make a parser take quadratic time.
 func TestReadersTakeLinearTime(t *testing.T) {
 	const (
 		login   = plainClient + plainModule + "username=a password=b "

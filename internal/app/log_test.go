@@ -37,7 +37,7 @@ func (w *writeRecorder) taken() []string {
 	return pieces
 }
 
-func TestPacedWriterBatchesLinesThatArriveInQuickSuccession(t *testing.T) {
+func TestLogLinesThatArriveInQuickSuccessionAreWrittenTogether(t *testing.T) {
 	type step struct {
 		wait  time.Duration
 		lines string // each letter is written as one log line

@@ -47,7 +47,7 @@ func TestSetMemoryLimitDoesNothingIfGOMEMLIMITIsSet(t *testing.T) {
 	require.Equal(t, before, debug.SetMemoryLimit(-1))
 }
 
-func TestSetMemoryLimitAppliesTheLimitThatItReturns(t *testing.T) {
+func TestGoRuntimeMemoryLimitMatchesTheLimitReportedAtStartup(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	before := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(before)

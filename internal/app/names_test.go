@@ -21,7 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestErrorsUseTheSettingNamesOfTheirOwnCluster(t *testing.T) {
+func TestErrorsForANamedClusterPrefixSettingsWithTheClusterName(t *testing.T) {
 	for name, handler := range map[string]kafkatest.Handler{"specific advice": kafkatest.Raw([]byte("HTTP/1.1 400\r\n")), "general advice": kafkatest.Reset} {
 		t.Run(name, func(t *testing.T) {
 			stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
@@ -63,7 +63,7 @@ func TestRejectedCertificateErrorPointsToTheKeystoreProperty(t *testing.T) {
 	server := authority.Server(t, "127.0.0.1")
 	server.ClientAuth = tls.RequireAndVerifyClientCert
 	server.ClientCAs = authority.Pool()
-	server.MaxVersion = tls.VersionTLS12 // the alert is part of the handshake, so no reset can overtake it
+	server.MaxVersion = tls.VersionTLS12 // in TLS 1.2 the client reads the alert during the handshake, before any TCP reset
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: server})
 	expired := authority.IssueUntil(time.Now().Add(-time.Minute), "client")
 
