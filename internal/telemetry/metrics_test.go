@@ -30,8 +30,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// The Finder enforces limits.max-waiting-keys, but its errors and metrics must look like those of the server's own limits.
-func TestFullLookupQueueIsReportedAndCountedAsALimit(t *testing.T) {
+// Unlike the server's other limits, limits.max-waiting-keys is enforced by service.Finder. Its errors and metrics must still
+// have the same form as theirs.
+func TestFullLookupQueueRefusesCallsAndIncrementsTheLimitMetric(t *testing.T) {
 	r := start(t, options{finder: service.FinderConfig{MaxWaitingKeys: 2}})
 	_, err := r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"a", "b"}})
 	require.NoError(t, err)
@@ -161,7 +162,7 @@ func TestMetricsCountOneRequestPerKeyOnOldBrokers(t *testing.T) {
 	require.InDelta(t, 100, got[`coordsvc_kafka_requests_total{api="FindCoordinator",version="3"}`], 0)
 }
 
-// Neither clients nor brokers may be able to create new series. After thousands of calls with random keys, paths, methods,
+// Client input and Kafka errors must not create new series. After thousands of calls with random keys, paths, methods,
 // headers and Kafka error codes, /metrics must have no series that it didn't have before.
 func TestNoLabelIsChosenFromOutside(t *testing.T) {
 	t.Parallel()

@@ -93,7 +93,7 @@ func TestCollectorCredentialIsNeverLogged(t *testing.T) {
 	}
 }
 
-func TestExportErrorNamesTheVariableOfTheFailingProxy(t *testing.T) {
+func TestTraceExportErrorNamesTheProxyEnvironmentVariable(t *testing.T) {
 	for _, scheme := range []string{"http", "https"} {
 		kafkatest.RefusingProxy(t, scheme+"_proxy", http.StatusForbidden)
 		_, err := exportSpan(t, kafkatest.BehindProxy(t, scheme))
@@ -106,7 +106,7 @@ func TestExportErrorNamesTheVariableOfTheFailingProxy(t *testing.T) {
 
 // People often write OTEL_EXPORTER_OTLP_HEADERS as "Name: value" instead of "Name=value". The OpenTelemetry SDK would drop
 // such a header, and log it together with its secret.
-func TestOTLPHeadersVariableAlsoAcceptsHTTPHeaderSyntax(t *testing.T) {
+func TestOTLPHeadersEnvVarAcceptsAColonInsteadOfAnEqualsSign(t *testing.T) {
 	var got http.Header
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
