@@ -426,7 +426,7 @@ func testLifecycle(t *testing.T, r *release) {
 	check(t, "uninstall", func(ctx context.Context) (string, error) { return "done", r.uninstall(ctx) })
 }
 
-// rollout calls change, and checks that all Pods get replaced while the number of ready Pods never drops.
+// rollout calls the change function, and checks that all Pods get replaced while the number of ready Pods never drops.
 func (r *release) rollout(ctx context.Context, old []object, change func() error) (string, error) {
 	watch, err := r.watchPods(ctx, r.namespace, r.selector(), len(old))
 	if err != nil {

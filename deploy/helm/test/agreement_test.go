@@ -73,7 +73,8 @@ auth:
   oidc: {issuer: "https://a", audience: a, ca-file: /j}
 `
 
-// bases are valid configs, one for each way to log in to Kafka. The tests try every setting on top of each config.
+// bases are valid configs, which differ mainly in how coordsvc logs in to Kafka. The tests add settings to each of these
+// configs.
 var bases = []string{
 	fullSettings,
 	`kafka: {brokers: [a:9092]}`,
@@ -124,8 +125,8 @@ func invalidValue(s *config.Setting) string {
 	return "a\tb"
 }
 
-// casesFor returns configs that coordsvc may reject because of the setting s: each base config with s added, each base
-// config with s removed, and one config in which s has an invalid value.
+// casesFor returns configs that coordsvc may reject because of the setting s: each base config with s added, base configs
+// from which s is removed, and usually one config in which s has an invalid value.
 func casesFor(t *testing.T, service configLoader, s *config.Setting) (cases []string) {
 	t.Helper()
 	for _, base := range bases {
@@ -143,8 +144,8 @@ func casesFor(t *testing.T, service configLoader, s *config.Setting) (cases []st
 	return cases
 }
 
-// "helm template" must reject every config that coordsvc would reject at startup. Helm is slow, so coordsvc's loader
-// checks all cases first, and Helm gets only one case for each distinct error.
+// "helm template" must reject the generated configs that coordsvc would reject at startup. Helm is slow, so coordsvc's
+// loader checks all cases first, and Helm gets only one case for each distinct error.
 func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 	service := configLoader(t.TempDir())
 	refused := map[string]string{} // a rejected config for each of coordsvc's error messages
@@ -187,7 +188,7 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 	for _, settings := range accepted {
 		t.Run("accepted", func(t *testing.T) {
 			t.Parallel()
-			_ = template(t, settings) // the chart may be stricter than coordsvc; template only checks that no template crashes
+			_ = template(t, settings) // the chart may be stricter than coordsvc, so check only that no template crashes
 		})
 	}
 }
@@ -195,8 +196,8 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 // variableDetails matches the parts of an error message that differ between cases of the same error.
 var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
 
-// The chart must render some unusual but valid configs, and each base config with as many settings added as coordsvc
-// accepts.
+// The chart must render a few unusual but valid configs. It must also render each base config after the test has added as
+// many settings as coordsvc accepts.
 func TestChartAcceptsTheSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{

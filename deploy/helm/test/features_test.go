@@ -18,8 +18,8 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
-// features lists the effects of individual chart values. Each case renders the example values file that base names, with
-// values applied on top.
+// features lists the effects of individual chart values. Each case renders the example values file named in its "base"
+// field, with its "values" field applied on top.
 var features = []struct {
 	name, base, values string
 	check              func(t *testing.T, objects []object)

@@ -95,9 +95,9 @@ func TestInstallNotesUseHighLocalPortsForPortsBelow1024(t *testing.T) {
 	require.Contains(t, text, "dns:///release-coordsvc-headless.kafka-tools.svc:80 ")
 }
 
-// This test runs the commands from NOTES.txt unchanged against a real coordsvc process. There is no cluster, so a script
-// stands in for kubectl. The script reads Secrets from files, and forwards no ports, because coordsvc listens on them
-// directly.
+// This test runs the commands from NOTES.txt, except helm and sleep, against a real coordsvc process. There is no cluster,
+// so a script stands in for kubectl. The script reads Secrets from files, and forwards no ports, because coordsvc listens
+// on them directly.
 func TestCommandsInInstallNotesWorkAgainstCoordsvc(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "coordsvc")
 	build := testenv.Tool(t.Context(), "go", "build", "-o", program, "./cmd/coordsvc")
@@ -233,7 +233,7 @@ exec) while [ "$1" != /coordsvc ]; do shift; done; shift; exec "$PROGRAM" "$@" ;
 esac
 `
 
-// runNotes runs the indented lines of the notes as a shell script, and returns the script's output.
+// runNotes runs the commands in the notes, except helm and sleep, as a shell script, and returns the script's output.
 func runNotes(t *testing.T, text, work string, secrets map[string]map[string][]byte, environ ...string) string {
 	t.Helper()
 	bin, secretsDir := t.TempDir(), t.TempDir()

@@ -8,7 +8,8 @@ import (
 )
 
 // invalidValues lists values that the chart must reject before anything reaches a cluster. Each case is applied on top of
-// the example values file that base names ("plain" by default). One line of the error must contain both key and reason.
+// the example values file named in its "base" field ("plain" by default). One line of the error must contain both the
+// case's key and its reason.
 var invalidValues = []struct {
 	name, base, values string
 	key, reason        string
@@ -439,7 +440,7 @@ var invalidValues = []struct {
 		key: "podAnnotations", reason: "the chart sets checksum/config itself"},
 }
 
-func TestInvalidValuesAreRejectedWithKeyAndReason(t *testing.T) {
+func TestErrorForAnInvalidChartValueNamesTheKeyAndTheReason(t *testing.T) {
 	bases := valuesFiles(t)
 	names := map[string]bool{}
 	for _, c := range invalidValues {

@@ -26,7 +26,7 @@ import (
 
 // Templates easily mistake 0 and false for "not set". So this test flips each boolean and sets each number to 0 (or to 1
 // if its default is 0). Each change must either alter the output, or be rejected with an error that names the value.
-func TestFlippedBooleansAndZeroNumbersAreNeverIgnored(t *testing.T) {
+func TestChartDoesNotIgnoreAFlippedBooleanOrANumberSetToZero(t *testing.T) {
 	bases := valuesFiles(t)
 	program := helms["Helm 4"]
 	before := map[string]string{}
@@ -115,8 +115,9 @@ func flippedValues(t *testing.T) map[string]string {
 }
 
 // This test sets each value of values.yaml to null, and each string or list also to empty. The chart must either render
-// valid objects, or fail with an error that names the value. No template may crash.
-func TestNullOrEmptyValueRendersOrIsRejectedByName(t *testing.T) {
+// valid objects, or fail with an error that names the value (under "config", the error may name any setting). No template
+// may crash.
+func TestNullOrEmptyChartValueGivesValidObjectsOrAClearError(t *testing.T) {
 	text, err := os.ReadFile(chart + "/values.yaml")
 	require.NoError(t, err)
 	var values map[string]any
@@ -345,7 +346,7 @@ policy: {rules: [{callers: ["token:a"], prefixes: [""]}]}
 
 // A new checksum annotation restarts the Pods. Changed settings need that restart, but a changed policy doesn't, because
 // coordsvc reloads the policy file.
-func TestConfigChecksumChangesWithSettingsButNotWithPolicy(t *testing.T) {
+func TestPodChecksumChangesWithSettingsButNotWithTheAccessPolicy(t *testing.T) {
 	checksum := func(values string) string {
 		out := render(t, helms["Helm 4"], "release", append([]string{"--values", valuesFiles(t)["mtls"]}, valuesArgs(t, values)...)...)
 		return one[*appsv1.Deployment](t, decode(t, out)).Spec.Template.Annotations["checksum/config"]
@@ -429,7 +430,7 @@ func TestChartWorksAsASubchart(t *testing.T) {
 
 // "helm upgrade --reuse-values" replaces the chart's defaults with the values of the installed version. So the chart must
 // render with the values.yaml of its first version, which lacks all values that were added later.
-func TestChartRendersWithReusedValuesOfItsFirstVersion(t *testing.T) {
+func TestChartRendersWithTheDefaultValuesOfItsFirstVersion(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS(chart)))
 	reused, err := os.ReadFile("testdata/first-release-values.yaml")
