@@ -166,7 +166,7 @@ func (r *round) requireRemedy(b diagnosis) {
 	}
 }
 
-func TestFirstStepOfParsesActionAndBrokersFromAdvice(t *testing.T) {
+func TestDrillParsesActionAndBrokersFromTheFirstSentenceOfAdvice(t *testing.T) {
 	for _, test := range []struct {
 		advice  string
 		remedy  remedy

@@ -18,7 +18,7 @@ import (
 
 const (
 	brokers = 3
-	// Every topic has 6 partitions, so each broker leads one on each of its two disks.
+	// The topics that the drill writes to have 6 partitions, so each broker leads one partition on each of its two disks.
 	partitions = 2 * brokers
 
 	dedicatedController = 9 // the node id of the dedicated controller
@@ -152,7 +152,7 @@ func (c *cluster) upToDateBroker() *kafkatest.Broker {
 
 func (c *cluster) isStuck(id int32) bool { return c.stuck[id] != nil }
 
-// eventually repeats try until it succeeds. After the timeout, it returns the last error.
+// eventually calls the given function until it succeeds. After the timeout, it returns the last error.
 func eventually(timeout time.Duration, try func() error) error {
 	deadline := time.Now().Add(timeout)
 	for {
@@ -164,7 +164,8 @@ func eventually(timeout time.Duration, try func() error) error {
 	}
 }
 
-// every calls step at an interval in the background. The returned function ends the calls, and waits for a running call.
+// every runs the step function at an interval in the background. The returned function stops the repetition, and waits for
+// a step that is still running.
 func every(interval time.Duration, step func()) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {

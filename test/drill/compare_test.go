@@ -111,7 +111,7 @@ func (r *run) checkBrokersAgreeOnLeaders(found survey) error {
 }
 
 // askSteadily runs a round of queries and records its wrong answers. If the cluster changes during the round, the round
-// doesn't count and is repeated. found is the latest survey of the cluster, or nil to make a new survey.
+// doesn't count and is repeated. The argument "found" is the latest survey of the cluster, or nil to make a new survey.
 func (r *run) askSteadily(found survey, ask func(survey) *round) (_ *round, err error) {
 	const attempts = 4
 	for range attempts {

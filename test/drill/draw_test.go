@@ -27,8 +27,8 @@ func stateFromSeed(seed uint64) state {
 		s.order = append(s.order, role(r))
 	}
 
-	// Half of the seeds that end in 4 or 8 get a transient fault. The switch below still picks their usual scenarios for
-	// the seeds that end in 1 or 9.
+	// Half of the seeds that end in 4 or 8 get a transient fault instead of their scenario in the switch below. Those two
+	// scenarios are still covered, by the seeds that end in 1 or 9.
 	transient := map[uint64]kind{4: quickRestart, 8: briefPause}
 	if how, ok := transient[seed%10]; ok && !s.inSecondHalf() {
 		s.pickTransient(random, how)
@@ -120,7 +120,8 @@ func (s *state) pickTrouble(random *rand.Rand) {
 // digit (the scenario) with every Kafka version once, so the halves can run two variants of a scenario.
 func (s *state) inSecondHalf() bool { return s.seed/30%2 == 1 }
 
-// pickLostController kills the only dedicated controller in this state, either alone or together with a broker.
+// pickLostController picks a state in which the cluster's only controller, a dedicated node, is killed, either alone or
+// together with a broker.
 func (s *state) pickLostController(random *rand.Rand) {
 	s.release = releases[s.seed/10%2] // the first two versions use KRaft
 	s.faults = []fault{{kind: killController}}
@@ -199,8 +200,8 @@ func TestSeedsCoverEveryKindOfFault(t *testing.T) {
 	require.Equal(t, map[int]bool{0: true, 1: true, 2: true}, seenCounts)
 }
 
-// Each of these faults must come up on each Kafka version. A dead dedicated controller must come up on both KRaft
-// versions.
+// Stuck request handlers, a slow broker, a slow start, a quick restart and a brief pause must each come up on every Kafka
+// version. A dead dedicated controller must come up on both KRaft versions.
 func TestSixtyConsecutiveSeedsCoverHungSlowAndRestartingBrokers(t *testing.T) {
 	for first := range uint64(60) {
 		seen := map[string]bool{}

@@ -16,7 +16,8 @@ import (
 // fillerBytes is both replica.fetch.max.bytes and the size of a backlog record, so a follower gets one record per fetch.
 const fillerBytes = 32 << 10
 
-// apply injects a fault, remembers how to repair it, and waits until Kafka has reacted.
+// apply injects a fault, and remembers how to repair it. For most faults in a broker, it also waits until Kafka has
+// reacted.
 func (r *run) apply(f fault) error {
 	b := r.broker(f.broker)
 	switch f.kind {
@@ -182,8 +183,8 @@ func (r *run) followedBy(b *kafkatest.Broker) (p topicPartition, leader *kafkate
 	return p, r.Broker(replicasOf(p.partition, 1)[0])
 }
 
-// slowCatchUp throttles the broker's replica of p, so that the replica stays out of sync once it lags. repair lifts the
-// throttle.
+// slowCatchUp throttles the broker's replica of p, so that the replica stays out of sync once it lags. The throttle stays
+// until run.repair lifts it.
 func (r *run) slowCatchUp(b *kafkatest.Broker, p topicPartition) error {
 	r.throttled = b
 	return errors.Join(

@@ -27,7 +27,8 @@ type brokerHealth struct {
 // service can be sure, because a command exits too soon.
 func (r *run) knowsHang(by caller) bool { return by == service && r.mustKnowHang }
 
-// compareBrokerHealth checks the health that coordsvc reports for each broker. A broker that is not in list counts as UP.
+// compareBrokerHealth checks the health that coordsvc reports for each broker. A broker that is not in the list counts as
+// UP.
 func (r *round) compareBrokerHealth(question string, by caller, list []brokerHealth) {
 	for _, b := range r.Brokers() {
 		health := brokerHealth{State: "UP"}

@@ -18,7 +18,7 @@ type hold struct {
 	lastResponse time.Time // when the proxy last got a response, from any broker and for any API
 }
 
-// begin holds the responses from target until released is closed.
+// begin holds back the ListGroups responses from the target broker until the given channel is closed.
 func (h *hold) begin(target string, released <-chan struct{}) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -38,7 +38,7 @@ func (h isrHistory) forbidsGoodAnswer(ended time.Time) bool {
 	return h.shrunkFor(ended) > finishTime
 }
 
-func TestSafeCountsAsWrongOnlyAfterISRHasBeenShrunkForASecond(t *testing.T) {
+func TestDrillToleratesASafeVerdictForOneSecondAfterTheISRShrinks(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		endedMillis int64

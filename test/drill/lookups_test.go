@@ -34,7 +34,7 @@ func (r *round) lookup(question, keyType string) error {
 }
 
 // lookupAtTerminal runs "coordsvc lookup" with all brokers as the bootstrap list. With a single address, the command
-// couldn't detect that this broker is cut off from the cluster.
+// couldn't detect that its bootstrap broker is cut off from the cluster.
 func (r *round) lookupAtTerminal(question string) error {
 	args := slices.Concat([]string{"lookup", "--timeout", r.timeout(terminal)}, keys[:], r.connectionFlags(terminal, r.bootstrap()...))
 	var answer lookups

@@ -107,7 +107,7 @@ func (p *poller) calls() []call {
 	return slices.Clone(p.ended)
 }
 
-// awaitNew waits until each check has completed a call that began after now, and for which matches returns true.
+// awaitNew waits until each check has completed a call that began after now and satisfies the given condition.
 func (p *poller) awaitNew(matches func(call) bool) error {
 	now := time.Now()
 	return eventually(recoveryTimeout, func() error {
@@ -115,7 +115,7 @@ func (p *poller) awaitNew(matches func(call) bool) error {
 	})
 }
 
-// checkEachGate returns an error unless each check has at least one completed call for which matches returns true.
+// checkEachGate returns an error unless each check has at least one completed call that satisfies the given condition.
 func (p *poller) checkEachGate(matches func(call) bool) error {
 	for _, g := range p.gates {
 		calls := slices.DeleteFunc(p.calls(), func(c call) bool { return c.gate != g.name })

@@ -115,7 +115,7 @@ type state struct {
 	internalMin int
 	faults      []fault
 	secure      bool   // coordsvc uses TLS and logs in
-	order       []role // the order of the bootstrap list, and in which brokers are considered for a stop
+	order       []role // the order of the brokers, both in the bootstrap list and as candidates for a stop
 }
 
 func (s state) usesZooKeeper() bool { return s.release == zooKeeperRelease }

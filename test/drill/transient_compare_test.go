@@ -47,7 +47,8 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 }
 
 // isConclusive reports whether this fault could have exposed a wrong answer. That requires every held-back call to have
-// ended so long after the ISR shrank that SAFE or "healthy" would be wrong. Otherwise it adds the reason to the report.
+// ended so long after the ISR shrank that SAFE or "healthy" would be wrong. If a call ended too early, isConclusive adds
+// the reason to the report.
 func (f *transientFault) isConclusive() bool {
 	history := f.watch.history()
 	err := f.held.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.ended) })

@@ -68,8 +68,9 @@ func (r *run) playTransient() error {
 	return r.awaitGoodAnswers("after the repair", recoveryTimeout)
 }
 
-// repeatTransient repeats the fault until it has had the right timing to expose a wrong answer as often as -repeats asks
-// for. second runs the service whose responses are held back.
+// repeatTransient injects the fault as many times as the -repeats flag asks for. A fault counts only if its timing could
+// have exposed a wrong answer. The argument runs the second coordsvc service, for which the proxy holds back Kafka's
+// responses.
 func (r *run) repeatTransient(second *run) error {
 	follower := r.broker(r.faults[0].broker)
 	_, leader := r.followedBy(follower)

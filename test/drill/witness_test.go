@@ -28,7 +28,7 @@ var keys = func() (keys [partitions]string) {
 }()
 
 // A witness is a plain Kafka client that writes to every partition to find out which writes really work. The drill
-// compares coordsvc's answers with its results.
+// compares coordsvc's answers with the witness's results.
 type witness struct {
 	cluster *cluster
 	topics  []topic // the user topics
@@ -88,8 +88,8 @@ func (s survey) working(topic string) (count int) {
 	return count
 }
 
-// failure returns an error if any write in the survey failed. It ignores partitions that already failed in before, which
-// may be nil.
+// failure returns an error if any write in the survey failed. It ignores partitions that already failed in the earlier
+// survey, which may be nil.
 func (s survey) failure(before survey) error {
 	var failures []string
 	for p, a := range s {
