@@ -45,7 +45,7 @@ func TestNegotiatePicksTheHighestCommonVersion(t *testing.T) {
 	require.EqualError(t, err, "no common version: ours are 0-6, theirs are 7-9")
 }
 
-func TestSupportedReturnsTheVersionRangeOfAnAPI(t *testing.T) {
+func TestSupportedVersionRangeIsReportedPerAPIKey(t *testing.T) {
 	for key, want := range map[APIKey]VersionRange{
 		APIKeyMetadata:         {0, 12},
 		APIKeyFindCoordinator:  {0, 6},
@@ -59,7 +59,7 @@ func TestSupportedReturnsTheVersionRangeOfAnAPI(t *testing.T) {
 	}
 }
 
-func TestStringFormatsAPIKeysRangesKeyTypesAndErrorCodes(t *testing.T) {
+func TestStringMethodsFormatAPIKeysVersionRangesKeyTypesAndErrorCodes(t *testing.T) {
 	for want, value := range map[string]interface{ String() string }{
 		"Metadata":                  APIKeyMetadata,
 		"FindCoordinator":           APIKeyFindCoordinator,

@@ -78,8 +78,9 @@ func batchResponseBody(t testing.TB, rows int, v Version) []byte {
 
 func hostOf(node int32) string { return fmt.Sprintf("kafka-%d.kafka.svc.cluster.local", node) }
 
-// These benchmarks compare kafkawire with franz-go's kmsg. Compare only numbers from the same run: go test -bench . -run
-// '^$' ./kafkawire
+// These benchmarks compare kafkawire with franz-go's kmsg. Compare only numbers from the same run of this command:
+//
+//	go test -bench . -run '^$' ./kafkawire
 //
 // In the "unsafe" case, kmsg doesn't copy strings, so they are valid only until the input buffer is reused.
 

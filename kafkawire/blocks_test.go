@@ -66,7 +66,7 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 }
 
 // The decoder cuts many short slices out of one allocation, called a block. A small message gets no spare room. Otherwise
-// a new block is a quarter as large as all slices so far, but no larger than the unread bytes can fill.
+// a new block is normally a quarter as large as all slices so far, but no larger than the unread bytes can fill.
 func TestDecoderPreallocatesInProportionToTheMessageSize(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},

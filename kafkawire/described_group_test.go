@@ -79,8 +79,8 @@ func (g generator) groupsResponse(key APIKey, v Version) Request {
 }
 
 // groupsResponseToKmsg converts the response of an API in groupAPIs to kmsg's type. It uses reflection, because kmsg has
-// a separate type for each API. It calls prepare for each group and each member, and then sets the fields that kafkawire
-// has too.
+// a separate type for each API. It passes each kmsg group and member to the prepare function, and then copies the fields
+// that both packages have.
 func groupsResponseToKmsg(m Request, prepare func(reflect.Value)) kmsgMessage {
 	ours := reflect.ValueOf(m).Elem().Convert(reflect.TypeFor[describedGroups]()).Interface().(describedGroups)
 	k := kmsg.ResponseForKey(int16(m.APIKey()))
@@ -154,8 +154,8 @@ func (g generator) fill(v reflect.Value) {
 	}
 }
 
-// The decoders skip many fields of a described group. TestAgainstKmsg leaves those fields empty, so this test has kmsg
-// fill them with random values.
+// The decoders skip many fields of a described group. TestAgainstKmsg leaves those fields empty, so this test fills
+// them with random values and encodes the response with kmsg.
 func TestDecodeSkipsUnusedFieldsOfDescribedGroups(t *testing.T) {
 	for _, key := range groupAPIs {
 		m := messageNamed(t, messageName(key, "Response"))

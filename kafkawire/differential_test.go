@@ -767,8 +767,8 @@ func emptyIfNil(s *string) string {
 }
 
 // These fuzz targets decode arbitrary bytes with both kafkawire and kmsg. If both accept the bytes, the results must be
-// equal. If only kmsg accepts them, kafkawire's error must be in stricterErrors, or be about a count that overflows an
-// int32.
+// equal, except for an UNSUPPORTED_VERSION response with trailing bytes. If only kmsg accepts the bytes, kafkawire's error
+// must be in stricterErrors, or be about a count that overflows an int32.
 
 func FuzzFindCoordinatorAgainstKmsg(f *testing.F) {
 	fuzzAgainstKmsg(f, messageNamed(f, "FindCoordinatorRequest"), messageNamed(f, "FindCoordinatorResponse"))

@@ -11,7 +11,8 @@ import (
 
 // Each decoder has a fuzz target, which takes a version and a body. The decoder must not panic, or allocate far more than
 // the size of the body. After an error, the message must be empty and the error's offset must be within the body. After a
-// success, encoding and decoding again must give the same message.
+// success, encoding and decoding again must give the same message, apart from group assignments, unless Encode rejects
+// the message as unsupported.
 //
 // Run the targets with -fuzzminimizetime 200x. Otherwise a short run spends most of its time minimizing inputs.
 
@@ -95,7 +96,7 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 	}
 	encoded, err := withoutAssignments(first).Encode(nil, v)
 	if errors.Is(err, ErrKeyType) || errors.Is(err, ErrNotExpressible) {
-		return // Decode accepts such a request so that a test broker can reject it, but Encode doesn't
+		return // Encode rejects some invalid requests that Decode accepts so that a test broker can answer them
 	}
 	require.NoError(t, err)
 	second, _ := sample(t, m, v) // Decode must overwrite all of the sample's values

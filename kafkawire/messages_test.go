@@ -83,7 +83,7 @@ func TestEveryMessageReturnsItsAPIKey(t *testing.T) {
 	require.Len(t, messages, 2*len(apis), "messages must list a request and a response for every API")
 }
 
-// sample returns an example of the message for version v, with its fields filled in, and the example's encoding.
+// sample returns a message of m's type that is filled with example values for version v, and that message's encoding.
 func sample(t testing.TB, m message, v Version) (Request, []byte) {
 	t.Helper()
 	filled := samples[m.name](v)
@@ -339,7 +339,8 @@ func TestEncodeAppendsToTheGivenBuffer(t *testing.T) {
 	})
 }
 
-// Wherever the body is cut off, Decode must return ErrTruncated and leave the message empty.
+// The test cuts each body off at every offset. Decode must return ErrTruncated and leave the message empty, unless only the
+// optional throttle time of an ApiVersions response is missing.
 func TestDecodeRejectsTruncatedMessages(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		_, encoded := sample(t, m, v)
@@ -425,8 +426,8 @@ func TestUnknownTaggedFieldsAreSkipped(t *testing.T) {
 	})
 }
 
-// The test writes a huge length at every offset of every message. Decode must not trust such a length and allocate memory
-// for it.
+// The test writes a huge length at every offset of every message. Decode must not allocate the amount of memory that the
+// length claims.
 func TestHugeLengthFieldsDoNotCauseLargeAllocations(t *testing.T) {
 	huge := []string{"\x7f\xff\xff\xff", "\xff\xff\xff\xff\x07", "\xff\xff\xff\xff\x0f", "\x7f\xff", "\x80\x00", "\xff\xff\xff\xfe", "\x80\x80\x04"}
 	eachVersion(t, func(t *testing.T, m message, v Version) {

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestDecodeEachTopicAgreesWithDecode(t *testing.T) {
+func TestDecodingMetadataTopicByTopicMatchesDecodingItAllAtOnce(t *testing.T) {
 	sent := MetadataResponse{Brokers: []MetadataBroker{{NodeID: 1, Host: "a", Port: 9092}}, ControllerID: NoNode, Topics: []MetadataTopic{
 		{Name: "orders", Partitions: []MetadataPartition{{Leader: 1, LeaderEpoch: -1, Replicas: []int32{1, 2}, ISR: []int32{1}}}}, {Name: "empty"},
 	}}

@@ -9,8 +9,8 @@ import (
 )
 
 // In old API versions the broker delays a throttled response itself, and in newer ones the client must wait (KIP-219).
-// Throttle must return the time only if the client must wait, and kmsg tells us in which versions that is.
-func TestThrottleTimeAppliesInTheSameVersionsAsInFranzGo(t *testing.T) {
+// The Throttle method must return zero unless the client has to wait. The test asks kmsg which versions require waiting.
+func TestClientSideThrottlingAppliesToTheSameAPIVersionsAsInFranzGo(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		ours := m.new()
 		field := reflect.ValueOf(ours).Elem().FieldByName("ThrottleMillis")

@@ -99,7 +99,7 @@ func recordedBodies(t testing.TB, m message) []recordedBody {
 }
 
 // This test counts the exchanges in testdata/brokers.jsonl, so that we notice if a line is deleted by accident.
-func TestRecordedBrokerTrafficIsComplete(t *testing.T) {
+func TestRecordedBrokerTrafficHasTheExpectedNumberOfExchanges(t *testing.T) {
 	type count struct{ answered, closed, silent int }
 	want := map[string]count{
 		"Apache Kafka 0.8.2.2":                          {answered: 90, closed: 10}, // answers every FindCoordinator as if it were v0
@@ -135,8 +135,8 @@ func TestRecordedBrokerTrafficIsComplete(t *testing.T) {
 	require.Equal(t, 557, total)
 }
 
-// Every recorded response must decode. It must also encode to the same bytes again, unless it contains something that
-// Decode doesn't keep: the broker's features, or a null error message.
+// Every response in testdata/brokers.jsonl must decode. It must also encode to the same bytes again, unless it contains
+// something that Decode doesn't keep: the broker's features, or a null error message.
 func TestRecordedResponsesDecodeAndEncodeAgain(t *testing.T) {
 	var decoded, identical, features, nullMessage int
 	codes := make(map[ErrorCode]int)
@@ -217,7 +217,7 @@ func checkCoordinators(t *testing.T, x exchange, answer *FindCoordinatorResponse
 
 // AppendRequest must reproduce each valid recorded request byte for byte. The recording also has requests with an
 // unsupported version or key type, which AppendRequest must reject.
-func TestRecordedRequestsAreEncodedIdenticallyOrRejected(t *testing.T) {
+func TestEncoderReproducesValidRecordedRequestsAndRejectsInvalidOnes(t *testing.T) {
 	header := RequestHeader{CorrelationID: 7, ClientID: "coordsvc"}
 	var reproduced, refusedVersion, refusedType int
 	for _, x := range recordedExchanges(t) {
@@ -268,8 +268,8 @@ func checkRecordedRequest(t *testing.T, x exchange, want Request) {
 	require.NoError(t, new(APIVersionsRequest).Decode(body, h.Version))
 }
 
-// We know which brokers, topics and groups the recorded clusters had, so we can check the decoded responses of every API
-// version against those facts.
+// We know which brokers, topics and groups the recorded clusters had, so we can check the decoded responses
+// against those facts.
 func TestRecordedResponsesDecodeToTheKnownClusterState(t *testing.T) {
 	answered := 0
 	for _, x := range append(exchangesIn(t, "testdata/clusters.jsonl"), exchangesIn(t, "testdata/stops.jsonl")...) {
