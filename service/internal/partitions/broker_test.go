@@ -15,17 +15,17 @@ type condition struct {
 	replies []Reply
 	listed  bool
 	quorum  Hearing
-	// replicates and answersOthers are copied to the Observation's fields Replicates and AnswersOthers.
+	// The next two fields are copied to Observation.Replicates and Observation.AnswersOthers.
 	replicates, answersOthers bool
 
 	state BrokerState
 	says  string // a regular expression that the cause and the advice must match
-	// harmfulAdvice matches advice that would do damage in this condition. If it is nil, any advice is harmless.
+	// harmfulAdvice matches advice that would do damage in this condition. If it is nil, the tests forbid no advice.
 	harmfulAdvice *regexp.Regexp
 }
 
 var (
-	// unconditionalRestart matches advice to restart a broker without first checking whether it is hung, or trying again.
+	// unconditionalRestart matches advice to restart a broker right away, with no check or retry first.
 	unconditionalRestart = regexp.MustCompile(`its process is hung|^[Rr]estart|\. Restart`)
 	anyRestart           = regexp.MustCompile(`(?i)restart`)
 )
@@ -88,8 +88,8 @@ func TestBrokerStateAndAdviceMatchEachFailureScenario(t *testing.T) {
 	}
 }
 
-// If coordsvc can't read the controller quorum, several conditions look the same and get the same advice. That advice
-// must be harmless in each of them.
+// If coordsvc can't read the controller quorum, different broker failures look the same and get the same advice. That
+// advice must be harmless for each of those failures.
 func TestAdviceAvoidsHarmfulRestartsEvenIfTheQuorumIsUnreadable(t *testing.T) {
 	for _, c := range conditions {
 		for _, reply := range c.replies {
@@ -102,7 +102,7 @@ func TestAdviceAvoidsHarmfulRestartsEvenIfTheQuorumIsUnreadable(t *testing.T) {
 	}
 }
 
-func TestUnreachableBrokerIsStartingOnlyIfItFetchesFromTheQuorum(t *testing.T) {
+func TestUnreachableBrokerCountsAsStartingUpOnlyIfItFetchesFromTheQuorum(t *testing.T) {
 	for quorum, want := range map[Hearing]bool{QuorumHears: true, QuorumCatchingUp: true, QuorumLost: false, QuorumOmits: false, QuorumUnknown: false, QuorumSilent: false} {
 		require.Equal(t, want, Observation{Reply: ReplyUnreachable, Quorum: quorum}.Broker().IsStarting(), quorum)
 	}

@@ -57,7 +57,7 @@ func TestKeyHasNoPartitionUnlessThePartitionCountIsPositive(t *testing.T) {
 	require.EqualValues(t, -1, Of(kafkawire.KeyTypeGroup, "orders", -3))
 }
 
-func TestTopicReturnsTheInternalTopicOfEachKeyType(t *testing.T) {
+func TestEachKeyTypeMapsToItsInternalTopic(t *testing.T) {
 	require.Equal(t, "__consumer_offsets", Topic(kafkawire.KeyTypeGroup))
 	require.Equal(t, "__transaction_state", Topic(kafkawire.KeyTypeTransaction))
 	require.Equal(t, "__share_group_state", Topic(kafkawire.KeyTypeShare))

@@ -10,8 +10,8 @@ import (
 
 const none = kafkawire.NoNode
 
-// readPartition builds a Metadata response with the partition p and the given brokers, and returns what Read makes of the
-// partition in version v.
+// readPartition builds a Metadata response with the partition p and the given brokers, and passes it to the Read
+// function as a response of version v. It returns the resulting Partition.
 func readPartition(t *testing.T, v kafkawire.Version, p kafkawire.MetadataPartition, brokers ...int32) Partition {
 	t.Helper()
 	m := &kafkawire.MetadataResponse{Topics: []kafkawire.MetadataTopic{
@@ -26,7 +26,7 @@ func readPartition(t *testing.T, v kafkawire.Version, p kafkawire.MetadataPartit
 	return list[0]
 }
 
-func TestIfStoppedPredictsTheNextLeaderAndWhetherCommitsWork(t *testing.T) {
+func TestSimulatedBrokerStopPredictsTheNextLeaderAndCommitFailures(t *testing.T) {
 	three := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2, 3}}
 	alone := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2}, ISR: []int32{2}}
 	behind := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{2, 1}}
@@ -99,7 +99,7 @@ func TestReplicaOnAnUnlistedBrokerIsOfflineBeforeMetadataV5(t *testing.T) {
 	require.Equal(t, []int32{2, 3}, p.Lagging())
 }
 
-func TestToStartPicksTheBrokersThatCanRestoreALeader(t *testing.T) {
+func TestLeaderlessPartitionNamesTheBrokersThatMustBeStarted(t *testing.T) {
 	p := readPartition(t, 10, kafkawire.MetadataPartition{Leader: none, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 3}, OfflineReplicas: []int32{2, 3}}, 1)
 	require.Equal(t, []int32{3}, p.ToStart())
 	p = readPartition(t, 10, kafkawire.MetadataPartition{Leader: none, Replicas: []int32{2, 3}, OfflineReplicas: []int32{2, 3}}, 1)
@@ -108,7 +108,7 @@ func TestToStartPicksTheBrokersThatCanRestoreALeader(t *testing.T) {
 	require.Equal(t, []int32{2}, p.ToStart(), "brokers 1 and 3 are running, but their replicas are not in sync")
 }
 
-func TestReadSortsPartitionsAndReturnsTheTopicsErrorCode(t *testing.T) {
+func TestReadingTopicMetadataReturnsSortedPartitionsOrAnErrorCode(t *testing.T) {
 	m := &kafkawire.MetadataResponse{Topics: []kafkawire.MetadataTopic{
 		{Name: "a", Partitions: []kafkawire.MetadataPartition{{Partition: 2}, {Partition: 0}, {Partition: 1}}},
 		{Name: "b", ErrorCode: kafkawire.ErrTopicAuthorizationFailed},

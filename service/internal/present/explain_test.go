@@ -56,7 +56,7 @@ func TestExplainGivesTheExpectedMessageAdviceAndCommand(t *testing.T) {
 }
 
 // A finding is the diagnosis that the explain command reaches for a key. Every finding needs a message, and all except
-// Serving also need a cause and advice.
+// inspect.Serving also need a cause and advice.
 func TestEveryExplainResultHasAMessageAndEveryProblemHasAdvice(t *testing.T) {
 	p := &partitions.Partition{Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1, 2}}
 	for _, finding := range []inspect.Finding{
@@ -103,7 +103,7 @@ func TestAdviceForALeaderlessPartitionSaysWhichBrokersToStart(t *testing.T) {
 	require.Contains(t, advice, "one broker may not be enough")
 }
 
-func TestAdviceForALostQuorumComesFirst(t *testing.T) {
+func TestExplainPutsAdviceAboutALostQuorumBeforeOtherAdvice(t *testing.T) {
 	const quorumAdvice = "Check that a majority of the controllers are running."
 	served := func(d *inspect.Description) inspect.Explanation {
 		p := &partitions.Partition{Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1, 2}}

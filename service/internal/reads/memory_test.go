@@ -34,8 +34,8 @@ func TestSingleCallMayReserveAllMemory(t *testing.T) {
 	}
 }
 
-// A refusal is final (Need > Max) if a retry would fail too. If other calls were holding memory, a retry may succeed,
-// unless the refused reservation alone exceeds the limit.
+// A MemoryError is permanent (Need > Max) if a retry would fail too. If other calls were holding memory, a retry may
+// succeed, unless the refused reservation alone exceeds the limit.
 func TestMemoryErrorIsPermanentOnlyIfOtherCallsDidNotCauseIt(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
@@ -53,9 +53,9 @@ func TestMemoryErrorIsPermanentOnlyIfOtherCallsDidNotCauseIt(t *testing.T) {
 	}
 }
 
-// A call may send the same request to two brokers, and cancel the slower request. If that request was waiting for memory,
-// the call must go on. Only a wait that times out fails the call.
-func TestCancelingARequestThatWaitsForMemoryDoesNotFailTheCall(t *testing.T) {
+// For one API call, coordsvc may send the same request to two brokers, and cancel the slower request. If that request was
+// waiting for memory, the call must go on. Only a wait that times out fails the call.
+func TestAPICallSurvivesCancelingABrokerRequestThatWaitsForMemory(t *testing.T) {
 	const timeout = time.Second
 
 	for cancelAfter, isRefused := range map[time.Duration]bool{timeout / 2: false, 2 * timeout: true} {

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWithoutLingerStartsASharedReadImmediately(t *testing.T) {
+func TestSharedReadCanSkipWaitingForMoreCallersToJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewShared[int, string](Unlimited())
 		took := func(ctx context.Context) time.Duration {
@@ -30,8 +30,8 @@ func TestWithoutLingerStartsASharedReadImmediately(t *testing.T) {
 	})
 }
 
-// Only maxLargeResults large results may be in use for one ID, or just one if memory is tight. A further read can't start
-// until a call ends and frees its result.
+// Shared limits how many large results of reading the same thing may be in use at once. The limit is maxLargeResults, or
+// one if memory is tight. At the limit, the next read can't start until a call ends and frees its result.
 func TestReadIsBlockedWhileTooManyLargeResultsAreInUse(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
@@ -119,7 +119,7 @@ func TestLargeResultsHeldByListCallsDoNotBlockOtherCalls(t *testing.T) {
 
 // The function passed to Get may capture what its call knows, such as which brokers are up to date. So a read must run
 // the function of a call that is waiting for it, and not the function of an earlier call.
-func TestSharedReadRunsTheFunctionOfACallThatWaitsForIt(t *testing.T) {
+func TestSharedReadUsesTheCallbackOfACurrentCallerNotAnEarlierOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewShared[int, int](Unlimited())
 		var calls sync.WaitGroup

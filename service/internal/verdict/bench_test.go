@@ -12,7 +12,7 @@ import (
 
 const (
 	manyTopics = 10_000
-	maxEntries = 256 // the maximum length of each list in a request
+	maxEntries = 256 // the most topic patterns or broker ids that one API call may ignore
 )
 
 func numbered(format string, count int) (list []string) {

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func TestIgnoreTopicPatternsAgreeWithPathMatch(t *testing.T) {
+func TestPatternsForIgnoredTopicsMatchLikeStandardLibraryGlobs(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	texts := func(count int, letters string, maxLength int) (list []string) {
 		runes := []rune(letters)
@@ -62,7 +62,7 @@ func TestIgnoreTopicPatternsAgreeWithPathMatch(t *testing.T) {
 	}
 }
 
-func TestNewJudgeStopsAndReturnsTheErrorWhenInterrupted(t *testing.T) {
+func TestMatchingTopicsAgainstIgnorePatternsCanBeInterrupted(t *testing.T) {
 	facts := &inspect.Facts{View: &inspect.View{Evidence: new(partitions.Evidence)}, UserTopics: make([]inspect.UserTopic, 10*maxMatcherNames)}
 	late := errors.New("late")
 	calls := 0

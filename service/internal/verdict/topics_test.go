@@ -21,8 +21,8 @@ func nodes(digits string) (list []int32) {
 	return list
 }
 
-// topic adds a user topic with one partition. The first in-sync replica is the leader, unless its id is above 3, which
-// stands for a broker that is down. A minInSync of 0 means that ACLs hide the topic's configs.
+// topic returns a change that adds a user topic with one partition. The first in-sync replica is the leader, unless its id
+// is above 3, which stands for a broker that is down. A minInSync of 0 means that ACLs hide the topic's configs.
 func topic(name, replicas, inSync string, minInSync int32) change {
 	return func(c *cluster) {
 		p := kafkawire.MetadataPartition{Leader: nodes(inSync)[0], Replicas: nodes(replicas), ISR: nodes(inSync)}
@@ -121,7 +121,7 @@ func TestStopVerdictReflectsTheReplicasOfUserTopics(t *testing.T) {
 }
 
 // Tiered storage keeps its metadata in __remote_log_metadata, which Kafka doesn't mark as internal. As with the internal
-// topics, only a pattern that starts with two underscores may ignore it, so that "*" can't do so by accident.
+// topics, only a pattern that starts with two underscores may ignore this topic, so that "*" can't do so by accident.
 func TestIgnoringTheTieredStorageTopicNeedsADoubleUnderscorePattern(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"
@@ -311,7 +311,7 @@ func TestReportListsTheWorstAffectedTopicsFirst(t *testing.T) {
 	require.Equal(t, 30, lagging)
 }
 
-func TestSuggestedIgnoreTopicFlagOmitsUnsafeTopicNames(t *testing.T) {
+func TestSuggestedIgnoreTopicFlagOmitsNamesWithSpecialCharacters(t *testing.T) {
 	for name, want := range map[string]string{
 		"a.b_c-1": " a.b_c-1", "-a": "=-a",
 		"*": " PATTERN", "a?": " PATTERN", "a,b": " PATTERN", "a b": " PATTERN", "a;id": " PATTERN", "$(id)": " PATTERN", "a\u202e": " PATTERN",
