@@ -527,7 +527,7 @@ func requireCompletion(t *testing.T, src *checkout) {
 }
 
 // zshTerminal is a script that runs zsh in a pseudo-terminal, because zsh completes only typed text. It types $1 and a
-// tab. It prints the terminal's output as soon as that contains $2, or after 20 seconds.
+// tab. It prints the terminal's output as soon as the output contains $2, or after 20 seconds.
 const zshTerminal = `
 setopt extended_glob
 zmodload zsh/zpty

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestChooseTargetsParsesPlatformArguments(t *testing.T) {
+func TestPlatformArgumentsSelectTheBuildTargets(t *testing.T) {
 	two := []target{{"linux", "arm64"}, {"darwin", "amd64"}}
 	for _, c := range []struct {
 		args []string
