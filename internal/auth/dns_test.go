@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/dns/dnstest"
 )
 
-func TestKeyFetchWaitsForSlowDNSAndReportsDeadDNS(t *testing.T) {
+func TestJWKSFetchToleratesSlowDNSAndReportsUnresponsiveDNS(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A valid token must not be refused just because the first fetch of the issuer's keys finishes while find is running.
-func TestSigningKeyIsFoundIfTheFirstFetchFinishesConcurrently(t *testing.T) {
+// A valid token must not be refused just because the first fetch of the issuer's keys finishes during keySet.find.
+func TestSigningKeyLookupSucceedsWhenItRacesWithTheFirstJWKSFetch(t *testing.T) {
 	key := newKey(t, "one", jose.ES256)
 	keys := publicKeys{{Key: key.private.Public(), KeyID: key.id}}
 	for range 3000 {

@@ -153,7 +153,7 @@ func TestCachedJWTsStillExpire(t *testing.T) {
 }
 
 // Tokens with made-up key IDs must not each trigger a request to the issuer.
-func TestUnknownKeysDoNotFloodTheIssuer(t *testing.T) {
+func TestJWTsWithUnknownKeyIDsDoNotEachTriggerAJWKSFetch(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
 	i.publish(key)
@@ -177,7 +177,7 @@ func TestUnknownKeysDoNotFloodTheIssuer(t *testing.T) {
 }
 
 // While a fetch of the keys hangs, at most maxWaiting unauthenticated calls may wait for it. Further calls fail at once.
-func TestOnlyALimitedNumberOfCallsWaitForAHungKeyFetch(t *testing.T) {
+func TestOnlyALimitedNumberOfCallsWaitForAHungJWKSFetch(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
 	i.publish(key)
@@ -301,7 +301,7 @@ func TestIssuerCertificateIsChecked(t *testing.T) {
 	require.Zero(t, i.fetches.Load())
 }
 
-func TestKeyFetchErrorNamesTheProxyThatRefusedIt(t *testing.T) {
+func TestJWKSFetchErrorNamesTheProxyThatRefusedTheRequest(t *testing.T) {
 	kafkatest.RefusingProxy(t, "HTTPS_PROXY", http.StatusForbidden)
 	_, err := newKeySet(kafkatest.BehindProxy(t, "https"), nil, fastKeyTimes).fetch(t.Context())
 	require.ErrorContains(t, err, "in HTTPS_PROXY does not connect to")

@@ -163,7 +163,8 @@ func TestDenialMessageStaysShortWithHugeKeysAndCallerNames(t *testing.T) {
 	require.NoError(t, (&Authenticator{}).Authorize(Caller{}, "", group, []string{"x"}), "without a policy, everything is allowed")
 }
 
-// FuzzPolicy checks that any file is either rejected or yields a policy that denies every key that no rule allows.
+// FuzzPolicy checks that any file is either rejected or yields a policy with complete rules. That policy must deny a caller
+// who has no name, and a caller to whom it grants no key prefix.
 func FuzzPolicy(f *testing.F) {
 	f.Add(goodPolicy, "token:payments", "payments-a")
 	f.Add("rules: [{callers: ['*'], prefixes: ['']}]", "jwt:x", "")
@@ -238,7 +239,7 @@ func TestPolicyGrantsTopicPrefixesPerCallerAndCluster(t *testing.T) {
 	require.ErrorContains(t, err, `a topic prefix cannot contain *; write "pay"`)
 }
 
-func TestParsePolicyReadsHideOtherClustersAsABoolean(t *testing.T) {
+func TestPolicyOptionToHideOtherClustersMustBeTrueOrFalse(t *testing.T) {
 	const rules = "rules: [{callers: ['*'], prefixes: ['']}]\n"
 	for option, want := range map[string]bool{"": false, "hide-other-clusters: false\n": false, "hide-other-clusters: true # tenants\n": true} {
 		p, err := parsePolicy([]byte(option+rules), nil)

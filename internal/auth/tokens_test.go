@@ -67,9 +67,9 @@ func TestTokenFileErrorsNameTheLineButNotTheToken(t *testing.T) {
 	}
 }
 
-// To prevent timing attacks, find compares every digest in constant time. Measuring the time would make the test flaky,
-// so it only checks that find doesn't stop at the first match.
-func TestFindComparesAllTokensEvenAfterAMatch(t *testing.T) {
+// To prevent timing attacks, tokens.find compares every digest in constant time. Measuring the time would be flaky, so
+// the test only checks that the search doesn't stop at the first match.
+func TestTokenLookupComparesAllTokensEvenAfterAMatch(t *testing.T) {
 	set := &tokens{}
 	for i := range 10 {
 		set.digests = append(set.digests, sha256.Sum256([]byte(opsToken))) // every entry matches
@@ -155,7 +155,7 @@ func TestNewRejectsIncompleteSettings(t *testing.T) {
 	}
 }
 
-func TestParseSubjectsRejectsInvalidEntries(t *testing.T) {
+func TestInvalidEntriesInTheAllowedSubjectsSettingAreRejected(t *testing.T) {
 	for entry, says := range map[string]string{
 		"*":                        "allows every certificate",
 		"a*b":                      "not at the end",
