@@ -114,7 +114,7 @@ func TestClientCertificateIsReloadedWhenItsFilesChange(t *testing.T) {
 	require.Equal(t, 2, strings.Count(log.String(), "changed files cannot be used"))
 }
 
-func TestUnencryptedPasswordsAndSkippedVerificationLogAWarning(t *testing.T) {
+func TestSASLPlainWithoutTLSAndInsecureSkipVerifyEachLogAWarning(t *testing.T) {
 	logger, log := newLog()
 	for mechanism, warned := range map[string]bool{"PLAIN": true, "SCRAM-SHA-256": false} {
 		for _, encrypted := range []bool{false, true} {

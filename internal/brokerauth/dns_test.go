@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-func TestTokenFetchWaitsForSlowDNSAndTreatsDeadDNSAsAnOutage(t *testing.T) {
+func TestTokenFetchToleratesSlowDNSAndTreatsUnresponsiveDNSAsAnOutage(t *testing.T) {
 	service := startLoginService(t, http.StatusOK, nil)
 	service.validTo.Store(new(time.Time))
 

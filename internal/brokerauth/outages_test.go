@@ -124,7 +124,7 @@ func TestLoginsBackOffWhileTheTokenEndpointOrAWSIsFailing(t *testing.T) {
 		recovery time.Duration
 	}{
 		"OAuth, 503":                  {"OAuth", http.StatusServiceUnavailable, nil, 6, 10 * time.Second},
-		"OAuth, 500":                  {"OAuth", http.StatusInternalServerError, nil, 12, 10 * time.Second}, // tries header and body credentials
+		"OAuth, 500":                  {"OAuth", http.StatusInternalServerError, nil, 12, 10 * time.Second}, // two requests per fetch: credentials in the header, then in the body
 		"OAuth, 429 with seconds":     {"OAuth", http.StatusTooManyRequests, inSeconds, 1, time.Minute},
 		"OAuth, 500 with seconds":     {"OAuth", http.StatusInternalServerError, inSeconds, 1, time.Minute},
 		"OAuth, 503 with a date":      {"OAuth", http.StatusServiceUnavailable, asDate, 1, time.Minute},

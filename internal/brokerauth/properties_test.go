@@ -29,8 +29,8 @@ func kafkaSettings(t *testing.T, path string) config.Kafka {
 	return loaded.Kafka
 }
 
-// A changed password takes effect without a restart. A changed username needs a restart, so coordsvc keeps using the old
-// username and password.
+// A changed password takes effect without a restart. A changed username needs a restart, and until then coordsvc keeps
+// using the old username and password.
 func TestPasswordIsReloadedFromThePropertiesFileUnlessTheUserChanges(t *testing.T) {
 	f := newTestDir(t)
 	path := f.write("client.properties", fmt.Appendf(nil, plainLogin, "alice", "hunter2"))

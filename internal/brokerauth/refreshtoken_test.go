@@ -98,7 +98,7 @@ func TestConcurrentClustersNeverReuseARefreshToken(t *testing.T) {
 	all.Wait()
 }
 
-func TestRotatedRefreshTokenIsKeptIfTheDialIsCanceled(t *testing.T) {
+func TestNewRefreshTokenIsKeptWhenTheDialIsCanceledDuringTheFetch(t *testing.T) {
 	for name, test := range map[string]struct{ fileMeanwhile, want string }{
 		"same file": {"a", "us:a+"},
 		"new file":  {"b", "us:b"},

@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-func TestTokenExpiresByTheWallClockOrTheMonotonicClock(t *testing.T) {
+func TestTokenExpiresOnTimeAfterASystemSleepOrAClockRollback(t *testing.T) {
 	var isDown atomic.Bool
 	var fetches atomic.Int32
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

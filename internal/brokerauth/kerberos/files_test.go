@@ -147,7 +147,7 @@ func TestReadKeytabPicksThePrincipalsNewestKeyOrSaysWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestReadCacheReturnsAValidTicketOrSaysWhatIsWrong(t *testing.T) {
+func TestReadingATicketCacheReturnsAValidTicketOrSaysWhatIsWrong(t *testing.T) {
 	dir := t.TempDir()
 	ends := time.Now().Add(time.Hour).Truncate(time.Second)
 	valid := string(kafkatest.TicketCache("alice@A.TEST", someKey, ends))

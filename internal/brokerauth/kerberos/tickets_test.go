@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-func TestTicketExpiresByTheWallClockOrTheMonotonicClock(t *testing.T) {
+func TestTicketExpiresOnTimeAfterASystemSleepOrAClockRollback(t *testing.T) {
 	issue := func() (*ticket, error) {
 		now := time.Now()
 		reply := &messages.KDCRepFields{DecryptedEncPart: messages.EncKDCRepPart{AuthTime: now, EndTime: now.Add(time.Hour)}}

@@ -161,8 +161,8 @@ const (
 	refusedRole = "arn:aws:iam::123456789012:role/refused"
 )
 
-// The role's session name must be fixed instead of random, because brokers don't let a connection change that name when
-// it re-authenticates.
+// The test also checks that the role's session name is fixed instead of random, because brokers don't let a connection
+// change that name when it re-authenticates.
 func TestRoleCredentialsAreFetchedOnceForAllConnections(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(token, []byte("jwt"), 0o600))
@@ -210,7 +210,7 @@ func TestRoleCredentialsAreFetchedOnceForAllConnections(t *testing.T) {
 }
 
 // A bootstrap address may be a custom DNS name without a region, while the brokers advertise their AWS host names.
-func TestHostWithoutARegionUsesTheRegionOfAnEarlierHost(t *testing.T) {
+func TestHostNameWithoutAnAWSRegionReusesThePreviousBrokersRegion(t *testing.T) {
 	aws := startFakeAWS(t)
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
