@@ -52,7 +52,7 @@ clusters:
 	require.Equal(t, KafkaSASL{Kerberos: noKerberos}, dev.Kafka.SASL)
 }
 
-func TestEntriesIncludeTheSettingsOfNamedClusters(t *testing.T) {
+func TestListedSettingsIncludeThoseOfNamedClusters(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: hunter2}}\nclusters: {eu.1: {brokers: 'a:1'}}\n")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)
@@ -66,7 +66,7 @@ func TestEntriesIncludeTheSettingsOfNamedClusters(t *testing.T) {
 	require.Equal(t, []string{"clusters", "eu.1", "sasl", "username"}, entries[2].Keys())
 }
 
-func TestClusterOfTheKafkaSectionIsListedBeforeNamedClusters(t *testing.T) {
+func TestClusterDefinedInTheKafkaSectionIsListedBeforeNamedClusters(t *testing.T) {
 	path := writeFile(t, "kafka: {brokers: 'a:1', tls: {enabled: true}}\nclusters: {b: {brokers: 'b:1', tls: {enabled: no}}}\n")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)
@@ -139,7 +139,7 @@ clusters:
 
 // A named cluster must not inherit the shared password if the cluster's protocol has no SASL, or if it sets another
 // username.
-func TestClusterInheritsThePasswordOnlyIfProtocolAndUserMatch(t *testing.T) {
+func TestClusterDoesNotInheritThePasswordWithoutSASLOrForAnotherUser(t *testing.T) {
 	client := writeProperties(t, "PLAINTEXT", "")
 	shared := "kafka: {brokers: ['SASL_SSL://k:1'], sasl: {mechanism: PLAIN, username: common, password: hunter2}}\nclusters:\n"
 	load := func(cluster string) (*Loaded, error) {
@@ -175,7 +175,7 @@ func TestClusterInheritsThePasswordOnlyIfProtocolAndUserMatch(t *testing.T) {
 
 // The output of "coordsvc config -o yaml" must load as the same settings, so the broker addresses have to keep their
 // protocol.
-func TestEntriesKeepTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
+func TestListedSettingsKeepTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: p}}\nclusters: {a: {brokers: 'PLAINTEXT://a:1,b:1'}}")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)
@@ -201,7 +201,7 @@ func TestInvalidClusterDoesNotStopACommandThatUsesAnother(t *testing.T) {
 	require.ErrorContains(t, err, "PLAIN needs clusters.c.sasl.username")
 }
 
-func TestFileInTheUsersConfigDirectoryIsTheFallback(t *testing.T) {
+func TestUsersOwnConfigFileIsLoadedWhenNoOtherFileIsGiven(t *testing.T) {
 	home := t.TempDir()
 	folder := filepath.Join(home, ".config", "coordsvc")
 	require.NoError(t, os.MkdirAll(folder, 0o700))

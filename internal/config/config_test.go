@@ -449,7 +449,7 @@ func TestCheckBrokerAddressRequiresAValidHostAndPort(t *testing.T) {
 	}
 }
 
-func TestCheckListenAddressRequiresAValidPortAndAllowsNoHost(t *testing.T) {
+func TestListenAddressNeedsAValidPortButMayOmitTheHost(t *testing.T) {
 	for address, want := range map[string]string{
 		":8080":            "",
 		"127.0.0.1:0":      "",
@@ -535,7 +535,7 @@ func TestEntriesListsEverySettingWithItsValueAndOrigin(t *testing.T) {
 	require.Panics(t, func() { loaded.Origin("kafka.broker") })
 }
 
-func TestFormatDuration(t *testing.T) {
+func TestDurationsAreFormattedWithoutTrailingZeroUnits(t *testing.T) {
 	for want, d := range map[string]time.Duration{
 		"0s": 0, "10ms": 10 * time.Millisecond, "10s": 10 * time.Second, "1m30s": 90 * time.Second,
 		"10m": 10 * time.Minute, "1h": time.Hour, "20h10m": 20*time.Hour + 10*time.Minute, "100h0m10s": 100*time.Hour + 10*time.Second,

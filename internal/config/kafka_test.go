@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Load finds invalid TLS and SASL settings before any broker is dialed. Despite its prefix, this test needs no Kafka
-// cluster.
+// Load finds invalid TLS and SASL settings before any broker is dialed. So this test needs no Kafka cluster, although its
+// name has the same prefix as the tests that do.
 func TestKafkaTLSAndSASLErrorsNameTheInvalidSetting(t *testing.T) {
 	for args, want := range map[string]string{
 		"":                          "",
@@ -73,8 +73,9 @@ func TestKafkaTLSAndSASLErrorsNameTheInvalidSetting(t *testing.T) {
 	}
 }
 
-// Editors and echo may add a byte order mark or a trailing newline to a secret. Load removes both, but keeps spaces.
-func TestPasswordFromTheEnvironmentIsCleanedUpAndValidated(t *testing.T) {
+// An editor or the echo command may add a byte order mark or a trailing newline to a secret. Load removes both, but keeps
+// spaces.
+func TestPasswordEnvVarIsValidatedAndLosesItsBOMAndTrailingNewline(t *testing.T) {
 	for _, c := range []struct{ value, want string }{
 		{"hunter2", "hunter2"}, {"hunter2\n", "hunter2"}, {"hunter2\r\n", "hunter2"}, {"\ufeffhunter2", "hunter2"}, {" hunter2 ", " hunter2 "},
 	} {

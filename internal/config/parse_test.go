@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Any unambiguous way to write a value is accepted, and means the same in a flag, an environment variable and the file.
+// Each of these ways to write a value is accepted, and means the same in a flag, an environment variable and the file.
 func TestAlternativeSpellingsOfAValueLoadTheSameFromEverySource(t *testing.T) {
 	for _, c := range []struct {
 		path   string
@@ -76,7 +76,7 @@ func schemaAccepts(s *Setting, text string) bool {
 	return regexp.MustCompile(pattern).MatchString(text) && regexp.MustCompile(quotes).MatchString(text)
 }
 
-// For numbers, sizes, durations and booleans, the JSON schema must accept exactly the strings that Load accepts.
+// The JSON schema's patterns and Load must agree on which of these numbers, sizes, durations and booleans are well formed.
 func TestSchemaAcceptsWhatLoadAccepts(t *testing.T) {
 	for path, values := range map[string][]string{
 		"http.docs":                {"true", "No", " off ", `"yes"`, "'0'", "maybe", "", `"no`, `"no'`, `'"no"'`, `""no""`, "2", "tr ue"},
@@ -94,7 +94,7 @@ func TestSchemaAcceptsWhatLoadAccepts(t *testing.T) {
 	}
 }
 
-// Names, scopes and secrets may begin and end with any character, so Load removes only a trailing newline from them.
+// Names, scopes and secrets may begin or end with quotes or spaces, so Load keeps those. It removes a trailing newline.
 func TestFreeTextSettingsKeepTheirQuotesAndSpaces(t *testing.T) {
 	for _, path := range []string{
 		"kafka.client-id", "kafka.sasl.username", "kafka.sasl.password",

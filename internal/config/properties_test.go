@@ -45,7 +45,7 @@ func TestPropertiesFileSuppliesValuesThatNoOtherSourceSets(t *testing.T) {
 }
 
 // Related settings, such as a username and its password, must come from the same source.
-func TestFlagsReplaceAPropertiesFilesLoginOrCertificateAsAWhole(t *testing.T) {
+func TestCredentialsFromFlagsAreNotMixedWithThoseOfAPropertiesFile(t *testing.T) {
 	plaintext, ssl := writeProperties(t, "SASL_PLAINTEXT", ""), writeProperties(t, "SASL_SSL", "ssl.keystore.location=/store\n")
 
 	for _, tc := range []struct {

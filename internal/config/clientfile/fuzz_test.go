@@ -24,8 +24,8 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// FuzzProperties checks that any value survives a round trip: the test escapes it as Java does, wraps it into
-// continuation lines of any width, and parses the result.
+// FuzzProperties checks that any UTF-8 value survives a round trip, except for its surrounding whitespace. The test escapes
+// the value as Java does, wraps it into continuation lines of varying width, and parses the result.
 func FuzzProperties(f *testing.F) {
 	f.Add(`C:\kafka\new`, uint8(1))
 	f.Add(" a = b #c\n😀\\", uint8(3))
