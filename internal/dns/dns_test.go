@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestTimeoutPausesDuringASharedDNSQueryButNotAnUnrelatedOne(t *testing.T) {
+func TestTimeoutPausesOnlyForDNSQueriesThatTheCallerIsWaitingFor(t *testing.T) {
 	for name, c := range map[string]struct {
 		isShared bool
 		want     time.Duration
@@ -80,7 +80,7 @@ func TestDialerStartsItsTimeoutAfterResolving(t *testing.T) {
 	})
 }
 
-func TestDialAnyTriesTheOtherIPVersionSecond(t *testing.T) {
+func TestDialerTriesTheOtherIPVersionRightAfterTheFirstAddressFails(t *testing.T) {
 	for _, tc := range []struct{ resolved, dialed []string }{
 		{[]string{"[::1]:1", "[::2]:1", "[::3]:1", "10.0.0.1:1"}, []string{"[::1]:1", "10.0.0.1:1", "[::2]:1", "[::3]:1"}},
 		{[]string{"10.0.0.1:1", "10.0.0.2:1", "[::1]:1"}, []string{"10.0.0.1:1", "[::1]:1", "10.0.0.2:1"}},

@@ -23,7 +23,7 @@ func TestLongestWaitIncludesWaitsThatAreStillInProgress(t *testing.T) {
 	})
 }
 
-func TestBeginDoesNothingIfTheContextHasNoRecord(t *testing.T) {
+func TestWaitsAreNotTrackedUnlessTheContextCarriesARecord(t *testing.T) {
 	Begin(t.Context(), Wait{Cause: Turn})()
 	require.Zero(t, Of(t.Context()).Longest())
 }

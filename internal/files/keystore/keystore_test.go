@@ -37,7 +37,7 @@ func subjects(t *testing.T, text []byte) []string {
 	return found
 }
 
-func TestTrustedReadsJKSAndPKCS12TruststoresAndChecksThePassword(t *testing.T) {
+func TestJKSAndPKCS12TruststoresAreReadAndAWrongPasswordIsRejected(t *testing.T) {
 	for _, name := range []string{"truststore.jks", "truststore.pkcs12"} {
 		found, err := store(t, name, "changeit").Trusted()
 		require.NoError(t, err, name)

@@ -32,7 +32,7 @@ type certAndKey struct {
 	pem string
 }
 
-// issue creates a CA certificate. It is self-signed if by is nil, and gets a new key if key is nil.
+// issue creates a CA certificate. It is self-signed if the "by" argument is nil, and gets a new key if "key" is nil.
 func issue(t testing.TB, name string, by *certAndKey, key crypto.Signer) *certAndKey {
 	t.Helper()
 	if key == nil {
@@ -142,7 +142,7 @@ func TestCACertificatesToleratesCommonEncodingsAndFormatting(t *testing.T) {
 	require.ErrorContains(t, err, "line 1: the TRUSTED CERTIFICATE limits its use")
 }
 
-// A damaged certificate must never be skipped silently. The error gives the line where its PEM block begins.
+// A damaged certificate must never be skipped silently. If it has a BEGIN line, the error gives that line's number.
 func TestCACertificatesRejectsDamagedFilesAndOtherFormats(t *testing.T) {
 	a, b := issue(t, "a", nil, nil), issue(t, "b", nil, nil)
 	lines := strings.Count(a.pem, "\n")
@@ -272,8 +272,8 @@ func TestKeyPairSortsTheChainAndRejectsUnusableFiles(t *testing.T) {
 	}
 }
 
-// FuzzCACertificates checks that, if a file is accepted, the result includes every certificate that encoding/pem finds in
-// it.
+// FuzzCACertificates checks that, if a file is accepted, the result includes every parsable certificate that encoding/pem
+// finds in it. Files that contain a # are exempt, because a certificate may be commented out.
 func FuzzCACertificates(f *testing.F) {
 	a, b := issue(f, "a", nil, nil), issue(f, "b", nil, nil)
 	f.Add([]byte(a.pem + b.pem))

@@ -122,9 +122,9 @@ func TestCheckDetectsAKubernetesSymlinkSwap(t *testing.T) {
 	}
 }
 
-// Check may read the files after one has been rewritten but before the other has. So it reads them again before it
+// Value.Check may read the files after one has been rewritten but before the other has. So it reads them again before it
 // reports an error.
-func TestCheckRetriesIfTheFilesChangeWhileItReadsThem(t *testing.T) {
+func TestReloadRetriesWhenTheFilesChangeWhileItReadsThem(t *testing.T) {
 	v, a, b := loadPair(t)
 	v.parse = func(contents [][]byte) (*pair, error) {
 		made, err := parsePair(contents)

@@ -58,7 +58,7 @@ func TestQuotedArgumentsReachTheProgramUnchangedInRealShells(t *testing.T) {
 	}
 }
 
-func TestLineQuotesArgumentsAndRefusesNULBytes(t *testing.T) {
+func TestCommandLineFormattingQuotesArgumentsAndRefusesNULBytes(t *testing.T) {
 	require.Equal(t, `curl 127.0.0.1:9090 '[::1]:9090' $'\342\200\256a'`, Line("curl", "127.0.0.1:9090", "[::1]:9090", "\u202ea"))
 	require.Empty(t, Line("coordsvc", "lookup", "a\x00b"))
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPlainStripsSurroundingWhitespaceAndQuotes(t *testing.T) {
+func TestSurroundingWhitespaceAndQuotesAreStrippedFromAValue(t *testing.T) {
 	for text, want := range map[string]string{
 		"": "", " a ": "a", `"a"`: "a", "' a '": "a", "\ufeffa\r\n": "a", `"a","b"`: `"a","b"`, `"a`: `"a`, `"`: `"`, `it's`: `it's`,
 	} {
