@@ -100,7 +100,7 @@ func TestDisjointBrokerListsAreReportedOnlyIfTheClustersDiffer(t *testing.T) {
 	}
 }
 
-func TestTopicThatIsStillPropagatingIsNotReportedAsMixedClusters(t *testing.T) {
+func TestBootstrapBrokersCountAsOneClusterWhileANewTopicPropagates(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := []*kafkatest.Stub{bootstrapBroker{topics: oneTopic("new", 1)}.start(t, network, "east:9092"), bootstrapBroker{}.start(t, network, "west:9092")}
 		time.AfterFunc(comparePause/2, func() {

@@ -551,7 +551,8 @@ func TestFailedExchangeClosesTheConnectionOnlyIfARequestWasSent(t *testing.T) {
 	})
 }
 
-// Programs that use the deprecated Ask must keep working. Ask ignores its second context, so it never returns ErrLeft.
+// Programs that use the deprecated Ask must keep working. Ask takes two contexts, but ignores the second one, so canceling
+// that context must not end the wait for the responses.
 func TestDeprecatedAskBehavesLikeExchange(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})

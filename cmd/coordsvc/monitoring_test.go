@@ -48,8 +48,9 @@ var (
 	}
 )
 
-// A monitoredScene is a cluster state, with the alerts and tiles that it should produce. Prometheus scrapes its coordsvc as
-// the job "prod", and also has data from a healthy coordsvc and two unrelated programs.
+// A monitoredScene is a cluster state, with the alerts and dashboard tiles that it should produce. The coordsvc that
+// watches this cluster is the Prometheus job "prod". Prometheus also has data from a healthy coordsvc and two unrelated
+// programs.
 type monitoredScene struct {
 	layout democluster.Layout
 	alias  bool   // no broker advertises the bootstrap address

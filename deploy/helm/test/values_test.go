@@ -58,8 +58,8 @@ func TestChartDoesNotIgnoreAFlippedBooleanOrANumberSetToZero(t *testing.T) {
 					return
 				}
 				stderrs = append(stderrs, errs)
-				// Helm may also reject the value. Schema errors write its path as /a/b. If the value enables a feature,
-				// the error may name another value that the feature needs.
+				// The case also passes if Helm fails with an error that names the value, as a.b or, in a schema error, as
+				// a/b. For x.enabled, naming x is enough, because the error may be about another value that x needs.
 				group := strings.TrimSuffix(path, ".enabled")
 				if err != nil && (strings.Contains(errs, group) || strings.Contains(errs, strings.ReplaceAll(path, ".", "/"))) {
 					return

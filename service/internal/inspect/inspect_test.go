@@ -370,8 +370,8 @@ func TestConcurrentCallsShareOneListGroupsRequest(t *testing.T) {
 	require.EqualValues(t, 2, s.listed.Load(), "a call never gets a list that was requested before it began")
 }
 
-// Each call first reads the partitions, so the ten calls need the group lists at different times. The calls must still
-// share one ListGroups request per broker.
+// Each call first reads the topic configs, which takes 200 ms here. Although the ten calls may finish that step at
+// different times, they must share one ListGroups request per broker.
 func TestConcurrentSurveysSendOneListGroupsRequestPerBroker(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		const calls = 10
