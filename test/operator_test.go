@@ -167,9 +167,17 @@ func (o operator) createTopic(name string, partitions int32) {
 	require.Zero(o.t, resp.Topics[0].ErrorCode)
 }
 
+// commitOffset creates a group for a test by committing an offset. It retries as Kafka's clients do, because on a busy
+// machine the followers can take longer than the broker waits for them.
 func (o operator) commitOffset(group string) {
 	o.t.Helper()
-	require.NoError(o.t, o.tryCommit(group))
+
+	var err error
+	o.await(func() bool {
+		err = o.tryCommit(group)
+		return !kerr.IsRetriable(err)
+	})
+	require.NoError(o.t, err)
 }
 
 func (o operator) tryCommit(group string) error {
