@@ -200,7 +200,8 @@ func usageError(err error, words []string) error {
 	}
 	if m := noValue.FindStringSubmatch(message); m != nil {
 		message = m[1] + " needs a value"
-		if next := m[2]; next != "EOL" && next != "--" { // don't show these: kong adds EOL, and argumentsLast adds "--"
+		// Don't show the user EOL, which is kong's name for the end of the line, or "--", which argumentsLast inserts.
+		if next := m[2]; next != "EOL" && next != "--" {
 			message += ", and " + next + " comes next"
 		}
 	}
@@ -286,7 +287,7 @@ type settingsFlags struct {
 	Flags any `embed:""` // the result of flags.Fields: a struct with one field per setting, which kong fills
 
 	flags    *config.Flags
-	listens  bool     // true if the command's settings include the service's listen addresses
+	listens  bool     // true if load must check that the service's listen addresses don't conflict
 	ignore   []string // the sections of the settings that don't affect the command
 	terminal bool     // true for commands such as lookup, which read the user's personal settings file and use one cluster
 }
@@ -311,7 +312,7 @@ func newSettingsFlags(sections ...string) settingsFlags {
 }
 
 // load reads the settings from the flags, the environment and the settings file. The trailing arguments name the settings
-// that must have a value. The error lists every invalid setting.
+// that must have a value. The error lists all the mistakes that were found.
 func (f *settingsFlags) load(inv *invocation, require ...string) (*config.Loaded, error) {
 	loaded, err := config.Load(config.Sources{File: string(f.File), Personal: f.terminal, OneCluster: f.terminal,
 		Environ: inv.environ, Flags: f.flags, Listens: f.listens, Require: require, Ignore: f.ignore})
@@ -321,7 +322,7 @@ func (f *settingsFlags) load(inv *invocation, require ...string) (*config.Loaded
 	return loaded, wrongSettings(err)
 }
 
-// wrongSettings turns an error from package config into a usage error that lists each mistake. It returns nil for nil.
+// wrongSettings turns an error about the settings into a usage error that lists each mistake. It returns nil for nil.
 func wrongSettings(err error) error {
 	if err == nil {
 		return nil

@@ -18,8 +18,8 @@ var (
 	familiarFlags    = map[string]string{"--json": "--output=json"}
 )
 
-// replaceFamiliarWords returns the command line with the aliases in familiarCommands and familiarFlags replaced by
-// coordsvc's own names. For commands that take brokers as arguments, it also turns "--broker 2" into the argument "2".
+// replaceFamiliarWords returns the command line with aliases replaced, such as "groups" by "keys". If the command has the
+// flag --output, --json becomes --output=json. If the command takes brokers as arguments, "--broker 2" becomes "2".
 func replaceFamiliarWords(app *kong.Application, words []string) []string {
 	words = slices.Clone(words)
 	command, at := commandOf(app, words)

@@ -24,7 +24,7 @@ Add --cluster=NAME if the service or your settings have several clusters.
 
 const settingsHelp = `These flags work with every command that connects to Kafka or to a service. A flag overrides the environment, and the environment overrides the settings file. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the effective settings.`
 
-// printHelp prints the output of --help. Commands that query Kafka or a service get a short page that omits their shared
+// printHelp prints the output of --help. Client commands, such as lookup, get a short page that omits their shared
 // flags. The other commands use kong's default format.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	command := ctx.Selected()
@@ -62,8 +62,8 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	return err
 }
 
-// isClientCommand reports whether the command queries Kafka or a coordsvc service. Such commands embed clientFlags,
-// which gives them the method loadCurrentTarget.
+// isClientCommand reports whether the command asks about a Kafka cluster, as lookup and explain do. These commands embed
+// clientFlags, which gives them the method loadCurrentTarget.
 func isClientCommand(command *kong.Node) bool {
 	_, ok := command.Target.Addr().Interface().(interface {
 		loadCurrentTarget(*invocation) (target, error)
@@ -73,8 +73,8 @@ func isClientCommand(command *kong.Node) bool {
 
 func isShared(flag *kong.Flag) bool { return flag.Group != nil || flag.Tag.Has("shared") }
 
-// printSettingsHelp prints the page "coordsvc help settings". It lists the flags that are shared by all commands that
-// query Kafka or a service.
+// printSettingsHelp prints the page "coordsvc help settings". It lists the flags that are shared by all client commands,
+// such as lookup and explain.
 func printSettingsHelp(w io.Writer, app *kong.Application) {
 	fmt.Fprintln(w, wrap(settingsHelp, helpWidth))
 

@@ -43,7 +43,7 @@ func (f *targetFlags) given() map[string]string {
 	return given
 }
 
-// clientFlags holds the flags that are shared by all commands that query Kafka or a service, such as lookup and explain.
+// clientFlags holds the flags that are shared by all client commands, such as lookup and explain.
 type clientFlags struct {
 	settingsFlags
 	targetFlags

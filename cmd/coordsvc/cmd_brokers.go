@@ -68,7 +68,7 @@ func (c *brokersCmd) Run(inv *invocation) error {
 	if err := reachableFailure(up, len(brokers.GetBrokers())); err != nil || isFine {
 		return err
 	}
-	return &failure{code: exitFailed} // coordsvc cannot say that every broker is up
+	return &failure{code: exitFailed} // the brokers are reachable, but there is a problem or the list may be incomplete
 }
 
 // listBrokers calls ListBrokers, and repeats the call until the list is complete or the timeout has passed. The first

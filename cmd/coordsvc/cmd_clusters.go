@@ -32,7 +32,8 @@ To name your clusters, add a "clusters" section to the settings. Other commands 
 Exit codes: 0 every cluster can be reached; 1 some cannot, or an address is wrong; 2 wrong usage; 3 none can be reached.`
 }
 
-// Run prints the clusters, once coordsvc has tried to connect to each of them or the timeout has passed.
+// Run prints the clusters, once coordsvc has tried to connect to each of them or the timeout has passed. With -o name,
+// it prints only their names.
 func (c *clustersCmd) Run(inv *invocation) error {
 	if c.Names {
 		c.Output = "name"

@@ -27,7 +27,7 @@ Examples:
     eval "$(coordsvc completion bash)"`
 }
 
-// Run prints the script.
+// Run prints the completion script for the chosen shell.
 func (c *completionCmd) Run(inv *invocation) error {
 	return printCompletion(inv.out, c.Shell, inv.app)
 }
@@ -54,7 +54,7 @@ func printCompletion(w io.Writer, shell string, app *kong.Application) error {
 type completedCommand struct {
 	Name, Help string
 	Flags      []completedFlag
-	Arguments  []string // allowed values
+	Arguments  []string // the allowed values of the positional arguments
 }
 
 type completedFlag struct {

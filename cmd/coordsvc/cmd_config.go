@@ -35,8 +35,8 @@ Examples:
     COORDSVC_KAFKA_BROKERS=kafka-1.example:9092 coordsvc config`
 }
 
-// Run prints the settings. It prints those of "coordsvc serve" even if some are invalid, because seeing them helps the
-// user to find the mistake.
+// Run prints the settings of "coordsvc serve", even if some are invalid, because seeing them helps the user to find the
+// mistake. With --terminal, or a flag such as --server, it prints the settings of the client commands instead.
 func (c *configCmd) Run(inv *invocation) error {
 	if c.Terminal || len(c.given()) > 0 {
 		return c.showTerminal(inv)

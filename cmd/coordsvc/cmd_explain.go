@@ -73,8 +73,8 @@ func (c *explainCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// lacksDetails reports whether a group has members that the result doesn't list. The service omits a group's members and
-// topics if the call has too many keys.
+// lacksDetails reports whether a group has members, but the result lists none of them. The service omits a group's members
+// and topics if the call has too many keys.
 func lacksDetails(result *coordsvcv1.CoordinatorResult) bool {
 	d := result.GetExplanation().GetDescription()
 	return d.GetMemberCount() > 0 && len(d.GetMembers()) == 0

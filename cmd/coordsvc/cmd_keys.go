@@ -40,7 +40,7 @@ func (keysCmd) Help() string {
 Exit codes: 0 listed; 1 the list is incomplete, or the cluster has no key of this type yet; 2 wrong usage, such as a broker that is down; 3 the cluster or the service cannot be reached.`
 }
 
-// Run lists all keys.
+// Run lists the groups or transactional ids that match the flags.
 func (c *keysCmd) Run(inv *invocation) error {
 	printBrokerHints(inv.err, c.Broker)
 

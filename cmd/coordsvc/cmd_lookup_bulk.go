@@ -30,7 +30,7 @@ type bulkLookup struct {
 	// printEveryKey makes the lookup print an error result for each key if the first call fails as a whole, such as when no
 	// broker is reachable.
 	printEveryKey bool
-	warn          func(string) // may be nil
+	warn          func(string) // prints a response's warning; may be nil
 }
 
 // maxFailedCalls is the number of consecutive failed calls after which the lookup gives up, and reports the remaining

@@ -21,7 +21,7 @@ Examples:
     coordsvc man > coordsvc.1 && man ./coordsvc.1`
 }
 
-// Run prints the page.
+// Run prints the manual page.
 func (*manCmd) Run(inv *invocation) error {
 	_, err := io.WriteString(inv.out, manPage(inv.app))
 	return err

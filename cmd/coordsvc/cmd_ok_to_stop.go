@@ -110,7 +110,8 @@ func printOutcomes(out io.Writer, resp *coordsvcv1.OkToStopResponse) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if nodes := resp.GetNodeIds(); len(shown) > 0 {
 		failing := ""
-		if _, names := outcomeTexts(shown[0]); names != "" { // the worst outcome comes first
+		// Only rows with failing partitions have examples. The worst row comes first, so checking that one is enough.
+		if _, names := outcomeTexts(shown[0]); names != "" {
 			failing = "EXAMPLES"
 		}
 		printf(table, "\nIF %s %s %s\tPARTITIONS\tGROUPS\tTRANSACTIONAL IDS\t%s\n",

@@ -140,8 +140,9 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 		}
 		return p.GetLeader() == node
 	}
+	// Check the leader and the replicas here, because an older coordsvc service doesn't set the field Problem.
 	complete := p.Leader != nil && len(p.GetOffline()) == 0 && len(p.GetInSync()) >= max(len(p.GetReplicas()), int(p.GetRequiredInSync()))
-	healthy := complete && p.GetProblem() == "" && p.GetWarning() == "" // an older service doesn't set Problem
+	healthy := complete && p.GetProblem() == "" && p.GetWarning() == ""
 	return (c.Broker == nil || slices.ContainsFunc(c.Broker, leads)) && (!c.Problems || !healthy)
 }
 

@@ -87,7 +87,7 @@ type watcher struct {
 	json    bool
 	keyType coordsvcv1.KeyType
 
-	last map[string]watched // by key
+	last map[string]watched // what was last printed for each key
 	// The remaining fields describe the most recent call.
 	lastFailure string // the error message, or "" if the call succeeded
 	lastErr     error
@@ -169,9 +169,10 @@ func (w *watcher) outOfTime(stableFor time.Duration) error {
 	}
 }
 
-// show prints a key's result if its coordinator or error has changed, and then returns true. It also prints, but returns
-// false, if a warning has appeared or disappeared, or if a call has failed since the key was last printed. If coordsvc
-// timed out or could not check the key, the result is printed only if it is the key's first.
+// show prints a key's result if it is news: the coordinator or the error has changed, a warning has appeared or
+// disappeared, or a call has failed since the key was last printed. It returns true only for a changed coordinator or error.
+//
+// If coordsvc timed out or could not check the key, show ignores the result, unless it is the first one for that key.
 func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]

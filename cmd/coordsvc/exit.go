@@ -95,7 +95,7 @@ func lookupFailure(err error) error {
 	switch reason := errorInfo(err).GetReason(); service.Reason(reason) { //nolint:exhaustive // the status code decides for the others
 	case service.ReasonBrokerUnreachable, service.ReasonTLSFailed, service.ReasonSASLFailed,
 		service.ReasonNotAKafkaBroker, service.ReasonDeadlineExceeded:
-		return failf(exitUnreachable, "%s: %s", reason, message) // docs/errors.md has a section for each reason
+		return failf(exitUnreachable, "%s: %s", reason, message) // users can look up the reason in docs/errors.md
 	case remote.ReasonUnreachable, remote.ReasonUnauthenticated, service.ReasonShuttingDown:
 		return failf(exitUnreachable, "%s", message)
 	case remote.ReasonTooOld:

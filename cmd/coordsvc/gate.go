@@ -35,8 +35,8 @@ const (
 	// and at most maxPause.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
-	// confirmFor is how long --wait keeps checking a problem that may be a false alarm (see mayBeMomentary), although the
-	// responses say that waiting won't help. For other problems, the first such response ends --wait.
+	// confirmFor keeps a false alarm from ending --wait. Normally, --wait ends as soon as a response says that waiting
+	// won't help. If the problem may be a false alarm (see mayBeMomentary), the responses must keep saying so for this long.
 	confirmFor = 10 * time.Second
 )
 
@@ -117,8 +117,8 @@ func (g *gate) run(inv *invocation, settings *clientFlags, call gateCall) (gateA
 }
 
 // poll runs the callback repeatedly, or once if g.limit is 0, and returns the last answer. It stops when the check has
-// kept passing for g.stableFor, when the answer says that waiting won't help, or when g.limit has elapsed. Calls may fail
-// while brokers restart, so polling continues after a retriable error.
+// kept passing for g.stableFor, when the answer says that waiting won't help (but see confirmFor), or when g.limit has
+// elapsed. Calls may fail while brokers restart, so polling continues after a retriable error. Any other error ends it.
 func (g *gate) poll(ctx context.Context, ask func() (gateAnswer, error)) (gateAnswer, error) {
 	if g.limit == 0 {
 		return ask()
