@@ -52,8 +52,8 @@ func isBrokersVariable(other config.Target) bool {
 }
 
 // mayBeLeftOver reports whether the target could come from a setting that the user forgot to remove after trying "coordsvc
-// demo". That is possible if the target is a service, or brokers from an environment variable. A named cluster counts as a
-// deliberate choice, and so do brokers from a flag or from the settings file.
+// demo". That is always possible if the target is a service. If the command connects to Kafka directly, only brokers from
+// an environment variable count: a named cluster is a deliberate choice, and so are brokers from a flag or the settings file.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
 		return true

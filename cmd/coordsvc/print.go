@@ -22,7 +22,7 @@ func isTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// A style adds color to text for terminals, unless the user sets NO_COLOR (https://no-color.org).
+// A style adds color to text for terminals, unless the user sets NO_COLOR (https://no-color.org) or TERM=dumb.
 type style struct{ colors bool }
 
 func styleFor(w io.Writer, environ []string) style {

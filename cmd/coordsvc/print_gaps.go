@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// printNotSeen prints the gaps, which are the things that coordsvc could not check. If there are none, it prints notSeen
-// instead, because older versions of the service send only those plain texts.
+// printNotSeen prints the gaps, which are the things that coordsvc could not check. Older versions of the service send
+// that list only as plain text, in notSeen, so printNotSeen falls back to notSeen if there are no gaps.
 func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
 	if len(gaps) > 0 {
 		printGaps(w, gaps)

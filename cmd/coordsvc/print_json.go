@@ -18,8 +18,8 @@ func printJSON(w io.Writer, m proto.Message) error {
 	return err
 }
 
-// mustJSON returns a lookup result or its error as JSON. It panics on invalid UTF-8, which can't occur, because the keys
-// have been validated and results contain no free text from brokers.
+// mustJSON returns a lookup result or its error as JSON. It panics on invalid UTF-8, which is not expected, because the
+// keys have been validated, and invalid bytes in the brokers' error messages have been replaced.
 func mustJSON(m proto.Message) []byte {
 	text, err := apicodec.MarshalJSON(m)
 	if err != nil {

@@ -27,8 +27,8 @@ type printer interface {
 	end(failed int)
 }
 
-// A jsonPrinter writes the same JSON that the REST API would return for one FindCoordinators call with all keys. It
-// streams the results instead of keeping them in memory.
+// A jsonPrinter writes the results for all keys as one FindCoordinators response, in the JSON format of the REST API, but
+// without the field "hint". It streams the results instead of keeping them in memory.
 type jsonPrinter struct {
 	w       io.Writer
 	started bool
