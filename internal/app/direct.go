@@ -39,7 +39,8 @@ func Connect(loaded *config.Loaded, build Build, network Network, logger *slog.L
 
 // Close closes all connections.
 func (d *Direct) Close() {
-	const briefly = 100 * time.Millisecond // don't wait for a hung broker, or the answer would be stale when the command exits
+	// Waiting for a hung broker would delay the command's exit, and a script would then act on an outdated result.
+	const briefly = 100 * time.Millisecond
 	d.instance.close(briefly)
 }
 
@@ -47,14 +48,15 @@ func (d *Direct) Close() {
 // ZooKeeper is down. Such a thread stays blocked until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout is how many dial timeouts must fit into a command's timeout. Connecting to a Kafka 0.9.0 broker can
-// take three dial timeouts, because that broker ignores the first two kinds of request that coordsvc tries. The fourth
-// dial timeout leaves time to report a broker that never answers.
+// dialsWithinTimeout is how many dial timeouts must fit into a command's timeout. A new connection tries up to three
+// requests, and may wait one dial timeout for each: ApiVersions in two versions, which Kafka 0.9.0 ignores, and then
+// Metadata. The fourth dial timeout leaves time to report a broker that never answers.
 const dialsWithinTimeout = 4
 
 // FitTimeouts makes the other timeouts consistent with a CLI command's timeout, which is lookup.default-timeout. Call it
-// before Connect. It raises lookup.max-timeout and pool.acquire-timeout to at least that value, because a command has no
-// other users to protect. It also shortens kafka.dial-timeout to fit, unless the user has set it.
+// before Connect. It raises lookup.max-timeout and pool.acquire-timeout to at least that value: those limits protect
+// the other clients of a service, and a command has none. It also caps kafka.dial-timeout at a quarter of the command's
+// timeout, unless the user has set kafka.dial-timeout.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
 	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)

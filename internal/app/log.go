@@ -29,7 +29,7 @@ func newLogger(w io.Writer, format string, level slog.Level) *slog.Logger {
 }
 
 // A ServiceLog is the log of a running service. The service logs every call, so lines that follow each other quickly are
-// combined into one write. If nothing is reading the output, the log drops lines instead of blocking.
+// combined into one write. If nothing is reading the output, the log blocks for logStuckAfter, and then drops lines.
 type ServiceLog struct {
 	*slog.Logger
 

@@ -26,7 +26,8 @@ func (h settingNamesHandler) Handle(ctx context.Context, r slog.Record) error {
 
 func (h settingNamesHandler) attr(a slog.Attr) slog.Attr {
 	switch a.Key {
-	case "setting": // programs may filter on this value, so keep coordsvc's name even if a properties file set it
+	case "setting":
+		// Programs may filter on this value, so use coordsvc's name for the setting, not the name in a Kafka properties file.
 		return slog.String(a.Key, h.loaded.OwnNames(a.Value.String()))
 	case "error":
 		return slog.String(a.Key, h.loaded.WrittenNames(a.Value.String()))

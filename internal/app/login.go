@@ -56,7 +56,7 @@ func principalOfCertificate(secure func() *tls.Config) string {
 		return ""
 	}
 
-	var subject pkix.RDNSequence // unlike leaf.Subject, it keeps the order
+	var subject pkix.RDNSequence // unlike leaf.Subject, this keeps the attributes in the certificate's order
 	if _, err := asn1.Unmarshal(leaf.RawSubject, &subject); err != nil {
 		return ""
 	}

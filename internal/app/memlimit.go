@@ -48,7 +48,7 @@ func containerLimit(root fs.FS) int64 {
 	}
 
 	least := int64(math.MaxInt64)
-	for line := range strings.Lines(string(groups)) { // id:controllers:/path, cgroups(7)
+	for line := range strings.Lines(string(groups)) { // each line is "id:controllers:/path"; see cgroups(7)
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
 		if len(parts) != 3 {
 			continue

@@ -49,7 +49,7 @@ func (o *monitoring) watchFinder(cfg *service.FinderConfig, cluster string) *tel
 	}
 	metrics := o.metrics.Cluster(cluster)
 	cfg.Observer = metrics
-	if o.tracing != nil { // an interface with a nil *Tracing is not nil
+	if o.tracing != nil { // assigning a nil *Tracing would make the interface cfg.Tracer non-nil
 		cfg.Tracer = o.tracing
 	}
 	return metrics
