@@ -89,8 +89,9 @@ func estimateProtoSize(m *coordsvcv1.FindCoordinatorsResponse) int {
 	return size
 }
 
-// protoWriter appends a FindCoordinatorsResponse to buf, and produces the same bytes as protobuf-go. A test fails if that
-// response gets a new field in coordinators.proto that this package doesn't handle.
+// protoWriter appends a FindCoordinatorsResponse to buf. It produces the same bytes as protobuf-go, except that it omits
+// explanations, warnings and hints (see hasRareFields). A test fails if the response gets a new field in coordinators.proto
+// that this package doesn't handle.
 type protoWriter struct {
 	buf     []byte
 	notUTF8 bool
