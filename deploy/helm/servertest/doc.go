@@ -5,8 +5,8 @@
 // The control plane behaves as in a real cluster: validation, defaults, Pod Security, quotas, rollouts, disruption
 // budgets, evictions and garbage collection all work. The nodes are only simulated, so they pull no images, run no
 // containers or probes, and carry no traffic. A Pod becomes Ready half a second after it is scheduled, and a Pod that
-// is never to be restarted succeeds. So the tests check that Kubernetes accepts the chart's objects, and check
-// selectors, Pod counts and the order of events, but they prove nothing about coordsvc itself.
+// runs to completion, such as a Job's, always succeeds. So the tests check that Kubernetes accepts the chart's objects,
+// and check selectors, Pod counts and the order of events, but they prove nothing about coordsvc itself.
 //
 // The package runs only on Linux, because it relies on the kernel to kill the processes however the test ends, and to
 // reserve their ports until they listen.
