@@ -44,7 +44,7 @@ type Service struct {
 	monitor   *monitoring
 	logger    *slog.Logger
 
-	stopWatches context.CancelFunc // nil before Open
+	stopWatches context.CancelFunc // stops the WatchKeyPartitions goroutines; nil until Open sets it
 	watches     sync.WaitGroup
 }
 
