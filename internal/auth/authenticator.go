@@ -225,7 +225,7 @@ func (a *Authenticator) bearer(ctx context.Context, authorization []string) (nam
 }
 
 // Authorize checks whether the caller may look up the keys in a cluster. The error is a
-// *RefusalError with the denied keys.
+// *RefusalError that lists the indexes of the denied keys.
 func (a *Authenticator) Authorize(caller Caller, cluster string, keyType coordsvcv1.KeyType, keys []string) error {
 	if a.policy == nil {
 		return nil

@@ -45,7 +45,7 @@ type keySet struct {
 type keyTimes struct {
 	refresh  time.Duration // the time between regular fetches
 	cooldown time.Duration // the minimum time after a fetch before an unknown key can start another
-	retry    time.Duration // the wait after a failed fetch; doubles with each further failure
+	retry    time.Duration // the wait after a failed fetch; doubles with each further failure, up to the refresh interval
 	timeout  time.Duration // limits a fetch, not counting the time that it waits for DNS
 }
 

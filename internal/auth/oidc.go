@@ -59,7 +59,7 @@ type verifier struct {
 	verified verifiedTokens
 }
 
-// looksLikeJWT reports whether the token has three parts.
+// looksLikeJWT reports whether the token has three parts, separated by dots.
 func looksLikeJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
 // subject verifies a token, and returns its sub claim.
@@ -90,8 +90,8 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 		return "", refusal
 	}
 
-	// Load the key set before calling find. If a fetch replaces the set meanwhile, the token is then cached for the old
-	// set, and not for a new one that may lack the token's key.
+	// The cache entry added below is valid only while these keys are the current ones. Load them before calling
+	// v.keys.find: if we loaded them afterward, we could get newer keys that no longer include the token's key.
 	keys := v.keys.current.Load()
 	key, refusal := v.keys.find(ctx, header)
 	if refusal != nil {

@@ -262,7 +262,8 @@ func stringList(name string, addEntry func(string) error) func(ast.Node) error {
 // callerKinds lists the prefixes that a caller's name can begin with.
 var callerKinds = []string{"token:", "jwt:", "cert:"}
 
-// parseCaller parses an entry in a rule's list of callers. A name after cert: has the syntax of auth.allowed-subjects.
+// parseCaller parses an entry in a rule's list of callers. The name after the prefix "cert:" has the same syntax as an
+// entry of the setting auth.allowed-subjects.
 func parseCaller(text string) (pattern, error) {
 	if text == "*" { // every caller
 		return pattern(text), nil

@@ -125,7 +125,7 @@ func listNames(names []string) string {
 	return strings.Join(list, ", ")
 }
 
-// clip quotes text from a caller and shortens it for a message.
+// clip shortens and quotes text of any length, such as a name from a certificate, so that it fits in a message.
 func clip(s string) string {
 	const maxBytes = 64
 	return fmt.Sprintf("%q", keytext.Shorten(s, maxBytes))
