@@ -38,9 +38,10 @@ func cachePath(name string, c *conf) (string, error) {
 	case found[1] == "DIR" && strings.HasPrefix(found[2], ":"):
 		return found[2][1:], nil
 	case found[1] == "DIR":
-		primary, _ := reload.Read(filepath.Join(found[2], "primary")) // names the current cache; the default is tkt
+		primary, _ := reload.Read(filepath.Join(found[2], "primary")) // this file holds the name of the current cache
 		return filepath.Join(found[2], cmp.Or(firstWord(string(primary)), "tkt")), nil
-	case given == "" && existing(usual) != nil: // krb5.conf names a type that we can't read, so use the default file, as Java does
+	case given == "" && existing(usual) != nil:
+		// krb5.conf names a cache type that we can't read, such as KEYRING, so use the default file, as Java does.
 		return usual, nil
 	default:
 		return "", fmt.Errorf("the ticket cache has the type %s, and coordsvc reads only files; run kinit -c FILE, and put that path into KRB5CCNAME or %s", found[1], cacheSetting)
@@ -58,7 +59,7 @@ func readCache(path string, wanted principal) (*ticket, error) {
 		return nil, fail("does not exist")
 	}
 	content, err := reload.Read(path)
-	if shortage := openfiles.Shortage(err); shortage != nil { // kinit would not help
+	if shortage := openfiles.Shortage(err); shortage != nil { // out of file descriptors, so don't advise running kinit
 		return nil, shortage
 	}
 	if err != nil {

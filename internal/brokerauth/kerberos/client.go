@@ -19,14 +19,16 @@ import (
 
 // A Client logs in to the brokers of one cluster. It is safe for concurrent use.
 type Client struct {
-	settings  config.KafkaKerberos
-	logger    *slog.Logger
-	keytab    *reload.Value[keys]  // nil if no keytab is configured
-	conf      atomic.Pointer[conf] // the last krb5.conf that could be read
-	tickets   tickets
-	backoff   outage.Backoff
-	dns       resolver
-	resolving dns.Watch // shared by all ticket fetches, because several may wait for the DNS queries of one login
+	settings config.KafkaKerberos
+	logger   *slog.Logger
+	keytab   *reload.Value[keys]  // nil if no keytab is configured
+	conf     atomic.Pointer[conf] // the last krb5.conf that could be read
+	tickets  tickets
+	backoff  outage.Backoff
+	dns      resolver
+	// resolving records when a ticket fetch is waiting for DNS, so that the callers' timeouts can pause. All fetches
+	// share it, because several of them may be waiting for the same login and its DNS queries.
+	resolving dns.Watch
 }
 
 // New returns a Client, after reading krb5.conf and the keytab. It doesn't contact a KDC, and the ticket cache need not

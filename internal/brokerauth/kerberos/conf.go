@@ -107,7 +107,7 @@ func isOff(value string) bool {
 	return slices.Contains([]string{"false", "no", "n", "off", "nil", "0"}, strings.ToLower(firstWord(value)))
 }
 
-// kdcs returns host:port of each KDC of a realm.
+// kdcs returns host:port of each KDC that krb5.conf lists for a realm.
 func (c *conf) kdcs(realm string) []string { return c.servers(realm, "kdc") }
 
 // primaryKDCs returns the realm's primary KDCs, which learn of a new key before the replicas do. master_kdc is the
@@ -136,8 +136,9 @@ func (c *conf) servers(realm, name string) (addrs []string) {
 	return addrs
 }
 
-// realmsOf returns the realms in which to look for a host's principal. If [domain_realm] doesn't map the host to a
-// realm, it returns both the client's realm, which MIT Kerberos would use, and the default realm, which Java would use.
+// realmsOf returns the realms in which to look for a host's principal. The domain_realm section of krb5.conf maps
+// hosts to realms. If no entry there matches, realmsOf returns both the client's realm, which MIT Kerberos would use,
+// and the default realm, which Java would use.
 func (c *conf) realmsOf(host, ofClient string) []string {
 	for domain := strings.ToLower(host); domain != ""; {
 		if realm := firstWord(c.first("domain_realm", domain)); realm != "" {

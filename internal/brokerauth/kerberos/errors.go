@@ -36,7 +36,7 @@ type kdcError struct {
 	realm   string
 	addrs   []string
 	data    []byte // the e-data field of the KDC's error, such as hints for pre-authentication
-	sendErr error  // set if DNS has failed for a KDC, or if coordsvc could not open a socket
+	sendErr error  // why a request could not be sent (DNS failed, or no file descriptor was free), or nil
 }
 
 func (e *kdcError) Unwrap() error { return e.sendErr }
