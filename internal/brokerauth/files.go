@@ -94,7 +94,9 @@ func (f secretFile) secret(kafka *config.Kafka, fixedSecret string, logger *slog
 
 	inClient := f.Path == kafka.PropertiesFile
 	if !inClient {
-		kafka = new(config.Kafka) // so that a mistake in the properties file doesn't keep this file from reloading
+		// The secret has its own file, so hide the properties file from loadReloadable. Otherwise a mistake in the
+		// properties file would keep the secret from being reloaded.
+		kafka = new(config.Kafka)
 	}
 	current, err := loadReloadable(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {
 		if inClient && found.client.Value(f.ownerSetting) != f.owner {
@@ -119,7 +121,7 @@ var hashedName = regexp.MustCompile(`^[0-9a-f]{8}\.[0-9]+$`)
 // caFiles expands an OpenSSL certificate directory, which librdkafka accepts in place of a CA file, into the
 // certificate files in it. For any other path, the result holds only the given file.
 func caFiles(file reload.File) []reload.File {
-	entries, _ := os.ReadDir(file.Path) // package reload reports what is wrong with the path
+	entries, _ := os.ReadDir(file.Path) // ignore the error: a bad path is reported later, when it is read as a file
 	var found []reload.File
 	for _, entry := range entries {
 		if hashedName.MatchString(entry.Name()) {

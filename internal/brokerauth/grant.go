@@ -35,8 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Register g in refreshTokens now. Otherwise a refresh token that g shares with other clusters would be forgotten if
-	// their files changed before g's first request.
+	// Register g in the global refreshTokens now, and not at its first request. Another cluster may start from the same
+	// refresh token and get a replacement for it, which g must then use. If g weren't registered, that replacement
+	// would be lost once the other cluster switched to a new token from its file.
 	g.sharedRefreshToken()
 	return g, nil
 }

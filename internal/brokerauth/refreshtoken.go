@@ -8,12 +8,12 @@ import "sync"
 type refreshToken struct {
 	endpoint, fromFile string
 
-	mu      sync.Mutex // held during a whole token request, so that two requests never send the same token
+	mu      sync.Mutex // held during a whole token request, so that the next request sees any replacement token
 	current string
 }
 
 // refreshTokens holds the refresh token that each grant used last. It is global because several grants may start from the
-// same token, and must then share its replacements. That happens because a command creates a separate grant for each
+// same token, and must then share its replacements. That happens because coordsvc creates a separate grant for each
 // cluster, and sometimes two grants for one cluster.
 var refreshTokens = struct {
 	sync.Mutex

@@ -30,8 +30,8 @@ func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
 	ca, crl := reload.File{Setting: caFile, Path: settings.CAFile}, reload.File{Setting: crlFile, Path: settings.CRLFile}
 	cert, key := reload.File{Setting: certFile, Path: settings.CertFile}, reload.File{Setting: keyFile, Path: settings.KeyFile}
 	current, err := loadReloadable(&kafka, append(caFiles(ca), cert, key, crl), logger, func(found contents) (cfg *tls.Config, err error) {
-		version := versions[settings.Version]
-		cfg = &tls.Config{ServerName: settings.ServerName, MinVersion: version, MaxVersion: version} // 0 means TLS 1.2 or later
+		version := versions[settings.Version] // 0 if no version is set, which allows TLS 1.2 or later
+		cfg = &tls.Config{ServerName: settings.ServerName, MinVersion: version, MaxVersion: version}
 		if ca.Path != "" {
 			if cfg.RootCAs, err = found.roots(ca, logger); err != nil {
 				return nil, err

@@ -139,7 +139,7 @@ func (e *tokenEndpoint) authenticate(ctx context.Context, request clientcredenti
 		return request.Token(ctx)
 	}
 
-	if request.ClientSecret == "" { // a client without a secret names itself in the body
+	if request.ClientSecret == "" { // a client without a secret sends only its id, in the body
 		return send(oauth2.AuthStyleInParams)
 	}
 	if e.style != oauth2.AuthStyleAutoDetect {
@@ -164,7 +164,7 @@ func (e *tokenEndpoint) authenticate(ctx context.Context, request clientcredenti
 		e.style = oauth2.AuthStyleInParams
 		return token, nil
 	case mayDependOnStyle(second) && errorCode(err) == invalidClient:
-		return nil, err // the endpoint read the header, and refused the secret in it
+		return nil, err // return the first error, because it shows that the endpoint refused the secret in the header
 	default:
 		return nil, second
 	}
@@ -172,8 +172,8 @@ func (e *tokenEndpoint) authenticate(ctx context.Context, request clientcredenti
 
 const invalidClient = "invalid_client"
 
-// errorsAfterClientAuth lists the error codes that an endpoint sends only after it has authenticated the client (RFC
-// 6749, section 5.2; RFC 8707).
+// errorsAfterClientAuth lists the OAuth error codes that point to a problem other than the client's id and secret
+// (RFC 6749, sections 4.1.2.1 and 5.2; RFC 8707).
 var errorsAfterClientAuth = []string{"invalid_grant", "invalid_scope", "invalid_target", "unsupported_grant_type", "server_error", "temporarily_unavailable"}
 
 // mayDependOnStyle reports whether a token request may have failed because the client's id and secret were in the wrong

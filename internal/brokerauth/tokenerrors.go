@@ -47,7 +47,7 @@ func (e *tokenEndpoint) explain(err error, clientSecret string, others ...string
 	case errors.As(err, &unknownCA):
 		return fmt.Errorf("its certificate is from a CA that is not trusted here; add the CA to kafka.sasl.oauth.ca-file: %w", unknownCA)
 	case errors.As(err, &failed):
-		err = failed.Err // the caller names the URL
+		err = failed.Err // drop the URL from the error, because tokenEndpoint.fetch adds it in redacted form
 	}
 
 	if text := hide.Replace(err.Error()); text != err.Error() {
@@ -101,7 +101,8 @@ func (e *tokenEndpoint) secretReplacer(clientSecret string, others []string) *st
 			secrets = append(secrets, value, plain)
 		}
 	}
-	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one secret may be a prefix of another
+	// Replace the longest secrets first, because one secret may be a prefix of another.
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) })
 	var pairs []string
 	for _, secret := range secrets {
 		if secret != "" {

@@ -45,8 +45,8 @@ func newTokens(kafka *config.Kafka, logger *slog.Logger) (*tokens, error) {
 // current returns an access token for a broker, and fetches a new one if necessary. Concurrent callers share one fetch.
 // The fetch continues after ctx ends, because its response may contain a new refresh token that must not be lost.
 func (t *tokens) current(ctx context.Context) (string, error) {
-	// Report the fetch's DNS waits to ctx, so that they don't count toward the caller's timeout. Skip that if the old
-	// token is still usable, because the caller can then fall back on it instead of waiting longer.
+	// Pause the caller's timeout while the fetch is waiting for DNS. If the old token is still usable, let the timeout
+	// run, because the caller can fall back on the old token instead of waiting longer.
 	if token, _ := t.last(); !isUsable(token) {
 		stop := t.resolving.ShareWith(ctx)
 		defer stop()
