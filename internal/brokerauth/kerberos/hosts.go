@@ -43,7 +43,7 @@ func (c *conf) namesOf(host string, q *queries) iter.Seq[string] {
 
 	var sources []func() []string
 	switch mode := c.first("libdefaults", "dns_canonicalize_hostname"); {
-	case net.ParseIP(host) != nil: // for an IP address, Kafka's Java client does a reverse lookup in every mode
+	case net.ParseIP(host) != nil: // like Kafka's Java client, do a reverse lookup whatever krb5.conf says
 		sources = append(sources, given, reverse)
 	case isOff(mode):
 		sources = append(sources, given)

@@ -41,10 +41,10 @@ const (
 type kdcList struct {
 	realm     string
 	queries   *queries
-	addrs     []string // a KDC that refuses a request or demands pre-authentication moves to the front
+	addrs     []string // in the order to try; a KDC that refuses a request or demands pre-authentication moves to the front
 	primaries []string // the primary KDCs among addrs, which get more time before the next KDC is asked
 	dnsFailed bool     // the SRV lookup failed, so an empty addrs doesn't mean that the realm has no KDC
-	useUDP    bool     // no KDC has responded over TCP
+	useUDP    bool     // set when a request gets no response from any KDC over TCP; from then on, only UDP is used
 }
 
 // kdcsOf returns the KDCs that krb5.conf lists for a realm, or else the KDCs in the realm's SRV records.
@@ -211,7 +211,7 @@ func exchangeOverTCP(conn net.Conn, request []byte) ([]byte, error) {
 	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
 		return nil, err
 	}
-	if size > maxReply { // another protocol, such as "HTTP" read as a length
+	if size > maxReply { // probably not a KDC: for example, the bytes "HTTP" decode as a huge size
 		return nil, errNotKerberos
 	}
 	reply := make([]byte, size)

@@ -12,8 +12,8 @@ import (
 // locks out every other program that uses it.
 
 // refusalPause is how long coordsvc waits before it logs in again with a key that the KDC has refused. A typical KDC locks
-// the account after five failed logins, and resets that count after 30 minutes without a failure. The pause is more than
-// three times as long, so that the count gets reset even if three instances of coordsvc share the account.
+// the account after five failed logins, and resets that count after 30 minutes without a failure. Even if three instances of
+// coordsvc share the account, a pause of two hours leaves 30 minutes without a failure, so the count gets reset.
 const refusalPause = 2 * time.Hour
 
 // A loginHistory records whether the KDCs have refused a key, and when.
