@@ -38,7 +38,7 @@ type source struct {
 	lastURL  atomic.Pointer[url.URL] // the URL of the last request to AWS, for error messages
 	backoff  outage.Backoff
 
-	mu     sync.Mutex // held only to read files, never during a request
+	mu     sync.Mutex // guards loaded and cfg; held while reading files, but never during a request to AWS
 	loaded inputs
 	cfg    *aws.Config // nil before the first load
 }
@@ -198,10 +198,11 @@ func isOutage(err error) bool {
 		return false
 	case errors.As(err, &response) && outage.InStatus(response.HTTPStatusCode()):
 		return true
-	case errors.As(err, &refused): // STS reports these temporary errors with status 400
+	case errors.As(err, &refused): // STS uses status 400 even for throttling and for an unreachable identity provider
 		_, throttled := retry.DefaultThrottleErrorCodes[refused.ErrorCode()]
 		return throttled || refused.ErrorCode() == "IDPCommunicationError"
-	case errors.As(err, &request) && request.Service() == imds.ServiceID: // most machines have no EC2 metadata service
+	case errors.As(err, &request) && request.Service() == imds.ServiceID:
+		// Most machines have no EC2 metadata service, so failing to reach it is not a sign of an outage.
 		return false
 	default:
 		return outage.InNetwork(err)
@@ -233,7 +234,8 @@ func explain(err error, route string) error {
 		return fmt.Errorf("the credential_process of the AWS profile failed; run it to see why: %w", innermost(process))
 	case errors.As(err, &refused):
 		return fmt.Errorf("AWS refused to issue credentials; check the IAM role and its trust policy: %s: %s", refused.ErrorCode(), refused.ErrorMessage())
-	case errors.As(err, &request) && request.Service() == imds.ServiceID: // the last place that the SDK searches
+	case errors.As(err, &request) && request.Service() == imds.ServiceID:
+		// The SDK tries the EC2 metadata service last, so it has found no credentials anywhere else.
 		return fmt.Errorf("found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: %w", err)
 	case proxy != nil:
 		return fmt.Errorf("cannot get AWS credentials: %w", proxy)

@@ -32,7 +32,7 @@ func versions() [2]fileVersion {
 	return all
 }
 
-// maxFileSize limits each file that the SDK reads, in bytes. It is enough for more than 10,000 profiles.
+// maxFileSize limits each file that checkSizes checks, in bytes. It is enough for more than 10,000 profiles.
 const maxFileSize = 4 << 20
 
 // checkSizes refuses huge files, because the SDK reads each file into memory without a limit.
