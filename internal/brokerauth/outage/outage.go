@@ -22,7 +22,7 @@ func InStatus(status int) bool {
 }
 
 // InNetwork reports whether err is a network failure that may be temporary, such as a timeout or a refused connection.
-// TLS failures don't count, because they don't go away by themselves.
+// A TLS alert or an invalid certificate doesn't count, because it doesn't go away by itself.
 func InNetwork(err error) bool {
 	if proxy := envproxy.Fault(err); proxy != nil {
 		return !proxy.Lasting
