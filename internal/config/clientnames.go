@@ -25,17 +25,17 @@ var sameInClient = []string{
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,
 }
 
-// noteClientName records the name under which the user wrote a setting in a Kafka client file. file describes that file
-// in messages, for example "the JAAS file".
+// noteClientName records the name under which the user wrote a setting in a Kafka client file, if the setting ends in -file
+// or is in sameInClient. The last argument, such as "the JAAS file", is what messages call the client file.
 func (l *Loaded) noteClientName(s clientfile.Setting, origin Origin, file string) {
 	if strings.HasSuffix(s.Path, "-file") || slices.Contains(sameInClient, s.Path) {
 		l.clientNames[settingAt{s.Path, origin}] = cmp.Or(s.Variable, file+"'s "+s.Key)
 	}
 }
 
-// WrittenNames rewrites the setting paths in text to the names that the user wrote. If a setting comes from a Kafka
-// client file, it gets the name in that file: kafka.tls.cert-file becomes "the properties file's ssl.keystore.location".
-// Other paths are rewritten as by OwnNames.
+// WrittenNames rewrites the setting paths in text to the names that the user wrote. For example, if
+// kafka.tls.cert-file comes from a Kafka client's properties file, it becomes "the properties file's ssl.keystore.location".
+// Only some settings are translated like this (see sameInClient). Other paths are rewritten as by OwnNames.
 func (l *Loaded) WrittenNames(text string) string {
 	return renamePaths(text, func(path string) string {
 		isWholeLogin := path == "kafka.sasl.*" || path == "kafka.sasl.oauth.*"

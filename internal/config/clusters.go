@@ -23,7 +23,7 @@ const (
 	brokersSetting  = "kafka.brokers"
 )
 
-// clusterName matches the names that need no quotes in a URL, a metric, YAML or a shell.
+// clusterName matches a valid cluster name. It allows only characters that are safe in a URL, a metric, YAML and a shell.
 var clusterName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
 // namedCluster holds one cluster from the clusters section of the settings file. Its values are stored under the paths of
@@ -173,7 +173,7 @@ var replaces = map[string][]string{
 	jaasFile:                              {kerberosPrincipal, kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache},
 	"kafka.tls.cert-file":                 {"kafka.tls.key-file"},
 	"kafka.tls.key-file":                  {"kafka.tls.cert-file"},
-	propertiesFile:                        tlsAndSASL(), // if the file configures no TLS or login, the cluster uses none
+	propertiesFile:                        tlsAndSASL(), // a cluster with its own properties file inherits no TLS or SASL
 }
 
 // tlsAndSASL returns the paths of all kafka.tls.* and kafka.sasl.* settings.
@@ -288,6 +288,6 @@ func (l *Loaded) Describe(setting, reason string) error {
 	return inCluster(l.Cluster, &Error{Setting: setting, Origin: l.Origin(setting), Reason: reason})
 }
 
-// inherits reports whether l is a named cluster that takes a setting from the kafka section. An inherited value may be
-// meant for other clusters, so it is not a mistake if it doesn't fit this cluster.
+// inherits reports whether l is a named cluster that has no value of its own for the setting at path. A value inherited
+// from the kafka section may be meant for other clusters, so it is not a mistake if it doesn't fit this cluster.
 func (l *Loaded) inherits(path string) bool { return l.Cluster != "" && l.own[path] == nil }

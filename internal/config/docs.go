@@ -28,7 +28,7 @@ func Markdown() string {
 
 func (s *Setting) writeMarkdown(b *strings.Builder) {
 	meaning := s.Doc
-	if s.Example != "" && !strings.HasSuffix(s.Path, "-file") { // a made-up path tells the reader nothing
+	if s.Example != "" && !strings.HasSuffix(s.Path, "-file") { // an example of a file name would tell the reader nothing
 		meaning += fmt.Sprintf(" Example: `%s`.", s.Example)
 	}
 	if old := s.old(); old != nil {

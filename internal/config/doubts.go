@@ -13,7 +13,7 @@ import (
 // never expanded. v is the raw value that has just been assigned to the setting.
 func (l *Loaded) warnAboutValue(s *Setting, v located) {
 	value, isText := s.field(&l.Settings).(*string)
-	if !isText || l.Cluster != "" && v.origin.Source == SourceFlag { // a flag has already been checked for the kafka section
+	if !isText || l.Cluster != "" && v.origin.Source == SourceFlag { // don't repeat a flag's warning for each named cluster
 		return
 	}
 

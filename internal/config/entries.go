@@ -17,7 +17,7 @@ type Entry struct {
 	Origin Origin
 }
 
-// Name returns the path in the settings file.
+// Name returns the setting's full path, such as kafka.brokers or clusters.NAME.brokers.
 func (e Entry) Name() string { return pathIn(e.Cluster, e.Path) }
 
 // Keys returns the nested YAML keys of the setting, such as ["kafka", "tls", "enabled"].

@@ -234,7 +234,7 @@ func (r *fileReader) addValue(s *Setting, line int, value raw) {
 // a file could set the same setting in both ways, and the check for duplicate keys would miss it.
 func (r *fileReader) rejectDottedKey(path, key string, line int) {
 	section, name, _ := strings.Cut(key, ".")
-	if strings.HasPrefix(path, section+"."+section+".") { // kafka.brokers inside kafka, or inside a cluster
+	if strings.HasPrefix(path, section+"."+section+".") { // such as the key kafka.brokers under kafka or a named cluster
 		r.mistake(path, line, "a key cannot contain a dot; write %s: here", name)
 		return
 	}

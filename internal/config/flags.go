@@ -94,7 +94,7 @@ type flagText []string
 func (t *flagText) Decode(ctx *kong.DecodeContext) error {
 	var text string
 	if err := ctx.Scan.PopValueInto("value", &text); err != nil {
-		// If the flag takes a secret, replace kong's error. It quotes the next argument, which may be that secret.
+		// If the flag takes a secret, hide kong's error, because it quotes the next argument, which may be the secret.
 		if slices.ContainsFunc(table, func(s *Setting) bool { return s.Secret && s.Flag() == ctx.Value.Name }) {
 			return fmt.Errorf("it needs a value; if the value begins with a dash, write --%s=VALUE", ctx.Value.Name)
 		}

@@ -39,7 +39,7 @@ func stringSchema(form string) object {
 	}
 }
 
-// with copies the keys of more into o, and returns o.
+// with adds the entries of its argument to o, and returns o.
 func (o object) with(more object) object {
 	maps.Copy(o, more)
 	return o

@@ -46,7 +46,7 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 
 	overridden := overriddenIn(file, valuesByPath)
 	// If the properties file sets security.protocol, that config decides whether to use SASL, so the JAAS file must not turn
-	// on GSSAPI. The parsed properties file has a value for kafka.tls.enabled only in that case.
+	// on GSSAPI. We detect security.protocol by kafka.tls.enabled, which package clientfile derives from it.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)
