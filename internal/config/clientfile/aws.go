@@ -21,8 +21,8 @@ func (t *translator) aws(module string) {
 		t.setInline(aws+"role-session-token-file", option("awsRoleSessionToken"))
 	}
 	if profile || role {
-		// This call only marks the option as used, so that it gets no warning. coordsvc ignores its value. If the
-		// profile has no credentials, the AWS SDK still falls back to the role of the container or the EC2 instance.
+		// Mark awsAddDefaultProviders as used, so that it gets no warning. coordsvc ignores its value: even if it is false,
+		// the AWS SDK falls back to the role of the container or the EC2 instance when the profile has no credentials.
 		t.find(option("awsAddDefaultProviders"))
 	}
 	if profile && role {

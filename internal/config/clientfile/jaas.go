@@ -56,7 +56,7 @@ func (s *jaasScanner) module() (*login, error) {
 	default:
 		return nil, errors.New(`the word "required" is missing after the login module`)
 	}
-	if !className.MatchString(class) { // it may be a misplaced password
+	if !className.MatchString(class) { // the error doesn't quote the class, which may be a misplaced password
 		return nil, errors.New("it does not begin with the class of a login module")
 	}
 

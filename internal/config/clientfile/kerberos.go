@@ -88,7 +88,7 @@ func (t *translator) serviceName() {
 	t.setValue(kerberos+"service-name", setting, inModule)
 	if t.has(inModule) && !t.used[inModule] {
 		e, _ := t.find(setting)
-		if e.value != t.entries[inModule].value { // a reference may resolve to the same name
+		if e.value != t.entries[inModule].value { // compare again, now that placeholders such as ${env:NAME} are resolved
 			t.fail(e, "it differs from serviceName in %s; remove one of them", jaasConfig)
 		}
 	}
