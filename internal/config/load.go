@@ -68,8 +68,8 @@ type Loaded struct {
 // Redacted replaces the value of a secret.
 const Redacted = redact.Mark
 
-// Load reads the settings. The error joins the mistakes that it found, each an *Error. Load returns the valid settings
-// even then, so that a command can print them together with the mistakes.
+// Load reads the settings. If they have mistakes, the returned error joins one *Error for each. Load still returns the
+// valid settings, so that a command can print them together with the mistakes.
 func Load(sources Sources) (*Loaded, error) {
 	return load(table, sources)
 }

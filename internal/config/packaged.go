@@ -10,7 +10,7 @@ import (
 func PackagedFile() string {
 	var b strings.Builder
 	b.WriteString(packagedHead)
-	var groups []string // the groups that contain the previous setting
+	var groups []string // the YAML parent keys of the previous setting, such as kafka and tls
 	for s := range All() {
 		path := strings.Split(s.Path, ".")
 		b.WriteString("\n")

@@ -57,7 +57,7 @@ func parseNumber(text string) (float64, error) {
 // separators. The entries of a YAML list are split only at the characters in separators. Empty entries are skipped,
 // because a trailing comma or an empty variable produces them by accident.
 func parseList(value raw, separators string) ([]string, error) {
-	items, entryOf := value.items, strings.TrimSpace // YAML has removed the quotes around its entries
+	items, entryOf := value.items, strings.TrimSpace // the YAML parser has already unquoted a list's entries
 	if items == nil {
 		entryOf = spelling.Plain
 		text := spelling.Plain(value.text)

@@ -32,8 +32,8 @@ var relatedSettings = [][]string{
 }
 
 // addProperties reads the properties file and the JAAS file, and adds their settings with the lowest precedence.
-// valuesByPath holds the values found so far, and receives the new ones. The given named clusters may inherit the
-// properties file.
+// valuesByPath holds the values found so far, and receives the new ones. The named clusters are passed because their
+// settings may complete an OAuth login that they inherit from the properties file (see variablesFor).
 func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []namedCluster) []error {
 	named := valuesByPath[propertiesFile]
 	if named == nil {

@@ -25,7 +25,7 @@ func splitProtocol(address string) (protocol, rest string) {
 }
 
 // useProtocol removes a prefix such as SASL_SSL:// from kafka.brokers, and checks it against the TLS and SASL settings.
-// If kafka.tls.enabled is not set or only inherited, the prefix decides whether to use TLS.
+// The prefix decides whether to use TLS, unless this cluster sets kafka.tls.enabled itself.
 func (l *Loaded) useProtocol(broken brokenRule) {
 	const brokers = "kafka.brokers"
 	listener := ""

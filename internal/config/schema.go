@@ -142,7 +142,7 @@ func (s *Setting) schema() object {
 		o["items"] = object{"type": "string"}
 	}
 	if s.Limit.Syntax == "host:port" {
-		types = []string{"string", "integer", "null"} // a port alone
+		types = []string{"string", "integer", "null"} // a port without a host may be written as a number
 	}
 	if s.Limit.OneOf != nil {
 		types = s.Limit.choices(o, types)

@@ -101,7 +101,8 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // If s names a file, hideSecret redacts the stored path itself. That is safe because redact.Path only changes paths that
 // don't exist: opening the redacted path fails in the same way, and the error doesn't show the secret.
 //
-// If the value is unquoted YAML that spans several lines, hideSecret makes [Loaded.Entries] show only its first line.
+// If s is a text setting and v is unquoted YAML that spans several lines, hideSecret makes [Loaded.Entries] show only the
+// first line, because the later lines may be a wrongly indented secret.
 func (l *Loaded) hideSecret(s *Setting, v located) {
 	delete(l.shown, s.Path)
 	value, isText := s.field(&l.Settings).(*string)

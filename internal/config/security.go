@@ -9,8 +9,8 @@ type need struct {
 	reason  string
 }
 
-// checkSecurity refuses settings that look secure but have no effect, such as a certificate
-// without TLS.
+// checkSecurity reports settings in the tls and auth sections that are incomplete, or that look secure but have no
+// effect, such as a certificate without TLS.
 func (l *Loaded) checkSecurity() []error {
 	tls, auth := &l.TLS, &l.Auth
 	tlsOff := !tls.Enabled

@@ -28,14 +28,14 @@ type Kafka struct {
 	Properties      *clientfile.File      // the parsed PropertiesFile, kept only if it is a pipe, which can't be read again
 	Variables       []clientfile.Variable // environment variables that override options in PropertiesFile
 	Brokers         []string
-	Protocol        string // the prefix that Brokers were written with, such as SASL_SSL, or ""
+	Protocol        string // the security protocol from a broker prefix such as SASL_SSL://, or ""; may be inherited
 	ClientID        string
 	DiscoverBrokers bool
 	DialTimeout     time.Duration
 	RequestTimeout  time.Duration
 	MaxAPIVersions  int
 	MaxListBytes    Size
-	AddressMap      []string // host:port=host:port
+	AddressMap      []string // each entry is a broker's host:port, "=", and the host:port to dial instead
 	Proxy           string   // the URL of a SOCKS5 proxy, which may contain a password
 	TLS             KafkaTLS
 	SASL            KafkaSASL
@@ -174,12 +174,12 @@ type OIDC struct {
 	ClockSkew time.Duration
 }
 
-// Admin is the port for probes and operators.
+// Admin has the settings of the admin port, which serves health checks and metrics.
 type Admin struct {
 	Listener
 
 	Pprof                 bool
-	KeyPartitionsInterval time.Duration // 0 turns off the periodic check
+	KeyPartitionsInterval time.Duration // how often to check the coordinator partitions; 0 means never
 }
 
 // Limits holds the limits that protect the service from overload.

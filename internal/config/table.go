@@ -65,15 +65,15 @@ func All() iter.Seq[*Setting] {
 	return slices.Values(table)
 }
 
-// Flag returns the name of the flag, without the dashes: kafka-dial-timeout.
+// Flag returns the name of the flag without the leading dashes, for example kafka-dial-timeout.
 func (s *Setting) Flag() string { return strings.ReplaceAll(s.Path, ".", "-") }
 
-// Env returns the name of the environment variable: COORDSVC_KAFKA_DIAL_TIMEOUT.
+// Env returns the name of the environment variable, for example COORDSVC_KAFKA_DIAL_TIMEOUT.
 func (s *Setting) Env() string {
 	return EnvPrefix + strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(s.Path))
 }
 
-// Section returns the first part of the path: kafka.
+// Section returns the first part of the setting's path, for example kafka.
 func (s *Setting) Section() string {
 	section, _, _ := strings.Cut(s.Path, ".")
 	return section

@@ -12,9 +12,9 @@ type Target struct {
 	Origin  Origin
 }
 
-// OverriddenTargets returns the brokers and coordsvc services that appear in the settings, other than the target that the
-// command uses. That target is t.Server if it is set, and otherwise kafka.brokers. The brokers of named clusters are
-// always included.
+// OverriddenTargets returns the brokers and coordsvc services that the settings name but the command doesn't use. It
+// assumes that the command uses t.Server if that is set, and otherwise kafka.brokers. So the result always includes the
+// brokers of all named clusters.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings

@@ -67,10 +67,10 @@ var similarServiceSettings = map[string]string{
 
 // keepTerminal saves the settings of the command-line client, such as server and token, for [Loaded.Terminal].
 //
-// If listens is true, which means that the service is starting, it also warns about those that look like a misplaced
-// setting of the service. For example, auth.token-file becomes the client's token-file if it loses its indentation, and
-// the service would silently run without authentication. There is no warning if the setting "server" is set too, or for
-// COORDSVC_TOKEN.
+// If listens is true, the settings are for the service. keepTerminal then also warns about client settings that may be
+// misplaced service settings. For example, auth.token-file becomes the client's token-file if it loses its indentation,
+// and the service would silently run without authentication. There is no warning if the setting "server" is set too, or
+// for COORDSVC_TOKEN.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
 		similar := similarServiceSettings[s.Path]

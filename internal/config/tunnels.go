@@ -40,7 +40,7 @@ func parseAddressMap(entries []string) (map[string]string, error) {
 	return targets, nil
 }
 
-// Targets returns kafka.address-map as a map.
+// Targets returns kafka.address-map as a map from a broker's address, in lowercase, to the address to dial instead.
 func (k *Kafka) Targets() map[string]string {
 	targets, _ := parseAddressMap(k.AddressMap) // Load has checked it
 	return targets

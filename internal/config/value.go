@@ -16,7 +16,7 @@ type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
 	// firstLine is the first line of an unquoted YAML value that spans several lines, and otherwise "". The later lines
-	// may be a wrongly indented secret, so output shows only this one.
+	// may be a wrongly indented secret; see hideSecret and withoutSecret.
 	firstLine string
 }
 
@@ -119,7 +119,7 @@ func (s *Setting) parse(value raw) (any, error) {
 	}
 }
 
-// format returns this setting's value in the given Settings, as text that the method assign can parse.
+// format returns this setting's value in the given Settings, as a user would write it. It doesn't redact secrets.
 func (s *Setting) format(from *Settings) string {
 	switch field := s.field(from).(type) {
 	case *string:
