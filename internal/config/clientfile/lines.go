@@ -148,7 +148,7 @@ func unescape(value string) (string, bool) {
 		return value, true
 	}
 
-	var units []uint16 // Java writes a character beyond 16 bits as two escapes
+	var units []uint16 // the result as UTF-16, because Java writes a character beyond 16 bits as two \u escapes
 	for i := 0; i < len(value); {
 		r, size := utf8.DecodeRuneInString(value[i:])
 		i += size

@@ -94,7 +94,8 @@ func (t *translator) referredValue(e entry, text string) (string, bool) {
 	value, err := get(&t.referred, parts[2], parts[3])
 	switch {
 	case err == nil:
-	case strings.ContainsAny(text, `="'`) || strings.Contains(text[1:], "${"): // with a } missing, text may include a secret
+	case strings.ContainsAny(text, `="'`) || strings.Contains(text[1:], "${"):
+		// Don't show the placeholder. Its } is probably missing, so it may include a secret that comes later in the value.
 		t.fail(e, "cannot resolve a reference; check that each ${ has its }")
 	case redact.Path(parts[2]) != parts[2] || !redact.IsName(parts[3]) || parts[2] == "" && shownVariable(parts[3]) != parts[3]:
 		t.fail(e, "cannot resolve a reference: %s", err)

@@ -13,7 +13,7 @@ type Setting struct {
 	Path  string // for example kafka.brokers
 	Value string
 	Key   string // the name in the file, such as ssl.keystore.location or "option keyTab"
-	Line  int    // the line number in the file
+	Line  int    // the line number in the file, or 0 if the value comes from an environment variable
 	// Variable names the environment variable that supplied the value, or is "" if the value comes from the file.
 	Variable string
 }
@@ -53,7 +53,7 @@ func (f *File) Text(setting string) string { return f.texts[setting] }
 // Error is a mistake in the file. It never contains a secret.
 type Error struct {
 	Key    string // the name of the config or environment variable with the mistake, or ""
-	Line   int    // 0 if the error concerns the whole file
+	Line   int    // 0 if the error concerns the whole file or an environment variable
 	Reason string
 }
 
@@ -69,8 +69,8 @@ func (e *Error) Error() string {
 }
 
 // Read translates a Kafka client's properties file to coordsvc's settings, and returns the mistakes in the file too.
-// content is the content of the file at path. The optional variables come from File.Variables, and override options in
-// the file.
+// The caller passes both the file's path and its content. It may also pass environment variables from File.Variables,
+// which override the options of the login module.
 func Read(path string, content []byte, variables ...Variable) (*File, []*Error) {
 	entries, err := parse(content)
 	if err != nil {
@@ -136,7 +136,9 @@ func (t *translator) translate() {
 	if e, ok := t.find("bootstrap.servers", "metadata.broker.list"); ok {
 		t.set("kafka.brokers", t.brokers(e), e)
 	}
-	if e := t.entries["client.id"]; runsIntoSecret(e) { // brokers would log the secret; the id is optional, so only warn
+	// If a line break is missing, the client id may include a secret from the next config, and brokers would log it. The
+	// client id is optional, so drop it with a warning instead of failing.
+	if e := t.entries["client.id"]; runsIntoSecret(e) {
 		t.warn(e, "coordsvc ignores it, because "+runsIntoSecretReason)
 	} else if e, ok := t.find("client.id"); ok {
 		t.set("kafka.client-id", e.value, e)

@@ -71,9 +71,10 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the entry names to pass to [translator.find]. The result always has the first name. If both entries have
-// the same value, it has the second name too, so that both count as used. The second name is never a fallback, because a
-// file for both Java and librdkafka must not mix one client's user name with the other's password.
+// orSame takes the Java name and the librdkafka name of one credential, and returns the names to pass to
+// [translator.find]. It includes the librdkafka name only if both entries have the same value, so that the duplicate gets
+// no warning about an unused config. The librdkafka entry is never a fallback, because coordsvc could then mix one
+// client's user name with the other's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
 		return []string{first, second}

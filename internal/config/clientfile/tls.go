@@ -48,7 +48,8 @@ func (t *translator) caLocation(path string, names ...string) {
 // verification translates the configs that turn off the check of a broker's host name or certificate.
 func (t *translator) verification() {
 	const algorithm = "ssl.endpoint.identification.algorithm"
-	if written, ok := t.entries[algorithm]; ok { // not t.has, because an empty value turns the check off
+	// An empty value turns the host name check off. Read the map directly, because t.has treats an empty value as unset.
+	if written, ok := t.entries[algorithm]; ok {
 		e, _ := t.find(algorithm)
 		t.used[algorithm] = true
 		switch strings.ToLower(e.value) {
