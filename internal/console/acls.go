@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// maxNamedKeys is the maximum number of keys that a command, a policy rule or a form's summary lists individually.
+// maxNamedKeys is the maximum number of keys that are listed individually in the suggested ACL commands, in a suggested
+// policy rule, or in a form's summary.
 const maxNamedKeys = 5
 
 // lockoutWarning is shown before a command that adds a prefix or wildcard ACL.

@@ -31,7 +31,7 @@ type answer struct {
 	Effects  []string  // one line each, below the cause
 	Action   string    // what to do, shown between the headline and the effects
 	Alarm    bool      // color the headline's background even though Verdict is empty
-	Checked  time.Time // zero if the page did not ask Kafka
+	Checked  time.Time // when the page asked Kafka, or zero if it did not
 	Millis   int
 	Copies   *copies
 
@@ -83,7 +83,7 @@ func (a *answer) Title() string {
 // A fix is a box that says what to do.
 type fix struct {
 	Title, Text, Command string
-	AboutCommand         string // a sentence above Command; set if the console, not the API, suggests that command
+	AboutCommand         string // optional text above Command that says what the command does
 	LastResort           *fix
 }
 

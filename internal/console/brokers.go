@@ -22,7 +22,7 @@ type brokersScreen struct {
 type brokerTable struct {
 	Rows []*brokerRow
 
-	shares [2]evenShare // in the order of listedKinds
+	shares [2]evenShare // for groups and for transactional ids, in the order of listedKinds
 	page   *page
 	sort   string
 }
@@ -32,10 +32,10 @@ type brokerRow struct {
 	Address, Rack, Release string
 	State, Verdict         mark
 	VerdictURL             string
-	Loads                  [2]load // in the order of listedKinds
+	Loads                  [2]load // for groups and for transactional ids, in the order of listedKinds
 
 	known   *coordsvcv1.Broker        // from ListBrokers; nil if that response doesn't include the broker
-	health  *coordsvcv1.BrokerHealth  // from ListPartitions; nil if the broker is up, or has no replicas
+	health  *coordsvcv1.BrokerHealth  // from ListPartitions; nil if that response reports no problem with the broker
 	running *coordsvcv1.RunningBroker // nil if Kafka does not list the broker
 }
 
@@ -193,7 +193,8 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	for _, node := range partitions(resp.GetPartitions()).collect((*partition).GetReplicas) {
 		byNode[node] = &brokerRow{Node: node}
 	}
-	for _, b := range known.GetBrokers() { // a broker that is down may have no replica of a coordinator partition
+	// The loop above misses a broker that is down and has no replica of a coordinator partition, so add such brokers here.
+	for _, b := range known.GetBrokers() {
 		if b.GetNodeId() >= 0 && b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN {
 			byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId()}
 		}

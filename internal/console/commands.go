@@ -50,7 +50,8 @@ func (c *copies) json() template.HTML {
 func (p *page) command(name string, args []string, flags ...string) string {
 	if cluster := p.Cluster.GetName(); cluster != "" {
 		flags = append([]string{"--cluster", cluster}, flags...)
-	} else if len(p.clusters) > 1 { // the user's own settings may select another cluster
+	} else if len(p.clusters) > 1 {
+		// This cluster has no name. Pass the empty name explicitly, because the user's CLI settings may select another cluster.
 		flags = append([]string{"--cluster="}, flags...)
 	}
 	flags = slices.Concat(flags, []string{"--server", p.serviceURL()})

@@ -161,7 +161,7 @@ func New(api API, cfg Config) http.Handler { return &handler{api: api, cfg: cfg}
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Security-Policy", contentPolicy)
-	w.Header().Set("Referrer-Policy", "same-origin") // URLs contain keys
+	w.Header().Set("Referrer-Policy", "same-origin") // other sites must not see the Kafka keys in our URLs
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 
 	p := newPage(h, w, r)

@@ -224,7 +224,8 @@ func groupFacts(d *coordsvcv1.KeyDescription) (facts []fact) {
 		facts = append(facts, fact{"Assignor", link{Text: shortName(d.GetAssignor()).String()}})
 	}
 
-	if d.GetType() == "" || len(d.GetTopics()) == 0 { // for a transaction, the summary already lists the topics
+	// A transaction has no group type. It needs no row for its topics, because its summary already lists them.
+	if d.GetType() == "" || len(d.GetTopics()) == 0 {
 		return facts
 	}
 

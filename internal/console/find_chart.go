@@ -6,7 +6,7 @@ import (
 )
 
 // A chart shows how many of the looked-up keys each broker coordinates. Normally it is one horizontal bar with a piece for
-// each broker. With more than maxPieces brokers, it has a column for each broker instead.
+// each broker. If the keys are spread over more than maxPieces brokers, it has a column for each broker instead.
 type chart struct {
 	Columns bool
 	Bars    []chartBar
@@ -14,7 +14,7 @@ type chart struct {
 }
 
 type chartBar struct {
-	Node   string // empty for the failed keys
+	Node   string // the broker's id; empty in the bar that counts the keys without a known coordinator
 	Anchor string
 	Keys   int
 	// Width is the size of this piece of the horizontal bar. It is only relative, because the stylesheet shrinks all
