@@ -173,7 +173,9 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 	}, time.Minute, time.Millisecond)
 
 	stopped.Store(true)
-	if s.name != "gone" && s.name != "cut-off" { // a broker that is cut off from the controllers keeps listing itself
+	// Wait until the pool has noticed that the brokers from s.stopping have left the cluster. Skip that in "gone", where no
+	// broker responds, and in "cut-off", where broker 1 keeps listing itself.
+	if s.name != "gone" && s.name != "cut-off" {
 		require.Eventually(t, func() bool {
 			unknown := int32(1000)
 			_, _ = cluster.AcquireFor(t.Context(), pool.Want{Node: &unknown}) // makes the pool ask for Metadata now
