@@ -136,7 +136,7 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysResponse) []*coordsvcv1.CoordinatedKey {
 	keys, token, next := resp.GetKeys(), s.req.GetPageToken(), resp.GetNextPageToken()
 	current := min(s.page, pagesFor(len(keys)))
-	full := len(keys) == int(s.req.GetPageSize()) // false if long names made the service end the response early
+	full := len(keys) == int(s.req.GetPageSize()) // long names can make the service return fewer keys than requested
 	partGoesOn := next != "" && full && len(keys) < int(s.part)
 
 	add := func(text, token string, number int) {

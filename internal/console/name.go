@@ -37,8 +37,8 @@ func shortName(text string) *name {
 
 func wholeName(text string) *name { return &name{text: strings.ToValidUTF8(text, "\ufffd")} }
 
-// Plain returns the name as it is, or "" if it has invisible characters, which must be shown as labels (see Parts).
-// Templates try Plain first, because it is much faster than ranging over Parts.
+// Plain returns the name as it is, or "" if it has an invisible character or a leading or trailing space, which must be
+// shown as a label (see Parts). Templates try Plain first, because it is much faster than ranging over Parts.
 func (n *name) Plain() string {
 	if keytext.HasInvisible(n.text) {
 		return ""
@@ -46,8 +46,8 @@ func (n *name) Plain() string {
 	return n.text
 }
 
-// Parts splits the name into plain text and labels for invisible characters. It returns an iterator instead of a slice,
-// because a key can have up to 32,767 invisible characters.
+// Parts splits the name into plain text and labels for invisible characters. It returns an iterator, because a slice could
+// be large: a key can have up to 32,767 invisible characters.
 func (n *name) Parts() iter.Seq[namePart] {
 	return func(yield func(namePart) bool) {
 		if n.text == "" {

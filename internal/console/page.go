@@ -26,7 +26,7 @@ type page struct {
 	Caller  string
 	Cluster *coordsvcv1.Cluster // nil if the caller or the cluster is not known
 	// Form holds the values that the form's template shows, or nil if there is no form. Summary describes the user's input
-	// in one line, which phones show instead of the form. Summary is empty if there is no input yet.
+	// in one line, which phones show instead of the form. If Summary is empty, they normally show the form.
 	Form    any
 	Summary string
 	// Long is set if the user has submitted a form whose contents are too long to fit into a URL.
@@ -55,7 +55,7 @@ func newPage(h *handler, w http.ResponseWriter, r *http.Request) *page {
 }
 
 func (p *page) serve() {
-	if p.Screen == "sign-in" || p.Screen == "sign-out" { // a GET of these form targets comes from the browser's history
+	if p.Screen == "sign-in" || p.Screen == "sign-out" { // these URLs expect a POST, but the browser's history sends a GET
 		p.redirect(p.Base + "lookup")
 		return
 	}
@@ -123,15 +123,15 @@ const slowAfter = 300 * time.Millisecond
 // sends the page's top bar and form in the meantime, and sets topSent. The HTTP status is then 200, even if the calls
 // fail.
 func (p *page) askOrSendTop(s screen) (a *answer, topSent bool) {
-	// If the cluster was unreachable, use a short timeout. The cluster may be back, but if not, the user should learn that
-	// quickly.
+	// If the cluster was unreachable, use a short timeout, unless the user has set one. The cluster may be back, but if
+	// not, the user should learn that quickly.
 	if p.isUnreachable() && !p.params.Has("timeout") {
 		return p.ask(s, slowAfter), false
 	}
 	sent := make(chan struct{})
 	timer := time.AfterFunc(slowAfter, func() {
 		defer close(sent)
-		p.w.Header().Set("X-Accel-Buffering", "no") // for nginx
+		p.w.Header().Set("X-Accel-Buffering", "no") // makes nginx pass on the partial page at once
 		p.render("top", nil)
 		_ = http.NewResponseController(p.w).Flush()
 	})

@@ -35,7 +35,7 @@ func (p *page) readParams() (err error) {
 		return status.Errorf(codes.InvalidArgument, "cannot read the query: %s; write a percent sign as %%25", err)
 	}
 
-	for _, name := range []string{"nodeIds", "ignoreBrokers", "partitions"} { // people write 1,4
+	for _, name := range []string{"nodeIds", "ignoreBrokers", "partitions"} { // accept lists such as nodeIds=1,4
 		if p.params.Has(name) {
 			p.params[name] = splitWords(p.params[name])
 			if len(p.params[name]) > maxNumbers {
@@ -80,8 +80,8 @@ func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.Ca
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))
 }
 
-// verdictTimeout returns the timeout for a request whose context comes from withExtraSecond. That is the timeout from the
-// URL if req has one, and otherwise the time until ctx's deadline.
+// verdictTimeout returns the timeout to set in an OkToStop or IsWhole request: the timeout that req already has, or else
+// the time until ctx's deadline. Pass the original context, not the longer one from withExtraSecond.
 func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
 	if given := req.GetTimeout(); given != nil {
 		return given

@@ -106,8 +106,8 @@ func (list partitions) causes() string {
 	return text
 }
 
-// keysLink returns the URL of the page that lists the keys of one type in the given partitions, or "" if they have no
-// such keys.
+// keysLink returns the URL of the page that lists the keys of one type in the given partitions, or "" if no keys of that
+// type were counted in them.
 func (p *page) keysLink(kind *keyKind, list partitions) string {
 	if list = list.of(kind); list.keys() == 0 {
 		return ""

@@ -31,7 +31,7 @@ type brokerTile struct {
 	Node          int32
 	Address, Rack string
 	State         mark
-	Groups        link // the broker's number of groups; its Text is empty if that is not known
+	Groups        link // the number of groups that the broker coordinates; its Text is empty if no number is shown
 	StopURL       string
 }
 

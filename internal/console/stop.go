@@ -212,7 +212,7 @@ func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 	if worst < 0 {
 		a.Verdict = "UNKNOWN"
 		a.Headline = plainHeadline(" whether " + nameNodes(resp) + " may stop")
-		if cause := resp.GetSummary().GetCause(); cause != "" { // begin with "coordsvc", because the cause may say just "it"
+		if cause := resp.GetSummary().GetCause(); cause != "" { // the cause may call coordsvc "it", so name coordsvc first
 			a.Cause = "coordsvc cannot tell, because " + cause + "."
 		}
 		return

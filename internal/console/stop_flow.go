@@ -35,8 +35,8 @@ const (
 	minThickness, maxThickness = 3, 40
 )
 
-// newFlow returns the diagram of what would happen if the requested brokers stopped, with one row for each outcome. It
-// returns nil if there is no outcome to show.
+// newFlow returns the diagram of what would happen if the requested brokers stopped. It has one row for each outcome that
+// [outcomes.Shown] selects. If there is no such outcome, newFlow returns nil.
 func newFlow(p *page, resp *coordsvcv1.OkToStopResponse) *flow {
 	shown := outcomes.Shown(resp)
 	if len(shown) == 0 {
@@ -73,7 +73,7 @@ func newFlowRow(p *page, o *coordsvcv1.StopOutcome, list partitions) flowRow {
 		row.What = mark{warn, "Commits fail"}
 	case coordsvcv1.Fate_MOVES:
 		row.What = mark{moves, fmt.Sprintf("Broker %d takes over", o.GetNextLeader())}
-	default: // the API does not count the keys that stay
+	default: // these keys keep their coordinator; the API doesn't count them, so the row has no key counts
 		row.What, row.Note = mark{fine, "Nothing changes"}, "Other brokers lead these partitions."
 		return row
 	}

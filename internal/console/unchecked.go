@@ -62,7 +62,7 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 		}
 		if remedy == grantTopics {
 			n.Command = p.grantOnTopics(same)
-			if slices.ContainsFunc(same, needsWildcard) { // for other ACLs, the service's own text includes this warning
+			if slices.ContainsFunc(same, needsWildcard) { // n.Text omits the gap's cause, which has a similar warning
 				n.Text += " " + lockoutWarning
 			}
 		}

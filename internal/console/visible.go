@@ -15,7 +15,8 @@ type exactText string
 
 func exact(text string) exactText { return exactText(text) }
 
-// visible replaces each invisible character in a value with its label, such as [U+202E].
+// visible replaces each invisible character in a value with its label, such as [U+202E]. It leaves an exactText or a
+// template.HTML value unchanged.
 func visible(value any) any {
 	switch value.(type) {
 	case exactText, template.HTML:
