@@ -150,7 +150,7 @@ func (c *Cluster) readShareStates(node int32, req *kafkawire.ReadShareGroupState
 	for _, partition := range req.Partitions {
 		key := kafkawire.SharePartition{GroupID: req.GroupID, TopicID: req.TopicID, Partition: partition}
 		code := c.refusal(node, kafkawire.KeyTypeShare, key.String())
-		if topic := c.topics[kafkawire.KeyTypeShare]; code == kafkawire.ErrNone && req.TopicID != topic.TopicID { // the demo's user topics have no ids, so only this topic's id is known
+		if topic := c.topics[kafkawire.KeyTypeShare]; code == kafkawire.ErrNone && req.TopicID != topic.TopicID { // user topics have no ids here, so only the id of __share_group_state is accepted
 			code = kafkawire.ErrUnknownTopicOrPartition
 		}
 		resp.Partitions = append(resp.Partitions, kafkawire.ShareStateSummary{Partition: partition, ErrorCode: code})

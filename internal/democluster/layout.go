@@ -91,7 +91,9 @@ func (l *Layout) topics() []kafkawire.MetadataTopic {
 
 func (l *Layout) topic(name string, lagging map[int32][]int32) kafkawire.MetadataTopic {
 	topic := kafkawire.MetadataTopic{Name: name, Internal: true}
-	id := sha256.Sum256(fmt.Append(nil, name, l.Topics)) // with equal ids, two clusters would look like the same cluster
+	// Include the user topics in the hash, so that clusters with different user topics get different topic ids.
+	// With equal ids, two clusters would look like the same cluster.
+	id := sha256.Sum256(fmt.Append(nil, name, l.Topics))
 	copy(topic.TopicID[:], id[:])
 	for index := range int32(partitionCount) {
 		topic.Partitions = append(topic.Partitions, l.partition(index, lagging[index]))
@@ -107,7 +109,7 @@ func (l *Layout) partition(index int32, lagging []int32) kafkawire.MetadataParti
 	if l.OneReplica {
 		replicas = replicas[:1]
 	}
-	if index/l.Brokers%2 == 1 { // so that a stopped broker's partitions move to several brokers
+	if index/l.Brokers%2 == 1 { // vary the follower order, so that a stopped broker's partitions move to several brokers
 		slices.Reverse(replicas[1:])
 	}
 	return l.elect(index, replicas, lagging)

@@ -14,7 +14,7 @@ var Orders = Topic{Name: "orders", Partitions: 12, Replicas: []int32{2, 3, 1}, M
 // cmd/coordsvc/scenes_test.go lists what coordsvc must answer for these layouts.
 func Scene(name string) Layout {
 	groups, ids := Names(2386), Names(540)
-	lagging := map[int32][]int32{43: {1, 3}, 4: {3}, 9: {3}} // billing-daily is in partition 43
+	lagging := map[int32][]int32{43: {1, 3}, 4: {3}, 9: {3}} // the group billing-daily is in partition 43
 	catchingUp := []Topic{
 		{Name: "orders", Partitions: 12, Replicas: []int32{2, 3, 1}, Lagging: []int32{1}, MinInSync: 2},
 		{Name: "clicks", Replicas: []int32{2, 1}, Lagging: []int32{1}, MinInSync: 1, Unclean: true},
