@@ -75,10 +75,11 @@ func Query[T any](ctx context.Context, name string, ask func(context.Context, st
 }
 
 // isUnknownToSystemd reports whether a query for a name without a dot got SERVFAIL. That is how systemd-resolved says
-// that such a name doesn't exist. Go's error tells SERVFAIL from an unreachable name server only by an undocumented
-// message, so a test checks that message.
+// that such a name doesn't exist. In Go's error, only an undocumented message distinguishes SERVFAIL from an
+// unreachable name server, so a test checks that message.
 func isUnknownToSystemd(name string, failed *net.DNSError) bool {
-	isSingleLabel := !strings.ContainsAny(name, ".:") && !strings.Contains(failed.Name, ".") // an SRV query has a longer name
+	// Check failed.Name too, because an SRV query adds a prefix with dots to the name, such as "_kerberos._tcp.".
+	isSingleLabel := !strings.ContainsAny(name, ".:") && !strings.Contains(failed.Name, ".")
 	return isSingleLabel && failed.IsTemporary && failed.Err == "server misbehaving"
 }
 

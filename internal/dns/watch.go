@@ -115,7 +115,7 @@ func (w *Watch) add(delta int, name string) {
 	}
 }
 
-// withoutOne removes the first occurrence of an element that is in the list.
+// withoutOne removes the first occurrence of element from list. It panics if the element isn't there.
 func withoutOne[E comparable](list []E, element E) []E {
 	at := slices.Index(list, element)
 	return slices.Delete(list, at, at+1)
