@@ -16,7 +16,8 @@ import (
 type Store struct {
 	Content  []byte
 	Password string
-	// KeyPassword is the password of the private key. If it is empty, Password is used.
+	// KeyPassword is the password of the private keys in a JKS store. If it is empty, Password is used. The keys in a
+	// PKCS #12 store are always decrypted with Password.
 	KeyPassword string
 }
 

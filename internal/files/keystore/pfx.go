@@ -49,7 +49,7 @@ var (
 
 const (
 	maxRounds = 5_000_000 // the limit on password hash iterations; Java has the same
-	maxKeys   = 100       // limits the time, because the certificates are decrypted again for each key
+	maxKeys   = 100       // the limit on keys in a store, because reading each key decrypts the certificates again
 )
 
 // checkRounds refuses a store whose password would take minutes to check.
@@ -62,8 +62,8 @@ func checkRounds(content []byte) error {
 }
 
 // splitByKey splits a PKCS #12 store with several keys into stores with one key each, because package pkcs12 can't read
-// more than one key from a store. Each store keeps all certificates. The caller must have verified the password, because
-// the new stores get a new MAC.
+// more than one key from a store. Each store keeps all certificates. The caller must have verified the password:
+// splitByKey computes new MACs from the password without checking the old MAC, so even a wrong password would match them.
 func splitByKey(content []byte, password string) ([][]byte, error) {
 	var store pfx
 	var safes []asn1.RawValue

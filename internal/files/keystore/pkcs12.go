@@ -62,7 +62,8 @@ func (s Store) keyPairsPKCS12() ([][]byte, error) {
 	return pairs, nil
 }
 
-// decodeKeys returns all keys and all certificates of a store that has at least one key.
+// decodeKeys returns the private keys and the certificates of a PKCS #12 store. It skips keys that it can't decode, and
+// returns an error if no key is left.
 func (s Store) decodeKeys() (keys []any, certificates []*x509.Certificate, err error) {
 	key, first, others, err := pkcs12.DecodeChain(s.Content, s.Password)
 	if err == nil {
