@@ -34,7 +34,7 @@ var (
 	// It also matches headings that people write in the same style. Each word of the label after BEGIN or END may have at
 	// most 16 characters, because errors show the label, and a longer word may be part of a private key.
 	boundary = regexp.MustCompile(`(?i)[-–—]+ *(BEGIN|END) +([A-Z0-9]{1,16}\b(?: +[A-Z0-9]{1,16}\b){0,7}) *[-–—]{0,5}`)
-	// data matches the first line of a block's base64 data.
+	// data matches a line that looks like base64 data, because it begins with at least 32 base64 characters.
 	data    = regexp.MustCompile(`(?m)^\s*[A-Za-z0-9+/]{32}`)
 	comment = regexp.MustCompile(`(?m)^[ \t]*#.*$`)
 	// normalizer removes the characters that Windows, web pages, JSON and YAML add to PEM text. It also decodes UTF-16:

@@ -129,7 +129,7 @@ func (l crl) whyIrrelevant(certificate, issuer *x509.Certificate, now time.Time)
 
 func (c CRLs) signedBy(issuer *x509.Certificate) []crl {
 	var name pkix.RDNSequence
-	_, _ = asn1.Unmarshal(issuer.RawSubject, &name) // package x509 has parsed it
+	_, _ = asn1.Unmarshal(issuer.RawSubject, &name) // no error is expected, because package x509 has parsed this name
 	subject := name.String()
 	return slices.DeleteFunc(slices.Clone(c), func(l crl) bool {
 		return l.issuer != subject || issuer.CheckCRLSignature(l.list) != nil //nolint:staticcheck // see CRLs
