@@ -119,7 +119,9 @@ func (c *Client) connectionFailure(ctx context.Context, err error) error {
 		return temporaryFailure("no response from %s%s in time; check the proxy and the service, or raise --timeout", c.base, c.route)
 	case timedOut:
 		return temporaryFailure("the service at %s does not respond in time; check the network, or raise --timeout", c.base)
-	case c.wantsCertificate.Load() && !c.answered.Load(): // with TLS 1.3, our first write can fail before we read the alert
+	case c.wantsCertificate.Load() && !c.answered.Load():
+		// The server probably rejected our certificate, or the lack of one. With TLS 1.3, it says so only after our side
+		// of the handshake is done, so our first write can fail before we read its TLS alert.
 		return c.refusesTLS("it closed the connection after the handshake")
 	default:
 		return temporaryFailure("cannot reach the service at %s%s: %s", c.base, c.route, err)

@@ -40,7 +40,7 @@ func parseURL(server config.Choice) (*url.URL, error) {
 type token struct {
 	value  string
 	origin config.Origin
-	file   string // the token file if it can be read again, unlike a pipe; otherwise ""
+	file   string // the path of the token file; "" if there is none, or if it isn't a regular file (a pipe can't be reread)
 }
 
 func newToken(settings *config.Terminal) (*token, error) {
@@ -49,7 +49,7 @@ func newToken(settings *config.Terminal) (*token, error) {
 	var err error
 	if file := settings.TokenFile; file.Origin.Source != config.SourceDefault {
 		t.origin = file.Origin
-		if content, err = readFile(file.Value); err != nil { // don't show the path: users may pass the token itself
+		if content, err = readFile(file.Value); err != nil { // don't show the path: it may be a token, given by mistake
 			return nil, &config.Error{Origin: t.origin, Reason: "cannot read the token file: " + err.Error()}
 		}
 		if info, err := os.Stat(file.Value); err == nil && info.Mode().IsRegular() {
@@ -146,8 +146,8 @@ func readChoice(choice config.Choice) (reload.File, []byte, error) {
 // maxFileBytes limits the size of a token, certificate or key file. It is enough for an operating system's CA bundle.
 const maxFileBytes = 4 << 20
 
-// readFile returns the content of a file of at most maxFileBytes. Its errors don't contain the path, which may be a
-// secret.
+// readFile returns the content of a file of at most maxFileBytes. Its errors don't contain the path, because a user
+// may have given the secret itself instead of a path.
 func readFile(path string) (content []byte, err error) {
 	file, err := os.Open(path)
 	if err == nil {

@@ -48,7 +48,8 @@ func (c *Client) newHTTPClient(secure *tls.Config, dial DialFunc) *http.Client {
 			if err != nil {
 				return nil, err
 			}
-			if c.route != "" && c.base.Scheme == "https" { // net/http would wait a minute for the proxy to answer CONNECT
+			// Without this deadline, net/http would wait a minute for the proxy to answer CONNECT.
+			if c.route != "" && c.base.Scheme == "https" {
 				_ = conn.SetReadDeadline(time.Now().Add(stepTimeout)) // fails only if conn is closed
 			}
 			return &watchedConn{Conn: conn, client: c}, nil
