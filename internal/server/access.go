@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
-// access decides who may connect and call, for both protocols. It holds the TLS settings and the authenticator.
+// access decides who may connect and call, over both gRPC and REST. It holds the TLS settings and the authenticator.
 type access struct {
 	auth    *auth.Authenticator
 	tls     *reload.Value[tlsMaterial] // nil: TLS is off

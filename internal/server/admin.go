@@ -68,7 +68,7 @@ func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, extra
 		case !ok:
 			writeStatus(w, newStatus(codes.NotFound, "NOT_FOUND",
 				fmt.Sprintf("the admin port has no page %.200q: it has %s", r.URL.Path, paths)))
-		case r.Method == http.MethodOptions && slices.Contains(health, r.URL.Path): // HAProxy's default check
+		case r.Method == http.MethodOptions && slices.Contains(health, r.URL.Path): // HAProxy checks with OPTIONS by default
 			page(withoutBody{w}, r)
 		case r.Method != http.MethodGet && r.Method != http.MethodHead:
 			w.Header().Set("Allow", "GET, HEAD")
