@@ -29,7 +29,7 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	call := restCallOf(r.Context())
 	call.isConsolePage = true
 	long := hasLongBody(call.r)
-	if long { // the console may respond without reading the body, so prepare as writeError does
+	if long { // the console may leave the body unread, so prepare to discard it after the response
 		w.Header().Set("Connection", "close")
 		_ = http.NewResponseController(w).EnableFullDuplex()
 	}
@@ -39,9 +39,9 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Each byte of a request for a console page counts pageFactor times against the memory limit. Each byte of its body also
-// counts that many times against the message size limit. A page costs more than an API call, because its HTML contains
-// several escaped copies of each key.
+// pageFactor is how many times more memory a console page reserves per byte of its request than an API call does. A page
+// needs more, because its HTML contains several escaped copies of each key. The size limit for the request's body is
+// divided by the same factor.
 const pageFactor = 4
 
 // reservePage reserves the memory for one of the API calls that a console page makes.
@@ -69,7 +69,8 @@ func (consoleAPI) WithAuthorization(ctx context.Context, authorization []string)
 	for _, name := range telemetry.TraceHeaders() {
 		md.Set(name, call.r.Header.Values(name)...)
 	}
-	ctx = grpc.NewContextWithServerTransportStream(ctx, new(runtime.ServerTransportStream)) // the interceptors set trailers
+	// The interceptors call grpc.SetTrailer, which fails unless the context has a stream.
+	ctx = grpc.NewContextWithServerTransportStream(ctx, new(runtime.ServerTransportStream))
 	return service.WithoutLinger(metadata.NewIncomingContext(ctx, md))
 }
 

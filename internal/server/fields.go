@@ -63,7 +63,7 @@ func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) er
 	}
 
 	switch {
-	case field.IsList() && field.Kind() == protoreflect.Int32Kind && strings.Contains(value, ","): // people write 1,2
+	case field.IsList() && field.Kind() == protoreflect.Int32Kind && strings.Contains(value, ","): // a list such as 1,2
 		f.values[name] = append(f.values[name], strings.Fields(strings.ReplaceAll(value, ",", " "))...)
 		return nil
 	case field.Enum() != nil:
@@ -111,7 +111,8 @@ func (f *requestFields) requireKey() error {
 
 // fill stores the collected values in the request.
 func (f *requestFields) fill() error {
-	if find, ok := f.request.(*coordsvcv1.FindCoordinatorsRequest); ok { // up to 10,000 keys, too many to copy one by one
+	// A lookup can have thousands of keys, so assign their slice directly instead of having the gateway copy each key.
+	if find, ok := f.request.(*coordsvcv1.FindCoordinatorsRequest); ok {
 		find.Keys = f.values["keys"]
 		delete(f.values, "keys")
 	}

@@ -26,7 +26,7 @@ type callRecord struct {
 	requestID string
 	cluster   string        // the name of the Kafka cluster; set by the policy step
 	caller    *auth.Caller  // nil before the authenticate step, and for methods that need no authentication
-	unread    unreadRequest // the rest of the request, which the admission step reads
+	unread    unreadRequest // the part of the request after the headers, which the admission step reads
 	waits     *waits.Record // what the call has waited for; nil unless it is an inspection (see shares.go)
 	permit    *permit       // nil before the admission step, and for gRPC health and reflection
 }
@@ -241,7 +241,7 @@ func isAPIMethod(fullMethod string) bool {
 
 func callLevel(method string, code codes.Code) slog.Level {
 	if !isAPIMethod(method) {
-		return slog.LevelDebug // there are too many health checks
+		return slog.LevelDebug // at a higher level, health checks would flood the log
 	}
 	switch code {
 	case codes.Internal, codes.DataLoss:

@@ -98,7 +98,7 @@ func (b *jsonBody) list(field protoreflect.FieldDescriptor) error {
 		if err := checkList(field, n+1); err != nil {
 			return err
 		}
-		if field.Name() == "keys" && n > b.limits.maxKeys { // stop here, because counting all keys in 8 MiB is slow
+		if field.Name() == "keys" && n > b.limits.maxKeys { // stop early, because counting all keys of a huge body is slow
 			return b.limits.tooManyKeys(fmt.Sprintf("more than %d", n))
 		}
 		if err := b.value(field, true); err != nil {

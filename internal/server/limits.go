@@ -120,7 +120,7 @@ type limiter struct {
 	maxBodyTimeout  time.Duration
 }
 
-// newLimiter returns the limiter for cfg. The caller must have replaced a MaxMemory of 0 with the real limit.
+// newLimiter returns the limiter for cfg. cfg.MaxMemory must already be set to the result of cfg.Memory.
 func newLimiter(cfg Config) *limiter {
 	l := &limiter{
 		inFlight: newInFlight(cfg.MaxCallsInFlight), memory: &memory{quota{max: cfg.MaxMemory}}, streams: newOpenStreams(streamsPerConnection),
@@ -196,7 +196,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			permit.endShare() // the calls of a console page reuse one permit, so release the previous call's quotas
+			// The API calls of a console page reuse one permit, which may still hold the previous call's share of the limits.
+			permit.endShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit
 			if unread := recordOf(ctx).unread; unread != nil {
@@ -238,7 +239,7 @@ func (l *limiter) readCheck(ctx context.Context) error {
 	return nil
 }
 
-// reportLimit returns err unchanged. If a limit caused err, it first reports that limit's setting to Config.OnLimit.
+// reportLimit calls Config.OnLimit if the ErrorInfo of err names the setting of an exceeded limit. It returns err unchanged.
 func (l *limiter) reportLimit(err error) error {
 	if err == nil {
 		return nil

@@ -52,8 +52,8 @@ const smallCall = 256 << 10
 // concurrent calls with 10,000 keys each.
 const defaultMemory = 1 << 30
 
-// Memory returns the memory limit for all calls. That is MaxMemory or, if MaxMemory is 0, a limit derived from the
-// memory limit of this process.
+// Memory returns the memory limit for all calls together, in bytes. That is MaxMemory, unless it is 0. In that case, Memory
+// derives a limit from the memory limit of this process, or uses a default if the process has none.
 func (c Config) Memory() int64 {
 	if c.MaxMemory != 0 {
 		return c.MaxMemory

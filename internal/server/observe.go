@@ -61,7 +61,8 @@ func tracing(t *telemetry.Tracing) step {
 		defer func() { span.End(code, reason) }()
 		resp, err = handler(ctx, req)
 
-		if keyType, keys := requestedKeys(req); keys != nil { // the admission step has read the keys by now
+		// The keys aren't known any earlier, because the admission step reads the request, and that step runs inside handler.
+		if keyType, keys := requestedKeys(req); keys != nil {
 			span.Asked(keyType, len(keys))
 		}
 		span.Waited(recordOf(ctx).waits.Longest())

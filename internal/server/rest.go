@@ -47,7 +47,7 @@ type restHandler struct {
 	headerTimeout    time.Duration
 	maxBody          int64
 	docs             bool
-	grpcAddress      string // for the log
+	grpcAddress      string // logged when a gRPC client calls the REST port by mistake
 	stopping         *atomic.Bool
 	metrics          *telemetry.Metrics // may be nil
 	logger           *slog.Logger
@@ -61,7 +61,7 @@ func newRESTHandler(cfg Config, service *inProcess, stopping *atomic.Bool, logge
 	h.gateway = runtime.NewServeMux(
 		runtime.WithMiddlewares(h.hideQueryAndBody),
 		runtime.WithMarshalerOption(runtime.MIMEWildcard, &responseJSON{}),
-		runtime.WithUnescapingMode(runtime.UnescapingModeAllExceptReserved), // splits the path before it decodes it
+		runtime.WithUnescapingMode(runtime.UnescapingModeAllExceptReserved), // so that %2F in a key doesn't split the path
 		runtime.WithDisableHTTPMethodOverride(),
 		runtime.WithDisablePathLengthFallback(),
 		runtime.WithIncomingHeaderMatcher(incomingHeader),
@@ -97,7 +97,7 @@ func (h *restHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if h.stopping.Load() || isConnectionOld(r, h.maxConnectionAge) {
 		header.Set("Connection", "close") // so that the client's next call can go to another instance
 	}
-	if r.ContentLength != 0 { // readBody extends this deadline once the call is admitted
+	if r.ContentLength != 0 { // once the call is admitted, readBody replaces this deadline with its own
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(h.headerTimeout))
 	}
 	defer h.recoverPanic(w, call)
@@ -132,7 +132,7 @@ func (h *restHandler) route(w http.ResponseWriter, r *http.Request) {
 		h.writeError(ctx, nil, nil, w, r, err)
 		return
 	}
-	if r.URL.RawPath != "" { // the gateway does not recognize the verb in coordinators%3Afind
+	if r.URL.RawPath != "" { // decode colons, or the gateway wouldn't match coordinators%3Afind to coordinators:find
 		r.URL = &url.URL{Path: r.URL.Path, RawPath: encodedColon.Replace(r.URL.RawPath), RawQuery: r.URL.RawQuery}
 	}
 	if h.docs && r.URL.Path == "/docs/" {
@@ -367,7 +367,7 @@ func (h *restHandler) writeError(ctx context.Context, _ *runtime.ServeMux, _ run
 		return
 	}
 	header.Set("Connection", "close")
-	_ = http.NewResponseController(w).EnableFullDuplex() // else net/http closes the connection before it responds
+	_ = http.NewResponseController(w).EnableFullDuplex() // lets discardBody read the body after the response is written
 	writeStatus(w, s)
 	h.discardBody(call)
 }

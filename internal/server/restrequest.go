@@ -44,8 +44,8 @@ func restCallOf(ctx context.Context) *restCall {
 }
 
 // admit counts this HTTP request against the limit on calls in flight, and returns its permit. A console page makes
-// several API calls, which all get the same permit. ServeHTTP releases the permit only after writing the response, because
-// the response still occupies memory until then.
+// several API calls, which all get the same permit. The permit is normally held until ServeHTTP has written the response,
+// because the response occupies memory until then.
 func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	if c.permit == nil {
 		c.permit, err = l.admit()
@@ -172,7 +172,7 @@ func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
 	}
 	connection := http.NewResponseController(c.w)
 	timeout := l.bodyTimeout()
-	_ = connection.SetReadDeadline(time.Now().Add(timeout)) // fails only for the ResponseRecorder of a test
+	_ = connection.SetReadDeadline(time.Now().Add(timeout)) // a test's ResponseRecorder doesn't support deadlines
 
 	body := http.MaxBytesReader(c.w, c.r.Body, limit)
 	reserved := max(length, 0)

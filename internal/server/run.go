@@ -71,29 +71,29 @@ func (s *Server) serveREST(l net.Listener) error {
 //  6. Close the admin port last, so that probes get responses until the end.
 func (s *Server) stop() {
 	s.logger.Info("stopping: the readiness check now fails", "drain_delay", s.cfg.DrainDelay.String())
-	s.drain.stopping.Store(true) // 1
+	s.drain.stopping.Store(true) // step 1: report that we are not ready
 	s.health.Shutdown()
 
 	after := time.After
 	if s.cfg.after != nil {
 		after = s.cfg.after
 	}
-	<-after(s.cfg.DrainDelay) // 2
+	<-after(s.cfg.DrainDelay) // step 2: give load balancers and clients time to react
 
 	s.logger.Info("stopping: draining", "calls_in_flight", s.inFlight.count(), "drain_timeout", s.cfg.DrainTimeout.String())
 	ctx, cancel := context.WithTimeout(context.Background(), s.cfg.DrainTimeout)
 	defer cancel()
-	s.drain.endStreams() // 3 and 4
+	s.drain.endStreams() // steps 3 and 4: drain the calls, and cancel those that outlast DrainTimeout
 	var draining sync.WaitGroup
 	draining.Go(func() { s.drainGRPC(ctx) })
 	draining.Go(func() { s.drainREST(ctx) })
 	draining.Wait()
 
-	if left := s.inFlight.closeAndWait(canceledCallTimeout); left > 0 { // 5
+	if left := s.inFlight.closeAndWait(canceledCallTimeout); left > 0 { // step 5: wait for the canceled calls
 		s.logger.Error("stopping: canceled calls did not return", "calls_in_flight", left)
 	}
 
-	_ = s.admin.Close() // 6
+	_ = s.admin.Close() // step 6: close the admin port last
 	s.logger.Info("stopped")
 }
 
