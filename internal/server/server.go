@@ -73,8 +73,8 @@ type Config struct {
 	// ReloadInterval is how often the files named in TLS and Auth are checked for changes.
 	ReloadInterval time.Duration
 
-	// Reflection turns on gRPC reflection for authenticated callers. Docs turns on the API documentation on the REST port,
-	// which needs no token.
+	// Reflection turns on gRPC reflection for authenticated callers. Docs turns on the API documentation on the REST port.
+	// Reading the documentation needs no token.
 	Reflection, Docs bool
 
 	// Console turns on the web pages for operators on the REST port. DefaultTimeout applies to calls that set no timeout,
@@ -223,8 +223,8 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		deadline(cfg.MaxTimeout),        // before the first step that may wait
 		authenticate(access),            // before admission, so that unauthenticated calls don't count as in flight
 		admission(limits),               // counts the call as in flight, and reads the request
-		policy(access, cfg.Clusters),    // needs the request
-		sharing(newShares(cfg, limits)), // needs the cluster, and may wait
+		policy(access, cfg.Clusters),    // after admission, because it needs the request
+		sharing(newShares(cfg, limits)), // after policy, which chooses the call's Kafka cluster; may wait
 		endOnDrain(s.drain.streams),     // for streams only
 	}
 	rest, err := newRESTHandler(cfg, &inProcess{service: svc, interceptors: calls.unary()}, &s.drain.stopping, logger)
@@ -242,7 +242,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		WriteTimeout:                 readBodyTimeout + cfg.MaxTimeout + writeSlack,
 		IdleTimeout:                  cfg.HTTPIdleTimeout,
 		TLSConfig:                    access.restTLS(),
-		MaxHeaderBytes:               4 * maxHeaderBytes, // higher than our limit, so that checkHead can explain that limit
+		MaxHeaderBytes:               4 * maxHeaderBytes, // above our own limit, which checkHead enforces with a clearer error
 		DisableGeneralOptionsHandler: true,               // restHandler answers OPTIONS *
 		ErrorLog:                     errorLog(logger, access.handshakes),
 	}

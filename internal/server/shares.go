@@ -86,7 +86,7 @@ func (s *shares) of(cluster string) *clusterShare {
 
 // sharing returns the interceptor that keeps one cluster, or one kind of call, from using up the server's limits. It
 // refuses a call that would exceed its share (see the table at [shares]). An inspection may also have to wait in a queue,
-// for up to half of its timeout. Releasing a call's permit also frees its share.
+// for up to half of its timeout. What the call has taken from its share is given back in [permit.release].
 func sharing(s *shares) step {
 	reserve := service.Reserve(s.reserveKeptList)
 	return step{
@@ -134,7 +134,7 @@ func sharing(s *shares) step {
 
 // admitLookup keeps the lookups for one cluster from taking the memory that other clusters need. If there are several
 // clusters, it refuses a lookup when earlier lookups for the same cluster hold more memory than is still free.
-// service.Clusters applies the same rule to the number of calls in flight.
+// service.Clusters applies a similar rule to the number of calls in flight.
 func (s *shares) admitLookup(p *permit, cluster string) error {
 	if !s.several {
 		return nil
@@ -149,8 +149,9 @@ func (s *shares) admitLookup(p *permit, cluster string) error {
 	return nil
 }
 
-// timeoutOf returns the timeout of a call. It follows the service's rules, except that it leaves no safety margin before
-// the caller's deadline.
+// timeoutOf returns how long a call may take: the timeout in its request, or else the time until its deadline, or else the
+// default timeout. MaxTimeout and the deadline limit the result. The service follows the same rules, but also leaves a
+// safety margin before the deadline.
 func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
 	timeout, most := s.defaultTimeout, s.limits.maxTimeout
 	if ends, ok := ctx.Deadline(); ok {

@@ -89,7 +89,7 @@ func (a *access) reloadingTLSConfig(pick func(*tlsMaterial) *tls.Config) *tls.Co
 				config = config.Clone()
 				config.ClientCAs = a.clients.Get().Pool
 				config.ClientAuth = tls.RequireAndVerifyClientCert
-				config.SessionTicketsDisabled = true // a resumed session would skip the check against the current CAs
+				config.SessionTicketsDisabled = true // no resumption, so every connection is fully checked against the current CAs
 			}
 			return config, nil
 		},
