@@ -2,10 +2,10 @@
 // depend on neither library. They either report to an interface such as service.Observer, or keep their own counters,
 // which each scrape reads.
 //
-// The number of series is bounded, no matter what callers and brokers send. Keys, addresses and user agents are never
-// labels. Most label values come from tables in this program, and a value that is not in the table becomes "other". Node
-// ids come from Kafka, so they have a limit: up to 100 brokers get their own series, and so does any further broker with
-// a failed disk.
+// To keep the number of series small, keys, addresses and user agents are never labels. Most label values come from tables
+// in this program, and a value that is not in the table becomes "other". Node ids come from Kafka, so at most 100 brokers
+// get their own series in a metric. The exception is broker_disk_failed, which has a series for every broker with a failed
+// disk.
 //
 // To add a metric, declare it in the file of its subject (such as calls.go, lookups.go or collector.go),
 // and run make generate to update docs/metrics.md.

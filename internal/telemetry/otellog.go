@@ -35,7 +35,8 @@ func logOpenTelemetry(logger *slog.Logger) {
 	otel.SetErrorHandler(&deliveryErrors{logger: logger})
 }
 
-// otelLog logs OpenTelemetry's messages without their attributes, which can quote environment variables.
+// otelLog logs OpenTelemetry's messages. Their attributes can quote environment variables, so it drops all attributes
+// except errors about a file.
 type otelLog struct{ slog.Handler }
 
 // level maps OpenTelemetry's log levels to coordsvc's. OpenTelemetry logs warnings at V(1), and details at V(4) and V(8),
@@ -106,7 +107,7 @@ func (e *deliveryErrors) Handle(err error) {
 type redactingExporter struct {
 	sdktrace.SpanExporter
 
-	route string // names the proxy from the environment, or is ""
+	route string // a suffix for error messages that names the HTTP proxy, or "" if no proxy is used
 }
 
 // ExportSpans implements [sdktrace.SpanExporter].
@@ -138,7 +139,7 @@ func deliveryError(err error) error {
 		return safeError(certificate.Error())
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return safeError(http.ErrSchemeMismatch.Error())
-	case strings.Contains(err.Error(), "request failure: body: "): // the exporter retried it until the timeout
+	case strings.Contains(err.Error(), "request failure: body: "): // the exporter's wording for an HTTP status that it retries
 		return safeError("the collector is overloaded or not available (429, 502, 503 or 504)")
 	case errors.Is(err, context.DeadlineExceeded), os.IsTimeout(err):
 		return safeError("the collector did not respond in time")
@@ -147,7 +148,7 @@ func deliveryError(err error) error {
 	}
 
 	if status := refusedStatus.FindStringSubmatch(err.Error()); status != nil {
-		code, _ := strconv.Atoi(status[1]) // three digits
+		code, _ := strconv.Atoi(status[1]) // can't fail, because the pattern matches three digits
 		text := "the collector responded with " + status[1] + " " + http.StatusText(code)
 		if code == http.StatusUnauthorized || code == http.StatusForbidden {
 			text += "; check OTEL_EXPORTER_OTLP_HEADERS"

@@ -23,8 +23,8 @@ func (t *Tracing) Traced(ctx context.Context) bool {
 }
 
 // Batch implements service.Tracer. One batch of lookups can serve calls from many traces, but a span has only one parent.
-// So the batch's span is a child of the first call's span, and is linked in both directions with the spans of all its
-// calls.
+// So the batch's span is a child of the first call's span, and is linked in both directions with the span of each
+// given call.
 func (t *Tracing) Batch(ctx context.Context, calls []context.Context, keyType kafkawire.KeyType, keys int) (batch context.Context, done func([]service.Result)) {
 	links := make([]trace.Link, len(calls))
 	for i, call := range calls {
@@ -66,7 +66,7 @@ func (t *Tracing) Exchange(batch context.Context) (done func(service.Exchange)) 
 		}
 
 		if e.Err != nil {
-			kind, text := other, "" // only the pool's errors are sure not to quote a key, so others get no text
+			kind, text := other, "" // record the text only for the pool's errors, because other errors might quote a key
 			if k := pool.KindOf(e.Err); k != 0 {
 				kind, text = k.String(), e.Err.Error()
 			}

@@ -85,7 +85,7 @@ func NewTracing(cfg TracingConfig) (*Tracing, error) {
 	about, err := resource.New(context.Background(),
 		resource.WithTelemetrySDK(), resource.WithHost(),
 		resource.WithAttributes(semconv.ServiceName("coordsvc"), semconv.ServiceVersion(cfg.Version)),
-		resource.WithFromEnv()) // OTEL_RESOURCE_ATTRIBUTES and OTEL_SERVICE_NAME, as operators of collectors expect
+		resource.WithFromEnv()) // reads the standard variables OTEL_RESOURCE_ATTRIBUTES and OTEL_SERVICE_NAME
 	if err != nil { // a stray comma, for example
 		cfg.Logger.Warn("OTEL_RESOURCE_ATTRIBUTES has an entry that is not name=value; traces have the other entries")
 	}
