@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Mark replaces a secret.
+// Mark is the text that is shown in place of a secret.
 const Mark = "[redacted]"
 
 // beforeSecret matches text after which a secret may follow.
@@ -29,7 +29,8 @@ func Text(value string) string {
 		end = at[1]
 	}
 	if user := userOfURL.FindStringIndex(value); user != nil && user[0] < end && end < user[1] {
-		end = user[0] + len("://") // hide the rest: we can't tell an @ in the query from a ? in the password
+		// In https://a:b?c@d, the secret could be the password b?c or the query c@d, so hide everything after the scheme.
+		end = user[0] + len("://")
 	}
 	text := userOfURL.ReplaceAllLiteralString(value[:end], "://"+Mark+"@")
 	if end < len(value) {
