@@ -25,7 +25,7 @@ func Quote(text string) string {
 	switch {
 	case strings.ContainsFunc(text, func(r rune) bool { return r == utf8.RuneError || keytext.Invisible(r) }):
 		return escape(text)
-	case text != "" && text[0] != '=' && !strings.ContainsFunc(text, special): // zsh expands =name
+	case text != "" && text[0] != '=' && !strings.ContainsFunc(text, special): // zsh would expand =ls to the path of ls
 		return text
 	default:
 		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
