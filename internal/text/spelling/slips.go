@@ -12,8 +12,8 @@ type Typed struct {
 	limit  int
 }
 
-// NewTyped prepares name for comparisons. It tolerates one slip (typo) if the name has at least 3 letters, and two slips
-// if it has at least 8.
+// NewTyped prepares name for comparisons. The length of the name after [Fold] decides how many typos a match may have: one
+// for 3 to 7 bytes, two for 8 to 100 bytes (maxNameLength), and none otherwise.
 func NewTyped(name string) *Typed {
 	t := &Typed{folded: Fold(name)}
 	switch n := len(t.folded); {
@@ -35,7 +35,7 @@ func Fold(name string) Folded {
 	folded := make([]byte, 0, len(name))
 	for _, r := range name {
 		switch {
-		case 'a' <= r && r <= 'z', '0' <= r && r <= '9': // the tables of package unicode are slower
+		case 'a' <= r && r <= 'z', '0' <= r && r <= '9': // handle ASCII here, because package unicode is slower
 			folded = append(folded, byte(r))
 		case 'A' <= r && r <= 'Z':
 			folded = append(folded, byte(r-'A'+'a'))

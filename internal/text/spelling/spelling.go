@@ -36,7 +36,7 @@ var separators = strings.NewReplacer("_", "", "-", "")
 
 func fold(name string) string { return separators.Replace(strings.ToLower(name)) }
 
-// editDistance is the number of bytes to insert, delete or change (Levenshtein).
+// editDistance returns the Levenshtein distance: how many bytes must be inserted, deleted or changed to turn a into b.
 func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
