@@ -68,9 +68,9 @@ type api struct {
 // response, for clients that expect REBOOTSTRAP_REQUIRED there. SaslHandshake will never get a version above v1
 // (KAFKA-9577).
 //
-// OffsetFetch starts at v2, which added an error code for the whole group. A request gets that code even if it names no
-// topic. For OffsetFetch, ListTransactions and DescribeConfigs, any newer versions only add fields that we don't need, and
-// brokers still support the versions listed here.
+// OffsetFetch starts at v2, which added an error code for the whole group. With that code, even a request without topics
+// shows whether the broker coordinates the group. We need nothing from newer versions of OffsetFetch, ListTransactions and
+// DescribeConfigs, and brokers still support the highest versions listed here.
 //
 // ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We don't send v0, because it makes a Kafka 4.1
 // broker log errors: one for each partition that the broker has loaded since its last metadata change.

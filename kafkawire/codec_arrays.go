@@ -2,7 +2,7 @@ package kafkawire
 
 import "fmt"
 
-// In this file, size is the smallest number of bytes that an element of the array can take. A decoder rejects an array
+// In this file, the argument "size" is the smallest wire size of an array element, in bytes. A decoder rejects an array
 // whose elements can't fit in the remaining bytes, so a hostile peer can't cause a huge allocation with a made-up
 // length.
 
@@ -67,7 +67,8 @@ const (
 )
 
 // topics encodes or decodes an array of topics that have only a name and partitions. A topic can take as little as 3
-// bytes on the wire but takes 40 in memory, so the array is limited to maxTopics.
+// bytes on the wire but takes 40 in memory, so a hostile message could cause an allocation many times its own size. To
+// bound that allocation, a decoder rejects an array with more than maxTopics elements.
 func topics[T any](c *codec, list *[]T, fields func(*T)) {
 	c.atMost("Topics", minTopic, maxTopics, "%d topics; no cluster has more than %d")
 	structs(c, "Topics", minTopic, list, fields)

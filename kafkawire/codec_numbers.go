@@ -2,7 +2,7 @@ package kafkawire
 
 import "encoding/binary"
 
-// The methods int16, int32, int64 and uuid convert the bytes themselves, instead of delegating to a method such as
+// When decoding, the methods int16, int32, int64 and uuid read the bytes directly, instead of calling a method such as
 // reader.int32. This saves a function call for each field, which adds up in a large response.
 
 // bool encodes or decodes a boolean. As in Kafka, any byte other than 0 is true.

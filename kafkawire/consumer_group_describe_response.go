@@ -40,8 +40,8 @@ func (m *ConsumerGroupDescribeResponse) fields(c *codec) {
 			c.string("ClientHost", &member.ClientHost)
 			s.topicNames(c, "SubscribedTopicNames")
 			s.pattern(c, "SubscribedTopicRegex")
-			s.assignment(c, &s.member.Partitions) // Assignment
-			s.assignment(c, &s.member.Target)     // TargetAssignment
+			s.assignment(c, &s.member.Partitions) // the wire field Assignment
+			s.assignment(c, &s.member.Target)     // the wire field TargetAssignment
 			if c.version >= 1 {
 				c.unusedInt8("MemberType", -1)
 			}

@@ -45,8 +45,8 @@ type ConfigSetting struct {
 	Name  string
 	Value string // "" if the value is null, as it is for a secret
 	// Inherited reports that the value is not set on the topic itself, but comes from the responding broker's config, a
-	// cluster-wide default or Kafka's built-in default. In a v0 response from a newer broker, it is true only for
-	// built-in defaults.
+	// cluster-wide default or Kafka's built-in default. If a broker runs Kafka 1.1 or later but responds in v0,
+	// Inherited is true only for built-in defaults.
 	Inherited bool
 }
 

@@ -29,7 +29,8 @@ type DescribeTransactionsResponse struct {
 
 // A DescribedTransaction is one transactional id in a [DescribeTransactionsResponse].
 type DescribedTransaction struct {
-	// ErrorCode is NONE or TRANSACTIONAL_ID_NOT_FOUND if the broker coordinates the id.
+	// ErrorCode is the result for this id. NONE and TRANSACTIONAL_ID_NOT_FOUND both mean that the broker coordinates the
+	// id and has loaded its state.
 	ErrorCode ErrorCode
 	ID        string
 	State     string // such as "Ongoing"; "" after an error

@@ -3,8 +3,8 @@
 // so test brokers use the same code.
 //
 //   - ApiVersions, SaslHandshake and SaslAuthenticate open a connection.
-//   - FindCoordinator returns the broker that coordinates a key.
-//   - Metadata lists brokers, and the partitions of internal topics.
+//   - FindCoordinator returns the broker that coordinates a key, such as a group id or a transactional id.
+//   - Metadata lists brokers, topics and partitions.
 //   - ListGroups and ListTransactions list the keys that a broker coordinates.
 //   - OffsetFetch, DescribeTransactions and ReadShareGroupStateSummary show whether a broker
 //     serves a key, which means that it coordinates the key and has loaded its state.
@@ -47,8 +47,8 @@ package kafkawire
 // How a message is laid out
 //
 // Request headers and response headers each come in two versions. The newer one ends in tagged fields, and is used with
-// the flexible versions of a message. In those versions, a length n is the uvarint n+1, and every struct ends in tagged
-// fields. The exception is the ApiVersions response, which always has the older header (see header.go).
+// the flexible versions of a message. The exception is the ApiVersions response, which always has the older header (see
+// header.go). In the body of a flexible version, a length n is the uvarint n+1, and every struct ends in tagged fields.
 //
 // A message lists its body in a method named fields, with one call of the codec for each field (see codec.go and the
 // other codec_*.go files). Only the headers and FindCoordinator have separate code for each direction, because every
@@ -61,7 +61,7 @@ package kafkawire
 //   2.1. Amend the layout in the doc comment
 //   2.2. Add the field to the struct; say in which version it first appears, and what its default is
 //   2.3. List it in fields(), in wire order and under a condition on c.version
-//   2.4. Call c.refuse there if an older version can't carry a value that must not be dropped
+//   2.4. If it would be unsafe to drop the field's value in an older version, call c.refuse in fields() for that case
 //   2.5. For a field that we do not need, skip 2.2 and use a method of codec_unused.go
 // 3. In the tests, update the sample in messages_test.go, which sets every field; both sides of the
 //    comparison with franz-go's kmsg in differential_test.go; and golden_test.go, if known bytes exist
@@ -74,7 +74,7 @@ package kafkawire
 //    [Response] whose doc comment names versions, layout, headers and source.
 //    Give it a method named fields, and Encode and Decode like those of SaslHandshake
 // 3. Add a row and a sample to messages_test.go, so that the tests of bad input cover the API, and a
-//    line for each message to fuzz_test.go. Then follow steps 3 and 4 above
+//    line for each message to fuzz_test.go. Then follow steps 3 and 4 of "To add a version of a message"
 //
 // The four responses that describe groups keep only a summary of the members' subscriptions and assignments. The code in
 // group_assignment.go encodes and decodes those lists.
