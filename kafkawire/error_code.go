@@ -8,7 +8,7 @@ import "fmt"
 // [error codes]: https://kafka.apache.org/protocol#protocol_error_codes
 type ErrorCode int16
 
-// These are the codes that coordsvc acts on. [ErrorCode.Name] knows the others too.
+// These constants name only some of Kafka's error codes. [ErrorCode.Name] knows the others too.
 const (
 	ErrUnknownServerError                 ErrorCode = -1
 	ErrNone                               ErrorCode = 0

@@ -60,7 +60,7 @@ func (e *DecodeError) Unwrap() error { return e.Err }
 type EncodeError struct {
 	Message string  // such as "FindCoordinatorRequest"
 	Version Version // the version that the caller asked for
-	Field   string  // the name in Kafka's schema; empty if the error concerns the whole message
+	Field   string  // the invalid field, usually by its name in Kafka's schema; empty if no single field is at fault
 	Err     error   // wraps one of the sentinel errors
 }
 

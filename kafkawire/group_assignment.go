@@ -24,7 +24,7 @@ type GroupAssignment struct {
 	// set, Encode subscribes the first member to the first topic, and the other members to the remaining topics.
 	SubscriptionsDiffer bool
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
-	// topic. It is nil if there is no such member. Encode ignores it.
+	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
 	Stray *StrayAssignment
 	// Owned maps each subscribed topic of a classic group to the partitions that are assigned to the topic's
 	// subscribers. It covers only the topics in Topics. Each list is sorted and has no duplicates. Encode ignores Owned,
@@ -79,7 +79,7 @@ type assignmentSums struct {
 	index           int              // the current member's position in the group
 	subscribed      topicSet         // the topics that the current member subscribes to
 	firstSubscribed topicSet         // the topics that the first member subscribes to
-	unreadable      bool             // a member of a classic group lacks a valid subscription or assignment
+	unreadable      bool             // this classic group isn't made of consumers, or a member's data can't be decoded
 	handedOut       int32            // how many partitions an encoder has given to a classic group's members so far
 	positions       map[string]int   // maps a topic's name to its index in Topics
 	memberLists     blocks[GroupMember]
@@ -125,7 +125,8 @@ func (s *assignmentSums) result() *GroupAssignment {
 	return new(s.GroupAssignment)
 }
 
-// topic adds a topic if it is new, and returns its position in Topics. It returns -1 if the list is full.
+// topic returns the index of the named topic in s.Topics, and adds the topic first if it is new. If a new topic doesn't
+// fit in the list, it sets s.MoreTopics and returns -1.
 func (s *assignmentSums) topic(name []byte) int {
 	if n, known := s.positions[string(name)]; known {
 		return n
@@ -143,7 +144,7 @@ func (s *assignmentSums) topic(name []byte) int {
 	return len(s.Topics) - 1
 }
 
-// internalTopic adds a name to InternalTopics if it is new.
+// internalTopic adds a new name to s.InternalTopics, or sets s.MoreInternalTopics if the name doesn't fit in the list.
 func (s *assignmentSums) internalTopic(name []byte) {
 	switch {
 	case slices.ContainsFunc(s.InternalTopics, func(known string) bool { return known == string(name) }):
@@ -190,8 +191,8 @@ func (s *assignmentSums) pattern(c *codec, field string) {
 	c.nullableString(field, &s.Pattern)
 }
 
-// assignment encodes or decodes the struct Assignment of a member of a consumer group or a share group. A decoder adds
-// the number of partitions to *count, and an encoder writes that many partitions.
+// assignment encodes or decodes one member's current or target assignment, in a consumer group or a share group. A
+// decoder adds the number of assigned partitions to *count. An encoder writes *count partitions.
 func (s *assignmentSums) assignment(c *codec, count *int32) {
 	c.summedStructs("TopicPartitions", minTopic, oneIf(*count > 0), func() {
 		c.unusedUUID("TopicId")
@@ -201,8 +202,8 @@ func (s *assignmentSums) assignment(c *codec, count *int32) {
 }
 
 // topicPartitions encodes or decodes the name and the partitions of one topic in an assignment. A decoder returns the
-// topic's index in s.Topics, or -1 if the topic has no assigned partitions or s.Topics is full. An encoder always
-// returns -1.
+// topic's index in s.Topics, or -1 if the topic has no partitions in this assignment or doesn't fit in s.Topics. An
+// encoder always returns -1.
 func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	n := -1
 	if c.decoding {

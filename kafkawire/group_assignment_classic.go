@@ -63,8 +63,8 @@ func (c *codec) embedded(field string) codec {
 }
 
 // consumerMessage encodes or decodes a subscription or an assignment in the consumer protocol. The argument "inner" is the
-// codec that c.embedded returned. The message has three parts: a version, the fields that the callback handles, and user
-// data. A decoder stops before the user data, because the rest of the message differs between versions.
+// codec that c.embedded returned. The message starts with a version number and the fields that the callback handles. A
+// decoder stops there, because the rest differs between versions. An encoder writes v0, which ends with null user data.
 func (s *assignmentSums) consumerMessage(c, inner *codec, fields func()) {
 	switch {
 	case c.decoding && !s.unreadable && inner.r.left() > 0:

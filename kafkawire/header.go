@@ -11,7 +11,7 @@ import (
 //	request_api_key      int16
 //	request_api_version  int16
 //	correlation_id       int32
-//	client_id            nullable string, with an int16 length in both versions
+//	client_id            nullable string, with an int16 length even in header v2
 //	tagged fields        v2
 //
 // The flexible versions of a message use header v2, and the other versions use header v1. Header v0, which has no client
@@ -119,8 +119,8 @@ func frameSize(n int) (uint32, error) {
 // frame's memory. The version is not checked against [Supported], because a broker must answer ApiVersions even in a
 // version that it doesn't know.
 //
-// If the package doesn't support the API key, the error is [ErrUnknownAPI]. The returned key and header are still valid
-// then, but the body is nil, because the end of the header depends on the API.
+// If the package doesn't support the API key, the error wraps [ErrUnknownAPI]. The returned key and header are still
+// valid then, but the body is nil, because the package can't tell whether tagged fields come before the body.
 func DecodeRequestHeader(frame []byte) (key APIKey, h RequestHeader, body []byte, err error) {
 	r := reader{src: frame, message: "RequestHeader", version: 1}
 	key = APIKey(r.int16("request_api_key"))

@@ -12,9 +12,9 @@ const (
 	KeyTypeGroup KeyType = 0
 	// KeyTypeTransaction is for transactional ids. It needs FindCoordinator v1 (Kafka 0.11) or later.
 	KeyTypeTransaction KeyType = 1
-	// KeyTypeShare is for share partitions, whose keys have the form of a [SharePartition]. Share groups use
-	// KeyTypeGroup instead. The type needs FindCoordinator v6. Kafka 3.9 added that version, but share partitions work
-	// only from Kafka 4.1 on.
+	// KeyTypeShare is for share partitions, whose keys have the form of a [SharePartition]. It needs FindCoordinator v6.
+	// Kafka 3.9 added that version, but share partitions work only from Kafka 4.1 on. To look up a share group itself,
+	// use KeyTypeGroup.
 	KeyTypeShare KeyType = 2
 )
 
