@@ -86,13 +86,13 @@ func streamsMember(c *codec, s *assignmentSums, member *GroupMember) {
 	streamsKeyValues(c, "ClientTags")
 	streamsTaskOffsets(c, "TaskOffsets")
 	streamsTaskOffsets(c, "TaskEndOffsets")
-	streamsAssignment(c, s, &s.member.Partitions) // Assignment
-	streamsAssignment(c, s, &s.member.Target)     // TargetAssignment
+	streamsAssignment(c, s, &s.member.Partitions) // the wire field "Assignment"
+	streamsAssignment(c, s, &s.member.Target)     // the wire field "TargetAssignment"
 	c.unusedBool("IsClassic", false)
 }
 
-// streamsAssignment encodes or decodes the struct Assignment of a member. Only the number of active tasks is kept, in
-// *count.
+// streamsAssignment encodes or decodes a member's current or target assignment. Only the number of active tasks is kept,
+// in *count.
 func streamsAssignment(c *codec, s *assignmentSums, count *int32) {
 	c.summedStructs("ActiveTasks", minTopic, oneIf(*count > 0), func() {
 		c.unusedString("SubtopologyId", s.firstTopic())
@@ -148,9 +148,9 @@ func streamsDescription(c *codec) {
 		c.unusedStructs("Nodes", func() { streamsNode(c) })
 	})
 	c.unusedStructs("GlobalStores", func() {
-		streamsNode(c) // Source
+		streamsNode(c) // the wire field "Source"
 		c.tags()
-		streamsNode(c) // Processor
+		streamsNode(c) // the wire field "Processor"
 		c.tags()
 	})
 }
