@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// clock counts nanoseconds from a start time that the whole cluster shares. It never returns 0, so 0 can mean "not yet".
+// clock counts nanoseconds since a start time, which is the same throughout a [Cluster]. Readings begin at 1, so a stored 0
+// can mean that something has not happened yet.
 type clock struct{ start time.Time }
 
 func (c clock) now() int64 { return int64(time.Since(c.start)) + 1 }
@@ -27,7 +28,7 @@ func (c clock) timeOf(at int64) time.Time {
 // connections to the broker update these fields, without a lock.
 type activity struct {
 	clock             clock
-	inFlight          atomic.Int32  // exchanges in progress
+	inFlight          atomic.Int32  // how many exchanges (batches of requests) are in progress
 	waitingSince      atomic.Int64  // the later of two times: when inFlight rose from 0, and the last response
 	respondedAt       atomic.Int64  // when the last response came
 	servedAt          atomic.Int64  // when the last response came on a ready connection
@@ -51,7 +52,8 @@ func (c *Cluster) separateActivity() *activity {
 	return &activity{clock: c.clock, clusterServedAt: new(atomic.Int64), requests: &c.count.requests}
 }
 
-// Begin notes the start of an exchange. It and the exported methods below implement [kafkaconn.Observer].
+// Begin notes the start of an exchange, which sends one or more requests on a connection and reads their responses. Begin
+// and the exported methods below implement [kafkaconn.Observer].
 func (a *activity) Begin() {
 	if a.inFlight.Load() == 0 { // set waitingSince first, or silentFor could count the idle time as silence
 		a.waitingSince.Store(a.clock.now())
@@ -91,7 +93,7 @@ func (a *activity) Took(d time.Duration) {
 	}
 }
 
-// Throttled notes that a client quota throttles us for d. The broker doesn't count as unresponsive during that time.
+// Throttled notes that a client quota throttles us for d. silentFor doesn't count that time against the broker.
 func (a *activity) Throttled(d time.Duration) { a.throttledUntil.Store(a.clock.now() + int64(d)) }
 
 // Sent adds to the number of requests sent, which is counted per API and version.

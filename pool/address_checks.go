@@ -40,7 +40,9 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 // (see checkTimeout), it ends the check k early so that nobody keeps waiting for k, but lets the calls run on.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
-		if c.IDsDenied() { // allow more time: identifyBy may probe a broker twice, settlePause apart
+		// If an ACL denies reading a broker's id from its configs, the pool may fall back on identifyBy. That needs more
+		// time, because it may probe the broker twice, with settlePause in between.
+		if c.IDsDenied() {
 			time.AfterFunc(settlePause+checkTimeout, k.end)
 		} else {
 			k.end()
@@ -66,6 +68,7 @@ func (k *check) wait(ctx context.Context) {
 // CheckBootstrap waits until the pool has tried every bootstrap address once, or until ctx ends. Afterwards,
 // [Cluster.AddressProblems] shows whether the addresses belong to different clusters. Once a broker has responded,
 // CheckBootstrap waits only about half a second for addresses that don't respond. Later calls don't wait for them again.
+// With only one bootstrap address there is nothing to compare, so it returns immediately.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBootstrap()

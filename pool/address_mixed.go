@@ -50,9 +50,9 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists checks whether bootstrap addresses whose broker lists have no broker in common lead to different
-// clusters. It waits for the first result, which [Cluster.AddressProblems] then shows. If there are no such addresses, it
-// returns immediately. [Cluster.CheckBootstrap] calls it as its last step.
+// CheckBrokerLists looks for bootstrap addresses that return broker lists with no address in common, and checks whether
+// they lead to different clusters. It waits for the first result, which [Cluster.AddressProblems] then shows. If there is
+// nothing to check, it returns immediately. [Cluster.CheckBootstrap] calls it as its last step.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -128,7 +128,9 @@ func (c *Cluster) compare(suspects []*broker) {
 	}
 
 	m.problem = problem
-	if problem == nil && c.IDsPaused() { // the listener configs could not be read, so compare again after the pause
+	if problem == nil && c.IDsPaused() {
+		// While IDsPaused is true, the pool doesn't read listener configs, so the comparison may have missed a difference.
+		// Repeat it when that pause ends.
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
@@ -298,8 +300,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
 	// The broker lists have no address in common, which two listeners of one cluster could explain. But such listeners
-	// would report the same node ids. And Kafka versions without cluster ids allow only one listener per security
-	// protocol. So if the node ids differ or a cluster id is missing, the lists are a sign of two clusters.
+	// would report the same node ids. And a Kafka version without cluster ids has only one listener that we can use,
+	// because it allows only one per security protocol. So if the lists share no node id, or a cluster id is missing,
+	// that is a sign of two clusters.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -36,7 +36,8 @@ const (
 )
 
 // An AddressProblem describes an address that leads to the wrong broker, to the wrong cluster or nowhere. If the
-// [Want] has a node id, an error from [Cluster.AcquireFor] may wrap a *AddressProblem. Its kind is then [Unreachable].
+// [Want] has a node id, an error from [Cluster.AcquireFor] may wrap a *AddressProblem. For such an error, [KindOf]
+// returns [Unreachable].
 type AddressProblem struct { //nolint:errname // most callers get it as data
 	Kind AddressProblemKind
 	// Nodes lists the ids of the affected brokers, sorted. Nil means all brokers.
@@ -358,7 +359,8 @@ func (c *Cluster) discoveryOffProblem(resp *kafkawire.MetadataResponse, node int
 	}
 }
 
-// maxNamed is the maximum number of brokers or addresses in the text of an [AddressProblem]. Metadata may list thousands.
+// maxNamed limits the length of a list of brokers or addresses in the text of an [AddressProblem], because Metadata may
+// list thousands of brokers.
 const maxNamed = 20
 
 func someNodes(nodes []int32) string {

@@ -33,7 +33,8 @@ const checkAgainAfter = 30 * time.Second
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
 // identify returns the id of the broker on a lease's connection, or NoNode if it cannot find out. It remembers the result
-// for the connection. It tries expectedID first, so that the broker has no request to reject if the address is right.
+// for the connection. Pass the most likely id as expectedID: identify starts by requesting that broker's configs, and any
+// other broker has to reject the request.
 func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil
@@ -71,7 +72,8 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	changed := b.identified != cn || cn.leadsTo != node
 	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
 	cn.identified, cn.leadsTo = true, node
-	if changed && (b.identified == cn || !c.leadsToWrongBroker(b)) { // don't forget a connection to the wrong broker
+	// If b.identified is another connection that leads to the wrong broker, keep it, so that the problem stays reported.
+	if changed && (b.identified == cn || !c.leadsToWrongBroker(b)) {
 		b.identified = cn
 		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right
 			c.noteProblems()

@@ -60,7 +60,9 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	if seen.denied {
 		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
-	if seen.node != expected && !seen.refuses { // inconclusive: with some vendors, every node serves every group
+	// Trust an unexpected id only if the broker has refused at least one group. With some vendors, every node serves every
+	// group, so serving a group says nothing about the node's id.
+	if seen.node != expected && !seen.refuses {
 		return kafkawire.NoNode, err
 	}
 	return seen.node, err
@@ -122,7 +124,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 				served = append(served, some[n])
 			case kafkawire.ErrNotCoordinator:
 				seen.refuses = true
-			default: // inconclusive: while a broker loads a partition, it may still serve partitions that it lost minutes ago
+			default:
+				// Give up without an id. The broker may be loading a partition, for example. While it does, it may still serve
+				// partitions that it lost minutes ago, and would be mistaken for their new leader.
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}
