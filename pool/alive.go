@@ -32,10 +32,11 @@ var errReplaced = errors.New("a new connection has replaced this one")
 // firewall has dropped. Without the ping, the request could get stuck, and hold up the requests queued behind it (see
 // [lane]).
 //
-// Ordinary lookups need no ping. Nor does a connection that has already responded during this lease, or within the last
-// two round trips (at most a second). Skipping the ping saves much time on a slow link.
+// A lookup normally needs no ping, unless its caller has low priority (see [Yielding]). No request needs a ping if the
+// connection has already responded during this lease, or within the last two round trips (at most a second). Skipping
+// the ping saves much time on a slow link.
 func (l *Lease) needsPing(kind requestKind) bool {
-	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // such a request checks that an internal topic exists
+	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // unlike a lookup, this Metadata request may need a ping
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
 	if isLookup || l.responded || l.conn.Err() != nil {
 		return false
@@ -71,7 +72,8 @@ func (l *Lease) mayPingWithoutList() bool {
 	return hasVersions && b.discovered && len(b.listed) >= manyBrokers && !b.cutOff && l.conn.Accepted()
 }
 
-// listBrokers asks for Metadata without topics, which is the cheapest form, and checks the cluster id in the response.
+// listBrokers fetches the broker list with the cheapest possible Metadata request, and checks the cluster id in the
+// response.
 func (l *Lease) listBrokers(ctx context.Context) (*kafkawire.MetadataResponse, error) {
 	v, err := l.Version(kafkawire.APIKeyMetadata)
 	if err != nil {

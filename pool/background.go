@@ -124,7 +124,7 @@ func (c *Cluster) startDueWork() int64 {
 		switch due := c.pingDue(b, now); {
 		case now < due:
 			next = min(next, due)
-		case !refreshing: // don't ping if a refresh has just begun, because it may need this connection
+		case !refreshing: // a Metadata refresh that has just begun may need the idle connection, so the ping waits
 			b.pinging, b.pingedAt = true, now
 			c.work.Add(1)
 			go c.ping(b, c.takeFrom(b, &Want{}, now).res)

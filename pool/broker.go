@@ -30,11 +30,11 @@ type broker struct {
 	port     int32
 	log      *slog.Logger
 	dialer   *kafkaconn.Dialer
-	visitor  *kafkaconn.Dialer // dials the checks in visits.go; only a bootstrap address has one
+	visitor  *kafkaconn.Dialer // opens the test connections of visits.go; only a bootstrap address has this dialer
 	activity *activity
 	pool     *puddle.Pool[*conn]
 	base     context.Context // the context of dials
-	cancel   func()          // cancels b.base when the broker has left the cluster
+	cancel   func()          // cancels b.base when the pool drops this address
 	node     atomic.Int32    // the node id, or -1 if it is not known
 
 	// Under mu:
@@ -46,11 +46,11 @@ type broker struct {
 	discovered       bool                       // Metadata lists this address
 	removed          bool                       // the pool has dropped this address
 	listedAt         int64                      // when Metadata began to list this address
-	sharedBy         []kafkawire.MetadataBroker // set if several brokers advertise this address; b.node is then -1
-	identified       *conn                      // the connection on which we learned which broker responds here
+	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise this address, if several do; b.node is then -1
+	identified       *conn                      // the connection on which we checked which broker this address leads to
 	clusterID        string                     // the id of the cluster that a bootstrap address leads to
 	listed           brokerList                 // the brokers in this broker's latest Metadata response
-	agreesWith       *sharedList                // a pointer to b.listed for quick comparison; nil if that list lacks b.addr
+	agreesWith       *sharedList                // b.listed in a form that can be compared by pointer; nil if it lacks b.addr
 	peerList         peerList                   // another broker's list; b.cutOff is set if that list omits this broker
 	cutOff           bool                       // another broker no longer lists this broker, see cutoff.go
 	clusterChecked   bool                       // this bootstrap address has told us its cluster id
@@ -66,7 +66,7 @@ type broker struct {
 	state            brokerChange // the current state, see [broker.noteState]
 	previous         brokerChange
 	lastError        *BrokerError
-	lastSlowDNSError *BrokerError // reused by slowDNSError, so that an unchanged BrokerStatus stays equal
+	lastSlowDNSError *BrokerError // slowDNSError caches its result here, so that BrokerStatus values can compare equal
 	refusedAt        int64        // when a dial last found nothing listening
 	recovered        bool         // a dial or a check in visits.go has succeeded since lastError
 	logged           bool         // a connection failure was logged as a warning, and no recovery has been logged since
@@ -106,7 +106,7 @@ func (c *Cluster) dialFailed(b *broker, err error, now int64) {
 		b.refusedAt = now
 	}
 	if b.open() == 0 {
-		b.peerList = peerList{} // the broker may be restarting, and will then no longer be cut off
+		b.peerList = peerList{} // the broker may be restarting, so forget the evidence that it is cut off (cutoff.go)
 	}
 	kind := KindOf(err)
 	if IsLoginOutage(err) { // retry soon: nobody has refused the credentials, so no account can be locked
@@ -196,9 +196,9 @@ func (b *broker) whyUnconnected() error {
 	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)):
-		// A new dial is running, and may not fail as the last one did (in TLS or SASL, say). So label the error as the
-		// previous attempt's. Unreachable and Timeout errors need no label, because they stay true until the broker
-		// responds.
+		// The last dial failed in TLS or SASL, say, but the dial that is running now might succeed. So say that the error
+		// is from the previous attempt. Unreachable and Timeout errors need no such note, because they stay true until
+		// the broker responds.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
 		return b.lastError.err

@@ -33,8 +33,8 @@ type Config struct {
 	SoftwareName    string
 	SoftwareVersion string
 
-	// DiscoverBrokers makes the pool use all brokers that Metadata lists, and fall back to the bootstrap addresses only if it
-	// can connect to none of them. If it is false, the pool uses only the bootstrap addresses. [DefaultConfig] sets it.
+	// DiscoverBrokers makes the pool use all brokers that Metadata lists, and fall back to the bootstrap addresses if none
+	// of those brokers is usable. If it is false, the pool uses only the bootstrap addresses. [DefaultConfig] sets it.
 	DiscoverBrokers bool
 
 	// DialTimeout is the maximum time for each step of a new connection: the TCP dial, the TLS handshake, and each

@@ -10,14 +10,14 @@ import (
 // A conn is a connection together with the pool's bookkeeping for it. Times are on the cluster's clock.
 type conn struct {
 	*kafkaconn.Conn
-	accepted       bool                    // the result of [kafkaconn.Conn.Accepted] when the dial ended
-	epoch          int64                   // broker.epoch when the dial began; [Cluster.reset] raises that counter
+	accepted       bool                    // the dial showed that the broker will serve us, see [kafkaconn.Conn.Accepted]
+	epoch          int64                   // broker.epoch when the dial began; if the two differ, the connection isn't reused
 	opened         int64                   // when the dial began
 	expires        int64                   // when the connection reaches its maximum age
 	respondedAt    int64                   // when the last response came; only the lease's holder writes this
 	idleSince      int64                   // when the connection last became idle
 	closeOnRelease bool                    // set by [Lease.Retire]
-	awaitsResponse bool                    // [Cluster.awaitResponse] will close the socket; only the lease's holder writes this
+	awaitsResponse bool                    // leave the socket open for [Cluster.awaitResponse]; only the lease's holder sets this
 	session        atomic.Pointer[session] // the SASL session; nil if the connection has not authenticated
 	lent           atomic.Bool             // a caller holds the connection; false while the pool itself uses it
 	authorizer     presence                // whether the broker has an authorizer; only the lease's holder uses this

@@ -128,7 +128,7 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 // put adds a new connection to b's idle connections. The caller holds c.mu.
 func (c *Cluster) put(b *broker, cn *conn) {
 	b.dialSucceeded(cn)
-	if err := b.pool.CreateResource(context.Background()); err != nil { // the constructor returns b.newest, which is now cn
+	if err := b.pool.CreateResource(context.Background()); err != nil { // adds b.newest, which is now cn; see newBroker
 		panic("pool: " + err.Error()) // only if the puddle pool is closed or full, which we have ruled out
 	}
 	b.idle++
@@ -224,8 +224,8 @@ func (c *Cluster) mustClose(b *broker, cn *conn, now int64) closeReason {
 	}
 }
 
-// closeInUse closes a connection that has been taken from b's idle connections, instead of returning it. That makes room
-// for a new connection to b.
+// closeInUse closes a connection that is in use, instead of returning it to b's idle connections. That makes room for a
+// new connection to b.
 func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeReason) {
 	cn := res.Value()
 	if !cn.awaitsResponse {
@@ -261,7 +261,7 @@ func (c *Cluster) destroy(cn *conn) {
 }
 
 // whyRemoved says why all connections to a broker are being closed, for the pool's counters: either the whole Cluster was
-// closed, or the broker has left the cluster.
+// closed, or the pool has dropped this one broker.
 func (c *Cluster) whyRemoved() closeReason {
 	if c.base.Err() != nil {
 		return closedClosed

@@ -30,7 +30,7 @@ type Contact struct {
 	// LastRefused is when a dial last found nothing listening at the broker's address. It is zero if that has never
 	// happened.
 	LastRefused time.Time
-	// DialError is set if the last dial failed. It is that dial's error, unless a request has failed since.
+	// DialError is set if the last dial failed. It is the broker's latest error, from that dial or from a later request.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool

@@ -24,12 +24,12 @@ const (
 
 var closeReasonNames = [closeReasons]string{
 	closedBroken:   "broken",   // an exchange failed, or its caller canceled it
-	closedReset:    "reset",    // another connection to the broker was lost
+	closedReset:    "reset",    // another connection to the broker was lost, or lost its SASL session
 	closedStale:    "stale",    // the broker closed it while it was idle
 	closedIdle:     "idle",     // it was idle for MaxIdleTime, or was opened only to check a certificate
 	closedLifetime: "lifetime", // it reached its maximum age, which is at most MaxLifetime
 	closedSession:  "session",  // the re-authentication failed or came too late, or [Lease.Retire] was called
-	closedRemoved:  "removed",  // the broker left the cluster
+	closedRemoved:  "removed",  // the broker left the cluster, or the pool started over from the bootstrap addresses
 	closedClosed:   "closed",   // the pool was closed
 }
 

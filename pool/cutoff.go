@@ -76,7 +76,7 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 // nothing in common with b's own list, because the two lists then describe different listeners or clusters.
 //
 // A bootstrap address that no broker advertises could lead to any of the brokers that it has listed. So it counts as
-// missing if otherList lacks any of those brokers.
+// missing if otherList lacks even one of those brokers.
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	if !overlap(b.listed, otherList) {
 		return false

@@ -9,7 +9,7 @@ import (
 )
 
 // Error describes a failure to get a connection or to exchange a request. If the caller's context was canceled, there is
-// no *Error, and errors.Is(err, context.Canceled) holds instead. Its fields:
+// no *Error, and errors.Is(err, context.Canceled) holds instead. An Error has these fields:
 //
 //	Kind        what went wrong
 //	Addr        the broker as host:port; often empty if Op is "acquire"
@@ -76,8 +76,8 @@ func isLocalFailure(err error) bool { return IsDNSFailure(err) || IsOutOfFiles(e
 // KindOf returns the kind of the [Error] in err's chain, or 0.
 func KindOf(err error) ErrorKind { return kafkaconn.KindOf(err) }
 
-// ClosedOn reports whether a request failed because the peer closed the connection, and returns the request's API. In
-// that case either the broker has stopped, or a proxy blocks this API.
+// ClosedOn reports whether a request failed because the peer closed the connection, and returns the request's API. Typical
+// causes are that the broker has stopped, or that a proxy blocks this API.
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) { return kafkaconn.ClosedOn(err) }
 
 // mayBeBlocked reports whether err could come from a proxy that forbids the request's API, so that the broker itself may

@@ -20,7 +20,7 @@ import (
 //	  and no other connection is open         avoided                      a dial succeeds
 //	it closed a connection instead of         not avoided: the pool        the next dial decides
 //	  responding                                closes idle connections too
-//	  and has never responded to more         avoided                      it responds to such a request
+//	  and has never responded to more         avoided                      it responds to more than ApiVersions
 //	  than ApiVersions
 //	a request timed out, or its response      avoided                      it responds to any request (the
 //	  was invalid                                                          pool pings it every second)
@@ -65,7 +65,7 @@ type health struct {
 	activity  *activity
 	lateAfter time.Duration
 
-	connected   bool // set by a successful dial; cleared by a lost connection, or by a failed dial while none is open
+	connected   bool // the broker counts as reachable; cleared by a lost connection, or by a failed dial if none is open
 	accepted    bool // the broker has responded to more than ApiVersions, or authenticated us
 	failedDials int  // consecutive failed dials
 	noDialUntil int64
