@@ -30,9 +30,9 @@ type identity struct {
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster, so that a retried request could get its
-// response from there. It is true while the pool is starting over from the bootstrap addresses. The pool starts over after
-// 15 seconds without a response from any broker, so if the cluster id is known, the result is also true after half of that
-// time. MaySwitch takes no lock.
+// response from there. It is true while the pool is starting over from the bootstrap addresses, which the pool does after
+// 15 seconds without a response from any broker. As an early warning, it is already true after half of that time, if the
+// pool knows the cluster id. MaySwitch takes no lock.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2

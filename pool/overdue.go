@@ -67,7 +67,7 @@ type lane struct {
 	lookup    *SentLookup     // the last request, if it was a lookup
 	conn      *kafkaconn.Conn // the connection of the request in the lane
 	sent      time.Time       // when the request in the lane was sent; zero if the lane is empty
-	allowance time.Duration   // extra time before the request is late or overdue, for the network round trip
+	allowance time.Duration   // time for the network round trip, which isLate and startTimer add to their limits
 	work      time.Duration   // extra time before a large request counts as slow, see expectedWork
 	overdue   chan struct{}   // closed while the request in the lane is overdue
 	isOverdue bool            // whether ln.overdue is closed
@@ -156,15 +156,15 @@ func (ln *lane) markOverdue(b *broker) {
 	close(ln.overdue)
 }
 
-// refusal returns an error if the lane is refusing requests because an earlier request lost its connection. The caller
-// holds ln.mu.
+// refusal returns an error if the lane is refusing requests because an earlier request lost its connection.
+// [lane.forget] ends the refusal if that request's broker leaves the cluster. The caller holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
 		e.text = "coordsvc is holding the request back, because a connection was lost during a request that needs ZooKeeper (" + ln.lostAPI.String() + ")"
 	}
 	until := ln.retryAt
-	if oneHandler { // pause even if the lost request wasn't slow; [lane.forget] ends the pause if its broker is gone
+	if oneHandler { // be extra careful: pause even if the lost request wasn't slow
 		until = ln.lostAt.Add(firstPause)
 	}
 	switch {
@@ -212,8 +212,8 @@ func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave removes the current request from the lane, and lets the next request in. Pass true if the response
-// has shown that the broker works. The lane then ends any backoff that lost connections have caused.
+// leave removes the current request from the lane, and lets the next request in. Pass true if the response shows that such
+// requests no longer block in the broker. The lane then ends any backoff that lost connections have caused.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -254,8 +254,8 @@ func (ln *lane) clearLosses() {
 
 // noteEnd records the outcome of a request whose caller had given up. It returns true if the request was slow (see
 // isSlow) and the broker has finally answered it. If a slow request has lost its connection instead, the lane refuses
-// requests for a while. Losing a request that was not yet slow starts no backoff, because every broker restart interrupts
-// some requests.
+// requests for a while. Losing a request that was not yet slow normally causes no pause, because every broker restart
+// interrupts some requests. [lane.refusal] makes an exception for [OneHandler].
 func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

@@ -29,8 +29,8 @@ type waiter struct {
 	paced   bool // the pool may put off dialing for this caller, see [Cluster.defersDial]; guarded by Cluster.mu
 }
 
-// waitsForOther reports whether the waiter needs one specific broker, and not the one with the given id. It returns false
-// if that id is NoNode.
+// waitsForOther reports whether the waiter needs a specific broker whose id differs from the argument. It returns false
+// if the argument is NoNode.
 func (w *waiter) waitsForOther(node int32) bool {
 	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
 }
@@ -154,7 +154,7 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	if err == nil && forShare {
 		return grant{}, false
 	}
-	if err == nil { // if AcquireTimeout is below lateAfter, the timer in [Cluster.wait] has not done this yet
+	if err == nil { // [Cluster.wait] calls preemptFor only after lateAfter, and AcquireTimeout may be shorter
 		c.preemptFor(w)
 	}
 	c.waiters.Remove(w.place)
@@ -202,8 +202,8 @@ func errClosed() error {
 // ErrTooManyWait means that MaxWaiters callers are already waiting for a connection.
 var ErrTooManyWait = errors.New("too many requests are waiting for a connection")
 
-// exhausted returns an error of kind Exhausted that wraps its argument and adds the pool's connection counts. The caller
-// holds c.mu.
+// exhausted returns an error of kind Exhausted that wraps its argument and adds the pool's connection counts. If a client
+// quota is throttling any connection, the error names the quota instead of the counts. The caller holds c.mu.
 func (c *Cluster) exhausted(what error) error {
 	inUse := 0
 	for _, b := range c.brokers {
@@ -307,7 +307,8 @@ func (c *Cluster) serveQueueAt(node int32) {
 	c.failUnservable(node)
 }
 
-// handOut gives each idle connection to the first waiter that can use it. It skips the same waiters as serveQueueAt.
+// handOut gives each idle connection to the first waiter that can use it. Unless the argument is NoNode, handOut skips the
+// waiters that need a broker with a different id.
 func (c *Cluster) handOut(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil && c.idle > 0; {
@@ -457,15 +458,17 @@ func (c *Cluster) noBrokerError(want *Want) error {
 	}
 
 	if Advised(e) {
-		return e // SettingNames has already been applied to its causes
+		return e // no need for NamedError: [Config.SettingNames] has already rewritten the errors in tried
 	}
 	return c.connections.NamedError(e)
 }
 
-// maySupport reports whether an unconnected broker might support version v of FindCoordinator. That is always true
-// during a dial. Otherwise, if the pool has never connected to the broker, the result is true only if the broker was
-// unreachable or timed out, and not after a TLS or SASL error, for example. Once brokers have been discovered, such an
-// address must also be listed in Metadata, or it is probably not a broker of the cluster. The caller holds c.mu.
+// maySupport reports whether an unconnected broker might support version v of FindCoordinator. During a dial, the answer
+// is yes. Otherwise the broker's last connection decides. The caller holds c.mu.
+//
+// If the pool has never connected to b, the answer is yes only if b may simply be down: its error is Unreachable or
+// Timeout, rather than a TLS or SASL error, say. Once the pool has discovered brokers, Metadata must also list b, because
+// an unlisted address is probably not a broker of the cluster.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true

@@ -21,9 +21,9 @@ type Cluster struct {
 	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
 	cutOff         atomic.Pointer[[]string]         // the result of CutOff; written under mu
 	lastList       atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
-	noIDsUntil     atomic.Int64                     // until when not to read ids from broker configs, after a denial
+	noIDsUntil     atomic.Int64                     // a broker refused to show its configs; don't ask again until then
 	idsPausedUntil atomic.Int64                     // until when not to ask any broker for its id, see IDsPaused
-	noProbesUntil  atomic.Int64                     // until when not to probe madeUpGroups, after a denial
+	noProbesUntil  atomic.Int64                     // ACLs denied the requests of askByGroups; don't retry until then
 	idsDenied      atomic.Bool                      // the result of IDsDenied
 	dialTook       atomic.Int64                     // the duration of the last successful dial
 
@@ -43,7 +43,7 @@ type Cluster struct {
 	mu           sync.Mutex
 	closed       bool
 	brokers      []*broker
-	byAddr       map[string]*broker  // the brokers by endpointKey
+	byAddr       map[string]*broker  // the brokers by lowercase host:port, see endpointKey
 	byNode       map[int32][]*broker // the brokers by node id; indexNodes rebuilds it
 	discovered   int                 // the number of brokers that Metadata lists
 	rotation     int                 // round-robin counter: where the next search of brokers starts
@@ -53,7 +53,7 @@ type Cluster struct {
 	throttled    int                 // connections that are held back because of a client quota
 	renewing     int                 // connections that are re-authenticating
 	renewalAt    int64               // when the next SASL session must be renewed, or 0
-	warmAt       int64               // rate limiter for background dials: each one adds backgroundDialEvery
+	warmAt       int64               // a time that paces background dials; each dial moves it backgroundDialEvery ahead
 	prepareUntil int64               // when the effect of [Cluster.Prepare] ends
 	waiters      list.List
 	discovery    discovery

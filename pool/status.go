@@ -55,8 +55,8 @@ type BrokerStatus struct {
 	Mechanism string
 	RenewIn   *time.Duration
 	// LastError is the broker's latest error, or nil if it has never had one. It stays set after the broker recovers,
-	// and Recovered reports whether a dial has succeeded since the error. While an unconnected broker is waiting for
-	// DNS, LastError says so.
+	// and Recovered reports whether a dial has succeeded since the error. If the broker has no connection only
+	// because a dial is waiting for DNS, LastError says that instead.
 	LastError *BrokerError
 	Recovered bool
 	// Open, Idle and InUse count the connections to the broker. Open is the sum of Idle and InUse.

@@ -62,9 +62,10 @@ func (c *Cluster) visitBootstrap() {
 // A roundState is what one pass over the bootstrap addresses has found so far, see [Cluster.visitRound].
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
-// visitRound makes one pass over the bootstrap addresses in queue. It skips connected brokers (see isConnectedMember). It
-// visits the addresses that have failed or never responded. It visits working addresses only while no address is known to
-// lead to our cluster in this pass. The pass stops early if a login is refused or the cluster is not ready.
+// visitRound makes one pass over the bootstrap addresses in queue, skipping connected brokers (see isConnectedMember). It
+// visits the addresses that have failed, or have not yet reported their cluster id. One address that leads to our cluster
+// is enough, so the other addresses are visited only until the pass has found one. The pass stops early if a login is
+// refused or the cluster is not ready.
 //
 // The result is the queue for the next pass. The visited addresses move to its end, so that every address gets a turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {
@@ -157,9 +158,9 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened. If the address is marked as
-// unchecked, it also records the broker list from the response. Otherwise it ignores the list, because a load balancer may
-// lead to a broker whose list is out of date.
+// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened. It records the response's broker list
+// only if the pool doesn't yet know which cluster the address leads to. Later lists are ignored, because a load balancer
+// may lead to a broker whose list is out of date.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata
