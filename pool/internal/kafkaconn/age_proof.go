@@ -14,7 +14,8 @@ import (
 // prove that a broker is old.
 
 // GuessedFor is how long the Dialer remembers its guess that a server is older than Kafka 0.10, and also how long a
-// connection with [Versions.Guessed] may be used. A wrong guess therefore lasts at most twice this time.
+// connection with [Versions.Guessed] may be used. One wrong guess therefore lasts at most twice this time. A repeated
+// guess can last longer, see [negotiation.guess].
 const GuessedFor = 20 * time.Second
 
 var (

@@ -124,8 +124,8 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 // is how long the wait had lasted.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
-// maxThrottle caps the throttle time that a broker can ask for. Kafka asks for at most its quota window, which is 11
-// seconds by default.
+// maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because
+// Kafka measures quotas over 11 seconds by default.
 const maxThrottle = time.Minute
 
 // ThrottledUntil returns the time at which the broker resumes reading requests, after a quota has throttled the client

@@ -31,7 +31,7 @@ type Config struct {
 	Protocol        string
 	Dial            func(ctx context.Context, network, addr string) (net.Conn, error)
 	LookupHost      func(ctx context.Context, host string) ([]string, error)
-	Proxied         bool                     // Dial is a result of ThroughProxy
+	Proxied         bool                     // Config.Dial connects through a proxy; see ThroughProxy
 	DialAddr        func(addr string) string // maps a broker's address to the address to dial
 	MaxListBytes    int
 	SettingNames    func(text string) string
@@ -79,7 +79,7 @@ type Dialer struct {
 	credential   atomic.Value              // the secret of the last login, as a string; see LastCredential
 
 	preferred atomic.Pointer[string] // which of the host's resolved addresses the next connection tries first
-	took      atomic.Int64           // nanoseconds from the dial to the end of the last successful negotiation
+	took      atomic.Int64           // nanoseconds for the last successful dial and negotiation, at most DialTimeout/2
 }
 
 // NewDialer returns a Dialer for an address, host:port.
@@ -133,7 +133,8 @@ func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 	}
 	if err := d.finish(ctx, c); err != nil {
 		c.Close()
-		sorted := slices.Sorted(slices.Values(addresses)) // prefer the next address in a fixed order, so that each gets a turn
+		// The next connection begins with the following address. The order is fixed, so that every address gets a turn.
+		sorted := slices.Sorted(slices.Values(addresses))
 		d.preferred.Store(&sorted[(slices.Index(sorted, addresses[index])+1)%len(sorted)])
 		return nil, err
 	}
@@ -165,14 +166,14 @@ func (d *Dialer) finish(ctx context.Context, c *Conn) error {
 	return nil
 }
 
-// opDial is the Op of an [Error] if the server did not accept the connection.
+// opDial is the Op of an [Error] if DNS or the TCP dial failed, or if Connect ran out of file descriptors.
 const opDial = "dial"
 
 // openOnce dials, and does the TLS handshake.
 func (n *negotiation) openOnce(ctx context.Context) (*Conn, error) {
 	d := n.d
 	withTimeout := context.WithTimeout
-	if d.cfg.Proxied { // Dial resolves the proxy's name, and the wait for DNS must not count
+	if d.cfg.Proxied { // Config.Dial resolves the proxy's name, and that wait must not count toward DialTimeout
 		withTimeout = dns.WithTimeout
 	}
 
@@ -289,7 +290,7 @@ func (d *Dialer) NoResponseYet() error {
 		"if this persists, check the port in "+d.addrSetting()+" and kafka.tls.*, and look for "+limitThatDelays)})
 }
 
-// SpokeRecently reports whether the address has responded to ApiVersions in the last ten minutes.
+// SpokeRecently reports whether a negotiation with the address has succeeded with ApiVersions in the last ten minutes.
 func (d *Dialer) SpokeRecently() bool { return d.learned.spokeRecently() }
 
 // Forget discards the remembered ApiVersions version, so that the next connection negotiates from the beginning.

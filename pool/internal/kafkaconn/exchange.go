@@ -205,9 +205,9 @@ const (
 	maxSingleLookup = 128 << 10 // FindCoordinator before v4, which returns two strings of up to 32,767 bytes
 	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on may return this plus batchFactor times the request size
 	batchFactor     = 128       // high, because a short key may get a long host name or error message
-	maxOther        = 2 << 20   // other small responses may have this size (10,000 keys of 200 bytes) plus twice the request size
+	maxOther        = 2 << 20   // other small responses: this plus twice the request size; fits 10,000 keys of 200 bytes
 	maxAllTopics    = 8 << 20   // Metadata for all topics; enough for 150,000 partitions with three replicas
-	maxSlow         = 32 << 20  // while Conn.Slow is set (but see isList); enough for Metadata with 600,000 partitions
+	maxSlow         = 32 << 20  // with Conn.Slow, unless MaxListBytes applies; enough for Metadata with 600,000 partitions
 	maxAdmitted     = 1 << 30   // replaces maxSlow if the context has an Admit function, which limits the memory itself
 )
 

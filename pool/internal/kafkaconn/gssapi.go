@@ -14,7 +14,7 @@ type KerberosLogin struct {
 	Token []byte
 	// Answer checks the broker's token, and returns the client's final token.
 	Answer func(offer []byte) ([]byte, error)
-	// Refused is called if the authentication fails, so that the next login does not use the same ticket.
+	// Refused is called if the exchange of tokens fails with [SASLFailed], so that the next login uses a new ticket.
 	Refused func()
 }
 

@@ -37,7 +37,8 @@ func (c *Conn) hungUp(api kafkawire.APIKey, err error) error {
 const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 
 // ClosedOn reports whether err means that the peer closed the connection during a request, and returns that request's
-// API. It reports false if err contains [Causes], because those errors belong to earlier requests.
+// API. It reports false for a close that is blamed on SASL, such as [ErrLoginClosed]. It also reports false if err
+// contains [Causes], which describe earlier requests.
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) {
 	hangUp, closed := errors.AsType[*hangUpError](err)
 	if !closed || errors.As(err, new(Causes)) {

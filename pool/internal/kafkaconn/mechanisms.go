@@ -154,7 +154,7 @@ func (o *oauthBearer) next(challenge []byte) ([]byte, bool, error) {
 		if len(challenge) == 0 {
 			return nil, true, nil
 		}
-		o.status = string(challenge) // an error in JSON; the broker rejects the token once we acknowledge it
+		o.status = string(challenge) // a JSON error message; once we acknowledge it, the broker fails the login
 		return []byte(endOfPair), false, nil
 	}
 	o.sent = true

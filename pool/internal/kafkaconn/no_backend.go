@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file recognizes a proxy that can't reach its broker. A TCP proxy just closes the connection, but Kroxylicious
-// first answers ApiVersions with UNKNOWN_SERVER_ERROR. That response is no sign that the broker is alive.
+// This file recognizes a proxy that can't reach its broker. A TCP proxy just closes the connection, but the Kafka proxy
+// Kroxylicious first answers ApiVersions with UNKNOWN_SERVER_ERROR. That response doesn't show that the broker is alive.
 
 // backendDials is the maximum number of times to dial a bootstrap address whose proxy can't reach a broker. The proxy may
 // choose another broker for each connection.
