@@ -14,7 +14,8 @@ import (
 
 // After an address has refused a login, the pool pauses before a visit sends it the same credentials again. If
 // logins there have worked before, the three pauses apply in turn, because Kafka may just not have the new password yet.
-// Otherwise, or if the issuer of the credentials has refused, the longest pause applies at once.
+// The longest pause applies at once if logins there have never worked, or if the refusal came from the issuer of the
+// credentials (a token endpoint, a KDC or AWS).
 //
 // A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure.
 // With these pauses, even the visits of two coordsvc instances together stay below that limit.
@@ -39,7 +40,7 @@ func (l *logins) beginPause(now int64) {
 	switch {
 	case l.byIssuer, !l.haveWorked:
 		l.pause = longLoginPause
-	case now < l.refusedUntil: // regular dials retry within seconds, which must not escalate to a longer pause
+	case now < l.refusedUntil: // keep the current length, because regular dials retry within seconds and must not raise it
 	case l.pause == 0:
 		l.pause = firstLoginPause
 	case l.pause == firstLoginPause:

@@ -42,8 +42,8 @@ func (w *Want) matchesNodeAndAddr(b *broker) bool {
 }
 
 // candidates returns the brokers that might suit the caller: those with the wanted node id, or else all brokers. It uses the
-// index c.byNode because the ok-to-stop command can have callers waiting for every broker of a large cluster. Comparing
-// each of them with each broker would delay lookups. The caller holds c.mu.
+// index c.byNode because the ok-to-stop command can have callers waiting for every broker of a large cluster. Scanning
+// all brokers for each waiting caller would hold the lock for long, and so delay lookups. The caller holds c.mu.
 func (c *Cluster) candidates(want *Want) []*broker {
 	if want.Node != nil && *want.Node != kafkawire.NoNode {
 		return c.byNode[*want.Node]
