@@ -21,7 +21,7 @@ const (
 	apiJoinGroup         kafkawire.APIKey = 11
 	apiCreateTopics      kafkawire.APIKey = 19
 	apiAddPartitionsToTx kafkawire.APIKey = 24
-	apiWriteTxnMarkers   kafkawire.APIKey = 27 // used only between brokers, so other Kafka-compatible products lack it
+	apiWriteTxnMarkers   kafkawire.APIKey = 27 // used mainly between brokers, so other Kafka-compatible products often lack it
 	apiDescribeLogDirs   kafkawire.APIKey = 35
 )
 

@@ -85,7 +85,7 @@ func (c *Conn) Authenticate(ctx context.Context) error {
 	if err := s.handshake(); err != nil {
 		return err
 	}
-	begun := time.Now() // taken early, so that our session timer never lags behind the broker's
+	begun := time.Now() // read before the broker starts the session, so that we never overestimate the time left
 	if err := s.converse(conv); err != nil {
 		if g, ok := conv.(*gssapi); ok && KindOf(err) == SASLFailed {
 			g.Refused()
@@ -115,8 +115,9 @@ type saslExchange struct {
 	lifetime  time.Duration
 }
 
-// handshake sends SaslHandshake, which tells the broker the mechanism. Its version decides how the tokens are sent: in
-// SaslAuthenticate requests after v1 (KIP-152, Kafka 1.0), and without any request header after v0.
+// handshake sends SaslHandshake, which tells the broker the mechanism. The version of that request decides how the
+// SASL tokens are then sent. With v1 (KIP-152, Kafka 1.0), they go in SaslAuthenticate requests. With v0, they are sent
+// without any request header.
 func (s *saslExchange) handshake() error {
 	c := s.c
 	v := c.versions.saslHandshake
@@ -197,8 +198,8 @@ func (s *saslExchange) converse(conv conversation) error {
 	return s.c.failLogin(fmt.Errorf("%s: the broker keeps sending challenges", s.mechanism))
 }
 
-// maxLifetime caps the session lifetime, because brokers have sent values that overflow a Duration. No connection lives
-// this long, so the cap has no other effect.
+// maxLifetime caps the session lifetime, because brokers have sent values that overflow a Duration. At worst, the cap
+// makes a session seem to expire earlier than it does.
 const maxLifetime = 30 * 24 * time.Hour
 
 // lifetime converts a broker's session lifetime to a Duration. A zero or negative value gives 0, which means no limit.

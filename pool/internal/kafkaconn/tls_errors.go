@@ -163,8 +163,8 @@ func sentByBroker(err error) []*x509.Certificate {
 }
 
 // explainValidity diagnoses a certificate that has expired or is not valid yet, and says where to replace it. brokerChain
-// holds the certificates that the broker sent. The broker's own certificate and the intermediate CAs in that chain must be
-// replaced on the broker, and any other CA in kafka.tls.ca-file.
+// holds the certificates that the broker sent. If cert is the broker's own certificate or an intermediate CA from that
+// chain, it must be replaced on the broker. Any other CA certificate must be replaced in kafka.tls.ca-file.
 func explainValidity(cert *x509.Certificate, brokerChain []*x509.Certificate) diagnosis {
 	owner, advice := "the broker's certificate", "renew it on the broker"
 	if len(brokerChain) > 0 && !cert.Equal(brokerChain[0]) {

@@ -72,7 +72,9 @@ func (c *Conn) AwaitResponse() error {
 			return err
 		}
 		_, err := io.ReadFull(c.nc, make([]byte, 1))
-		if !errors.Is(err, os.ErrDeadlineExceeded) { // a timeout can only be a late c.interrupt from the exchange, so try again
+		// The deadline was just cleared, but c.interrupt may still run for the exchange that has ended, and set a deadline in
+		// the past. That timeout says nothing about the broker, so keep waiting.
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
 			return err
 		}
 	}
@@ -132,7 +134,8 @@ var ErrLoginClosed = errors.New("the broker closed the connection during the aut
 var errMayRequireSASL = errors.New("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions")
 
 // requiresSASL reports whether a closed connection probably means that the listener requires SASL. That is so if the
-// connection has not logged in, and the broker closed it at the first request after ApiVersions.
+// connection has not logged in, and the broker closed it at the first request after ApiVersions. Only the APIs that every
+// client needs count here, because a proxy may block any other API by closing the connection.
 func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
 	isFirst := !negotiating && !c.served && !c.versions.Assumed
