@@ -44,7 +44,7 @@ type Finder struct {
 	cancel context.CancelFunc
 	work   sync.WaitGroup
 
-	// mu guards the fields below, and everything else that calls and batches share. It is not held during requests.
+	// mu guards the fields below, and the state that is shared between calls and batches. It is not held during requests.
 	mu         sync.Mutex
 	closed     bool
 	answeredAt time.Time // when a broker last responded to a lookup

@@ -99,7 +99,9 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		case !b.hedged || r.Err.Kafka: // if the key was sent again, don't overwrite its error with a connection error
+		// If the batch was hedged, a newer attempt for the key may already have recorded an error. Only an error code from
+		// Kafka may replace that error, and a connection error may not.
+		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
 		if b.hedged && i < b.answered {

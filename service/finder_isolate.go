@@ -23,8 +23,8 @@ const (
 	// are retried in batches of at most 10.
 	splitFactor = 8
 	// minSuspectTimeout and maxSuspectTimeout bound the timeout of a batch of suspects. The timeout starts short, because
-	// only one such batch runs at a time, and the other suspects must wait. It doubles whenever a batch times out,
-	// because the brokers may just be slow.
+	// only one such batch runs at a time, and the other suspects must wait. It doubles when a batch times out without
+	// any response, because the brokers may just be slow.
 	minSuspectTimeout, maxSuspectTimeout = 250 * time.Millisecond, 3 * time.Second
 	// failuresBeforePause is how many batches of suspects must fail in a row before the Finder pauses between them.
 	failuresBeforePause = 3
@@ -67,9 +67,11 @@ func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
 
-// timeoutFor returns the timeout for a batch of suspects (keys whose requests keep getting no valid response). It allows
-// more time if any batch was slow, without timing out, while one of these keys was failing. The cause may then be a slow
-// broker and not a bad key. A short timeout would close a working connection and make the pool avoid a healthy broker.
+// timeoutFor returns the timeout for a batch of suspects (keys whose requests keep getting no valid response).
+//
+// The cause may be a slow broker and not a bad key. A short timeout would then close a working connection, and make the pool
+// avoid a healthy broker. So if a slow batch has ended since one of these keys began to fail (see s.lateAt), timeoutFor
+// allows time for another response that is just as slow, up to maxSuspectTimeout.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -175,7 +177,7 @@ func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)
 	if isolated {
-		blamed := *b.results[b.answered].Err // other keys share the error
+		blamed := *b.results[b.answered].Err // a copy, because the results of other keys may point to the same error
 		blamed.Detail += "; this happens only for this key, and other keys work"
 		b.results[b.answered].Err = &blamed
 	}

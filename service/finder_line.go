@@ -144,7 +144,7 @@ func replaceFront(queue []*lookup, count int, newFront []*lookup) []*lookup {
 	return queue
 }
 
-// takeAll removes and returns all lookups.
+// takeAll removes and returns the lookups that are waiting in both queues.
 func (n *line) takeAll() []*lookup {
 	taken := make([]*lookup, 0, n.queued)
 	for _, l := range n.keys {
