@@ -36,8 +36,8 @@ const (
 	lingerAbove = 16  // the Finder is busy only if calls are waiting for more keys than this
 	lingerBelow = 100 // once this many keys are queued, a batch doesn't wait for more
 
-	// maxBatchBytes limits the total length of the keys in a batch. A group id can have 32,767 bytes, and a broker closes
-	// the connection if a request exceeds its socket.request.max.bytes.
+	// maxBatchBytes is the total length of keys at which a batch stops taking more. A group id can have 32,767 bytes, and
+	// a broker closes the connection if a request exceeds its socket.request.max.bytes.
 	maxBatchBytes = 256 << 10
 )
 
@@ -69,7 +69,7 @@ func (p *pending) add(c *call) {
 		}
 		l.join(slot{c, i})
 		l.sample = l.sample || c.sample
-		l.rechecks = 0 // a final error must be confirmed again for the new call
+		l.rechecks = 0 // the new call gets its own retries to confirm a non-retriable error; see maxRechecks
 		if l.long && !long {
 			in.moveToShortQueue(l)
 		}

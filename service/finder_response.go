@@ -116,8 +116,8 @@ func brokerText(s string) string {
 }
 
 // oneKeyMayHaveFailedAll reports whether a single bad key may have made the broker fail all keys of a request. It assumes
-// so if all keys got INVALID_REQUEST, or if all got UNKNOWN_SERVER_ERROR. Kafka 4.0.0 returns the latter for a malformed
-// share partition.
+// so if there are several keys, and they all got INVALID_REQUEST or all got UNKNOWN_SERVER_ERROR. Kafka 4.0.0 returns the
+// latter for a malformed share partition.
 func oneKeyMayHaveFailedAll(results []Result) bool {
 	if len(results) < 2 {
 		return false

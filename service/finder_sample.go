@@ -21,7 +21,7 @@ type sample struct {
 const maxChance = 1e-9
 
 // newSample returns a sample of the keys that is large enough to confirm that the brokers assign keys to partitions as
-// coordsvc does (see [sample.proves]). It returns nil if no sample of at most half the keys is large enough.
+// coordsvc does (see [sample.proves]). It returns nil if it finds no such sample with at most half of the keys.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {

@@ -9,7 +9,7 @@ type (
 )
 
 // WithKeyFilter returns a context for a caller who may see only the keys for which maySee returns true. Responses leave
-// out all other keys, unless the request itself names them. maySee applies to the key type of the request.
+// out all other keys, unless the request itself names them. maySee gets only keys of the type that the request asks about.
 func WithKeyFilter(ctx context.Context, maySee func(key string) bool) context.Context {
 	return context.WithValue(ctx, keyFilterKey{}, maySee)
 }

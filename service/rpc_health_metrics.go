@@ -21,7 +21,8 @@ type KeyPartitions struct {
 	// CommitsKnown is false if coordsvc cannot read min.insync.replicas. In that case Healthy is meaningless, and
 	// CommitsFail may be too low.
 	CommitsKnown bool
-	// Led maps the node id of each running broker to the number of partitions that it leads.
+	// Led maps the node id of each running broker to the number of partitions that it leads. The partitions that are
+	// counted in NoCoordinator are left out.
 	Led map[int32]int
 }
 

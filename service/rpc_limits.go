@@ -55,7 +55,7 @@ func IsList(req any) bool {
 const (
 	defaultPageSize = 1_000
 	maxPageSize     = 10_000
-	// maxPageBytes limits the total length of the keys on a page, so a page of long names has fewer keys.
+	// maxPageBytes is the total length of keys at which a page is full, so a page of long names has fewer keys.
 	maxPageBytes = 1 << 20
 )
 

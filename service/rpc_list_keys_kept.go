@@ -19,7 +19,7 @@ const (
 // (docs/adr/0001-no-cache.md).
 //
 // Each listing is stored in a slot with a random id. Callers that ask for the same key type, brokers and partitions (the
-// same selection) share a slot, which holds the newest of their listings.
+// same selection) share a slot, which holds the newest of their listings. Incomplete listings get a separate slot.
 //
 // A page token lists the ids of the slots that it may use. ListKeys adds an id only right after it has read the keys from
 // Kafka for that caller. So a later page never comes from a listing that is older than the caller's first page.
