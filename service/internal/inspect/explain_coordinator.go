@@ -50,8 +50,8 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 	}
 }
 
-// askCoordinator asks one coordinator whether it serves the keys, and then requests descriptions of the keys that it
-// serves.
+// askCoordinator asks one coordinator whether it serves the keys. For groups and transactional ids, it then requests
+// descriptions of the keys that the coordinator serves.
 func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, all []*Explanation, how detail) {
 	t := view.Topics[0].KeyType
 	_, err := askTwice(ctx, i.cluster, view, node, func(ctx context.Context, lease *pool.Lease) (any, error) {

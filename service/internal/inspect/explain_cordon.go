@@ -15,8 +15,8 @@ import (
 const CordonSetting = "cordoned.log.dirs"
 
 // cordoned returns the running brokers that can't get a new replica, because all their log directories are cordoned. It
-// stops asking once it has found enough brokers that aren't cordoned, so the result may be incomplete. A broker that
-// doesn't return its configs counts as not cordoned.
+// stops asking once it has found the given number of brokers that can take a replica, so the result may be incomplete. If a
+// broker's configs can't be read, the broker is assumed to accept replicas.
 func (i *Inspector) cordoned(ctx context.Context, view *View, enough int) (closed partitions.Nodes) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

@@ -111,7 +111,7 @@ func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explana
 	for _, e := range all {
 		n := slices.IndexFunc(resp.Transactions, func(t kafkawire.DescribedTransaction) bool { return t.ID == e.Key })
 		switch {
-		case e.Key == "", n >= 0 && resp.Transactions[n].ErrorCode == kafkawire.ErrTransactionalIDNotFound: // Kafka refuses the empty id
+		case e.Key == "", n >= 0 && resp.Transactions[n].ErrorCode == kafkawire.ErrTransactionalIDNotFound: // Kafka rejects an empty id, so none can exist
 			e.Description = new(Description)
 		case n < 0:
 			e.DescriptionNotSeen = notDescribed

@@ -140,8 +140,8 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.addTopics(names, how)
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
-	// A pattern can reveal any topic name, so show it only to a caller who may see all topics. The empty topic name tests
-	// for that, because no narrower permission matches it.
+	// A pattern can reveal any topic name, so show it only to a caller who may see all topics. To test for that, ask about
+	// the empty topic name, which only a permission for all topics matches.
 	if how.maySeeTopic("") {
 		d.Pattern = clientText(a.Pattern)
 	}

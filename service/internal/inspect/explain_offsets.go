@@ -19,7 +19,7 @@ const (
 	// maxNamedPartitions limits how many partitions the first OffsetFetch request for a group lists. Above the limit, the
 	// request asks for all committed offsets instead.
 	maxNamedPartitions = 10_000
-	offsetsWindow      = 8 // requests in flight
+	offsetsWindow      = 8 // the most OffsetFetch requests in flight on one connection
 )
 
 var tooManyGroups = Cause{Text: fmt.Sprintf("explain at most %d groups in one call", maxOffsetChecks)}

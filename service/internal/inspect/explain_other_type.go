@@ -55,7 +55,7 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 	}) {
 		for k, e := range asked {
 			if e.Description != nil && e.Description.Exists {
-				all[absent[k]].Description = &Description{OtherType: true} // replace it, because keys can share a Description
+				all[absent[k]].Description = &Description{OtherType: true} // a new value, because other keys may share the old one
 			}
 		}
 	}

@@ -97,7 +97,7 @@ func (s *subscription) lacksOwner(topic string, partition int32) bool {
 }
 
 // check sends DescribeGroups for the suspect groups again, and updates each suspect's Description. It returns the groups
-// in which some partition has had no owner in any response so far. It is a [keyCheck].
+// in which at least one partition has stayed unassigned in every response so far. It is a [keyCheck].
 func (w *ownerWatch) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	classic := groupAPIs[0]
 	groups, err := classic.do(ctx, lease, distinctKeys(suspects))
