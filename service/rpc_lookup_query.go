@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is the address of a broker that returned one of the results although it is cut off from the
 	// controllers. If it is not empty, the response gets a warning.
 	//
-	// replaceIfStale sets this field while deciding whether to repeat the lookup. The warning doesn't check the brokers
-	// again, because a broker that was cut off in between would cause a warning without a repeated lookup.
+	// replaceIfStale sets this field, and first tries to get fresh results by repeating the lookup. The warning uses this
+	// field instead of checking the brokers again, so that it appears only after that attempt.
 	staleSource string
 }
 
@@ -38,8 +38,8 @@ type lookupRequest interface {
 // newQuery validates a request. fieldName is the name of the request field that holds the keys. The error is a gRPC status
 // that lists the invalid fields.
 //
-// The Finder sends the keys of many callers in one request, so a key that Kafka can't accept must never reach the
-// Finder.
+// A key that Kafka can't accept must never reach the Finder. The Finder sends the keys of many callers in one request, and
+// a single bad key could fail that request for all of them.
 func (s *CoordinatorService) newQuery(ctx context.Context, req lookupRequest, fieldName string, keys []string) (*query, error) {
 	var bad violations
 	keyType, knownType := bad.checkKeyType(req.GetKeyType())

@@ -23,8 +23,8 @@ func endOfOvertime(timeout time.Duration) time.Time {
 // may run after the RPC's timeout. Call withOvertime when the RPC begins.
 //
 // The context expires at the given end time, or shortly before the caller's deadline if that is earlier. The RPC's other
-// requests to Kafka stop a safety margin before that deadline (see withMargin). This context uses only half of that
-// margin, so the last check still has time after those requests have timed out.
+// requests to Kafka also leave a safety margin before the caller's deadline (see withMargin). This context leaves only half
+// as much, so the last check still has time after those requests have timed out.
 func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
 	limit := time.Until(end)
 	if deadline, ok := caller.Deadline(); ok {
