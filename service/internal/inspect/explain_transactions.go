@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// This file finds stuck transactions. Every healthy transaction keeps offsets pending for a moment, and passes through
-// PrepareCommit, so these states are a problem only if they persist.
+// This file finds stuck transactions. The symptoms are a consumer group with pending offsets, or a transactional id in
+// PrepareCommit or PrepareAbort. A healthy transaction can show them briefly too, so they are a problem only if they persist.
 
 const (
 	// stuckAfter is how long a state must persist to count as stuck. A call that is close to its deadline uses a shorter
@@ -79,7 +79,7 @@ func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Exp
 	}
 	began := time.Now()
 	for next := firstPause; ; next *= 2 {
-		isLast := time.Since(began) >= window // use the clock, because on a slow link the checks take time too
+		isLast := time.Since(began) >= window // count the checks as well as the pauses, because the link may be slow
 		_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (_ any, err error) {
 			suspects, err = check(ctx, lease, suspects)
 			return nil, err

@@ -105,10 +105,10 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 // the highest value. The values differ while a rolling restart changes the default. The leader's value applies, and any of
 // the brokers may become the leader.
 //
-// The result notSeen is set if a broker answers a Metadata request, but the request for the configs then fails. A broker
-// that was already slow earlier in the call, or that fails the Metadata request too, may simply be down. Its failure goes
-// to [Facts.Unread] instead, and package verdict decides whether that matters. But if the request for the configs fails
-// with a [pool.OverdueError], notSeen is set even for a slow broker.
+// Each broker first gets a small Metadata request, which shows whether it responds at all. If only the request for the
+// configs fails, the result notSeen says why. A broker that fails the Metadata request, or that already timed out earlier in
+// the call, may simply be down. Its failure goes to [Facts.Unread] instead, and package verdict decides whether that matters.
+// The exception is a [pool.OverdueError] on the request for the configs, which sets notSeen even after an earlier timeout.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {

@@ -13,7 +13,8 @@ import (
 )
 
 // storedTopics lists the user topics that are in a broker's log directories, but not in the snapshot of Metadata that was
-// taken at snapshotAt. Keeping every broker's full list of topics would take more memory than the snapshot itself.
+// taken at snapshotAt. We keep only this difference, because the full topic lists of all brokers would take more memory
+// than the snapshot itself.
 type storedTopics struct {
 	names      []string
 	snapshotAt time.Time

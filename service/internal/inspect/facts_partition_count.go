@@ -13,8 +13,9 @@ import (
 
 // A broker reads the partition count of an internal topic only when it starts. If the count has changed since then, a
 // restart makes the broker hash keys to different partitions, which don't contain their offsets or transaction state.
-// Kafka doesn't report the count that a broker uses, so we detect a change by its symptom. For some keys, the broker then
-// returns a coordinator that isn't the leader of the partition that the key hashes to with the current count.
+// Kafka doesn't report the count that a broker uses, so we detect a change by its symptom. We hash some keys with the
+// current count, and expect each key's coordinator to be the leader of the resulting partition. A broker that still uses
+// the old count returns a different coordinator for some of the keys.
 
 // A Resize says whether the partition count of an internal topic has changed since the brokers started. If so, restarting
 // a broker would make it hash the topic's keys to other partitions.
@@ -129,7 +130,7 @@ var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
 // lookUpAll returns a request that looks up all of s.keys. Kafka logs each key to which it denies access, so the request
 // first tries a single key, and stops if that is denied. It skips this trial if the given flag is set, which means that
-// Kafka accepted our last made-up key.
+// the ACLs seem to allow requests about made-up keys.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -179,7 +180,7 @@ func (s *resizeCheck) causeOf(err error) Cause {
 
 // disagrees reports whether the lookup of any of s.keys contradicts the topic's leaders. A lookup does so if it returned a
 // coordinator that doesn't lead the key's partition, or COORDINATOR_NOT_AVAILABLE although that partition has a leader.
-// The caller may pass several snapshots of the topic, read at different times. A lookup must then contradict all of them.
+// The caller may pass several versions of the topic, read at different times. A lookup must then contradict all of them.
 // The result is false if no key got a coordinator, because the broker is then probably just starting.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {

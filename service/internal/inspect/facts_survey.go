@@ -113,10 +113,10 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic clears the Responses of a topic whose partition count has changed. For the transaction topic, it also removes
-// that topic's entries from s.Loading. Both would be false alarms, because a broker uses the old count until it restarts.
-// Until then, it may reject our test keys, which we chose with the new count, and a transaction coordinator may report
-// forever that it is loading a partition.
+// discardTopic drops the results that would be false alarms for a topic whose partition count has changed. A broker uses
+// the old count until it restarts, so it may reject our made-up keys, which we chose with the new count. That is why
+// discardTopic clears topic.Responses. A transaction coordinator may also keep reporting that it is loading a partition, so
+// for the transaction topic, discardTopic removes the topic's entries from s.Loading too.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {

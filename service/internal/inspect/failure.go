@@ -24,7 +24,7 @@ func failed(err error) Cause {
 	return cause
 }
 
-// reason returns the text of an error, without the name of the pool's operation.
+// reason describes a request's error for the user. It omits the prefix that [pool.Error] adds to the underlying error.
 func reason(err error) string {
 	var e *pool.Error
 	var overdue *pool.OverdueError
