@@ -94,11 +94,13 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		}
 		gaps = append(gaps, of.addressGaps...)
 
+		// Count separately the keys whose partition this broker doesn't lead. Skip the keys of leaderless partitions, which
+		// Topic.Leaderless reports.
 		elsewhere := 0
 		for i := range of.List {
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
 				keys[p.Index]++
-			} else if isLeaderless := p != nil && p.Leader == kafkawire.NoNode; t.Size() > 0 && !isLeaderless { // Topic.Leaderless reports those keys
+			} else if isLeaderless := p != nil && p.Leader == kafkawire.NoNode; t.Size() > 0 && !isLeaderless {
 				elsewhere++
 			}
 		}

@@ -69,7 +69,7 @@ func (t *Topic) hasFailedFollower(node int32) bool {
 	})
 }
 
-// Names returns the names of partitions, such as "__consumer_offsets-3".
+// Names formats partition names, such as "__consumer_offsets-3", as a list for a message. It shortens a long list.
 func (t *Topic) Names(indexes []int32) string {
 	const maxNamed = 3
 	var names []string
@@ -198,8 +198,10 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
+		// A failed follower would explain a missing response, because the leader waits for that follower. If there is none,
+		// report a gap: the response that never arrived might have been a refusal to serve the partitions.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
-		if gotNoResponse && !topic.hasFailedFollower(node) { // the missing response might have been a refusal
+		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
 		}
 
@@ -336,7 +338,7 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 // must be sorted. Keys are hashed modulo t.Size(), so if Metadata left out partitions, an index may be too high for any
 // key. That index gets probeKey, which may hash to any partition.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
-	const perPartition = 100 // far more attempts than a partition needs
+	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 	keys := fill(make([]string, len(indexes)), probeKey)
 	for n, missing := 0, len(keys); missing > 0 && n < perPartition*int(t.Size()); n++ {
 		key := t.madeUpKey(n)

@@ -15,7 +15,7 @@ type Watch struct {
 	inspector  *Inspector
 	deniedFor  time.Duration
 	denied     map[watchedFact]time.Time // when each denied fact may be requested again
-	generation int64                     // identifies the cluster that denied them; see [pool.Cluster.Generation]
+	generation int64                     // identifies the cluster that denied these facts; see [pool.Cluster.Generation]
 }
 
 // A watchedFact identifies something that Kafka may forbid a Watch to read, such as the configs of one internal topic.

@@ -71,7 +71,7 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	read := func(ctx context.Context, lease *pool.Lease) (*Topic, error) {
 		return readTopic(ctx, lease, lookup.KeyType)
 	}
-	topic := orZero(askAt(ctx, i.cluster, pool.Want{Addr: lookup.Addr}, read)) // after a failure, the pool keeps waiting
+	topic := orZero(askAt(ctx, i.cluster, pool.Want{Addr: lookup.Addr}, read)) // if this read fails, the pool keeps waiting
 	if topic != nil && topic.State == Present {
 		i.cluster.ForgetLookup(lookup)
 	}

@@ -19,8 +19,8 @@ import (
 // deletes them. If somebody deletes one by hand, the next lookup creates it again.
 type seenTopics [kafkawire.KeyTypeShare + 1]atomic.Bool
 
-// An Absence means that an internal topic doesn't exist, or may not. coordsvc must then not look up its keys, because a
-// lookup might create the topic.
+// An Absence means that an internal topic doesn't exist, or that coordsvc can't tell whether it does. Looking up a key
+// might then create the topic, so a call that must not create topics has to skip the lookup.
 type Absence struct {
 	// Hidden means that coordsvc can't tell whether the topic exists: Metadata doesn't show the topic, and no broker was
 	// found to serve the keys.
@@ -127,8 +127,8 @@ const minConfirmWait = 500 * time.Millisecond
 // checkMissing double-checks the internal topics that Metadata reports as unknown. Some Kafka-compatible servers don't
 // show these topics but serve their keys anyway, so checkMissing asks the brokers whether they serve any key.
 //
-// This check runs often, because a cluster that has never used transactions has no __transaction_state. So that one slow
-// broker can't delay all those calls, checkMissing waits only a little longer once it has a conclusive answer.
+// This check runs often, because a cluster that has never used transactions has no __transaction_state. One slow broker
+// should not delay all those calls, so once checkMissing has a conclusive answer, it waits only briefly for the others.
 func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	nodes := view.quickerThan(max(minConfirmWait, 3*view.latency().request))
 	wait := max(minConfirmWait, 6*view.latency().request) // this check may queue behind the call's other requests

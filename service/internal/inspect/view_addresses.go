@@ -78,9 +78,10 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified acts only if the pool's request for a broker id has just failed. An address that the pool hasn't
-// verified may then lead to the wrong broker. So each broker with such an address is marked as not checked, and its
-// refusals to serve a partition are discarded.
+// distrustUnidentified discards answers that may have come from the wrong broker. The pool verifies an address by asking
+// the broker there for its id. If that request has just failed, an unverified address may lead to any broker. In that
+// case, distrustUnidentified marks the responding brokers with unverified addresses as not checked, and discards their
+// refusals to serve a partition.
 //
 // Some Kafka-compatible servers never answer the request for a broker id. So if the pool has verified no broker at all,
 // only the brokers that refused a partition are marked.
