@@ -25,7 +25,8 @@ type viewPlan struct {
 	// plus those that viewPlan.concerned returns, unless it sees a sign of a fault.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
-	// rollWait is how long currentView waits on a fast link for a broker to return its broker list. Zero means minSilence.
+	// rollWait is how long currentView waits for a broker to return its broker list. Zero means minSilence. On a slow
+	// network, currentView waits longer.
 	rollWait time.Duration
 	// mayAsk reports whether currentView may ask a broker for its broker list. Nil allows all brokers.
 	mayAsk func(node int32) bool
@@ -48,7 +49,8 @@ const (
 //     brokers that respond and appear in all lists count as up to date. They are called sources.
 //  3. It reads the view from one source, and the state of the quorum from another, in parallel. If the broker in step
 //     1 is a source, its response may already contain the view.
-//  4. If the quorum shows that a source is behind, it drops that source. If any source is left, it reads the view again.
+//  4. If the quorum shows that a source is behind, it drops that source, and reads the view again from another source if
+//     there is one.
 func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {
 	began := time.Now()
 	first, err := i.askFirst(ctx, plan.types)
@@ -144,9 +146,9 @@ func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes remembers that coordsvc may ask about made-up keys, if the view shows that ACLs don't restrict coordsvc.
-// probeIfAllowed then sends all its keys at once. Otherwise it tries a single key first, because Kafka logs every key that
-// it denies.
+// allowProbes records that coordsvc may send probes (requests about made-up keys), if the view shows that ACLs don't
+// restrict coordsvc. This saves a round trip: until probes are known to be allowed, probeIfAllowed tries a single key before
+// it sends the rest, because Kafka logs every denied key.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

@@ -37,7 +37,7 @@ type Quorum struct {
 	fetching        partitions.Nodes // the nodes that are behind, but have fetched recently
 	observers       []int32          // observers that keep up: brokers and non-voting controllers
 	addresses       []kafkawire.MetadataBroker
-	listedMoves     partitions.Nodes // with ZooKeeper, the broker whose request in checkMigration succeeded
+	listedMoves     partitions.Nodes // with ZooKeeper, the broker that listed the reassignments for checkMigration, if any
 }
 
 const (
@@ -71,7 +71,7 @@ func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	if voters := known.voters.Load(); voters != nil {
 		view.Evidence.Voters = *voters
 	}
-	if q.NotSeen == missing(describeCluster) { // don't ask for this ACL if the view shows that coordsvc already has it
+	if q.NotSeen == missing(describeCluster) { // don't tell the user to grant an ACL that coordsvc already has
 		view.Quorum = &Quorum{NotSeen: view.refusal("describe the quorum")}
 	}
 	if works, known := q.Works(); known && !works {
@@ -101,8 +101,8 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 	}
 }
 
-// quickQuorum, plus twice the duration of the call's first request, is how long currentView waits for the state of the
-// quorum if the plan says quorumIfQuick.
+// quickQuorum is the base timeout for reading the state of the quorum with the option quorumIfQuick. To allow for a slow
+// network, quorumFor adds twice the time that the call's first request took.
 const quickQuorum = 200 * time.Millisecond
 
 // quorumFor reads the state of the quorum, in at most half of the remaining time. It returns nil without asking if
@@ -157,7 +157,8 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	}
 
 	err = i.cluster.NameQuota(err, pool.Want{})
-	if refusal := i.quorumWait.refusalSince(began); refusal != nil && timedOut(err) { // the time ran out during the retries
+	// If a retry timed out after a broker had reported that the quorum has no leader, use that broker's error instead.
+	if refusal := i.quorumWait.refusalSince(began); refusal != nil && timedOut(err) {
 		err = refusal
 	}
 	hadTime := isPlainTimeout(err) && i.quorumWait.duration() >= enough

@@ -159,7 +159,9 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
-	const slowFactor = 3 // a freshly started process must still dial the other brokers, which may be as slow as the first
+	// Leave time to connect. If coordsvc has just started, it must still dial the other brokers, and each of them may take
+	// as long to respond as the first broker did.
+	const slowFactor = 3
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/slowFactor)
