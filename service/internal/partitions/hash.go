@@ -21,7 +21,7 @@ func Topic(t kafkawire.KeyType) string {
 }
 
 // Of returns the partition of a key in a topic with count partitions. It returns -1
-// if count is not positive, or if a key of type SHARE is not a share partition.
+// if count is not positive, or if the type is SHARE and the key is malformed.
 //
 // Source: partitionFor in Kafka's GroupMetadataManager, TransactionStateManager and
 // ShareCoordinatorService. The formula has not changed since Kafka 0.8.2.

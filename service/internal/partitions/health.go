@@ -36,7 +36,7 @@ const (
 	HasLeft // the broker no longer leads the partition
 	NoResponse
 	NotReached // the request failed for a cause that says nothing about the leader
-	CannotTell // this Kafka version has no suitable request, or the request would wait for a commit
+	CannotTell // coordsvc can't test the partition, for example because this Kafka version has no suitable request
 )
 
 // Health returns the health of a partition. minInSync is the topic's min.insync.replicas, or 0 if it is not known.

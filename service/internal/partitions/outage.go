@@ -157,8 +157,8 @@ func sequence(first, link, second string) string {
 	return first + " " + link + " " + strings.ToLower(second[:1]) + second[1:]
 }
 
-// Stopped takes brokers that are down, and leaves out those whose process is running (see [Broker.IsStarting]). It would
-// make no sense to advise starting or replacing a broker that is already starting.
+// Stopped returns the given brokers, except those known to be starting or shutting down (see [Broker.IsStarting]). It
+// would make no sense to advise starting or replacing a broker that is already starting.
 func (e *Evidence) Stopped(down []int32) Nodes {
 	return NodesOf(down).Where(func(node int32) bool { return !e.Broker(node).IsStarting() })
 }

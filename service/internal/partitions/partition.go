@@ -103,7 +103,7 @@ func (p *Partition) electable() []int32 {
 
 // OrderUnknown reports whether the next leader can only be guessed, which is the case with Kafka 0.10 (Metadata v1 and
 // v2). That version elects leaders in assignment order, but its Metadata response doesn't list the replicas in that order
-// (KAFKA-5329). The ISR's order is the best guess, but it changes once a replica has fallen behind.
+// (KAFKA-5329). coordsvc uses the order of the ISR instead, which may be wrong if a replica has left and rejoined the ISR.
 func (p *Partition) OrderUnknown() bool { return p.release.Metadata == 1 || p.release.Metadata == 2 }
 
 func nodes(brokers []kafkawire.MetadataBroker) []int32 {
@@ -125,8 +125,8 @@ const (
 	// CommitsFail means that the partition would have a leader, but too few in-sync replicas to accept writes. The
 	// coordinator then returns errors for offset commits.
 	CommitsFail
-	// NoCoordinator means that no broker can lead the partition, or that the next
-	// leader lacks the listener that coordsvc uses.
+	// NoCoordinator means that no broker can lead the partition, or that its
+	// leader would lack the listener that coordsvc uses.
 	NoCoordinator
 )
 
