@@ -97,7 +97,7 @@ func Reserve(ctx context.Context, bytes int64) error {
 // refuse cancels the call for lack of memory. It does nothing if ctx is marked [Optional] or is already canceled.
 func (c *call) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
-	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // for example, another broker has answered first
+	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // the response is no longer needed, as when another broker was faster
 	if c == nil || isOptional || isAbandoned {
 		return
 	}

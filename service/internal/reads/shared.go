@@ -24,14 +24,14 @@ type Shared[ID comparable, T any] struct {
 	mu        sync.Mutex
 	pending   map[ID]*sharedRead[T] // the read that has not started yet, which any call may join
 	latest    map[ID]*sharedRead[T] // the read that started last; a call may join it only if the call began earlier
-	running   map[ID]chan struct{}  // set while [Shared.run] is active for the ID; a send starts the pending read early
+	running   map[ID]chan struct{}  // set while [Shared.run] is active for the ID; a send ends its wait for more calls
 	slots     map[ID]chan struct{}  // a semaphore with one element per running read or large result in use
 	listSlots map[ID]int            // how many of the large results in use were read for list calls
 }
 
 type sharedRead[T any] struct {
 	requested time.Time     // guarded by Shared.mu
-	read      Reader[T]     // from the last call that joined before the start, because it has the newest information
+	read      Reader[T]     // each call that joins before the start replaces this, as later calls have newer information
 	done      chan struct{} // closed when the result is set
 	value     T
 	err       error
