@@ -81,7 +81,7 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 // hiddenLeaders lists the brokers that would have to lead these partitions, but lack the listener that coordsvc uses.
 func (s *Stop) reasonFor(t *tally, message string, hiddenLeaders []int32) *Reason {
 	switch {
-	case t.obstacle == tooFewReplicas && s.whole: // adding replicas may need new brokers, so also offer a lower minimum
+	case t.obstacle == tooFewReplicas && s.whole: // more replicas may need more brokers, so offer a second remedy
 		c := t.choice()
 		c.remedy = "Add replicas or lower min.insync.replicas for " + t.withObstacle.String()
 		return c.reason(message)
@@ -114,7 +114,8 @@ func (t *tally) choice() choice {
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	if t.obstacle == oneReplica && t.withObstacle.Count > 1 { // some of the topics may have more than one replica
+	// t.obstacle is only the worst obstacle among the topics, so don't claim that all of them have a single replica.
+	if t.obstacle == oneReplica && t.withObstacle.Count > 1 {
 		c.cause = factorTooLow
 	}
 

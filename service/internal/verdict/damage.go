@@ -49,7 +49,8 @@ func (d *damage) fails() bool {
 }
 
 // IsOutage reports whether a partition is known to be failing, or the controller quorum or ZooKeeper is known to be down.
-// Failures that an --ignore flag has excluded don't count.
+// Failures that an --ignore flag has excluded don't count. The result is false if the verdict is Safe, or if the bootstrap
+// addresses lead to different clusters.
 func (r *Report) IsOutage() bool {
 	if r.Verdict == Safe || r.facts.Mixed != nil {
 		return false

@@ -35,9 +35,9 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether the verdict needs topic configs that could not be read for the given cause. ok-to-stop needs
-// the configs whenever a broker stops. is-whole needs them only if a request failed and [inspect.Facts.HealthNeedsConfigs]
-// is true. A missing permission, running out of time and a ZooKeeper outage don't count as failures here.
+// needsConfigs reports whether it matters to the verdict that topic configs could not be read. For ok-to-stop, it matters
+// whenever a broker stops. For is-whole, it matters only if the cause is a failed request, and only on some clusters (see
+// [inspect.Facts.HealthNeedsConfigs]). A missing permission, a timeout and a ZooKeeper outage don't count as failures here.
 func (s *Stop) needsConfigs(cause inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil

@@ -118,8 +118,9 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether a reassignment is stuck because the node is not running. The node must be a target of the
-// reassignment. Only is-whole reports this problem, so the result is false for ok-to-stop.
+// blocksMove takes a node to which a reassignment is copying a replica, and reports whether the reassignment is stuck
+// because that node is not running. A broker in --ignore-broker doesn't count. Only is-whole reports this problem, so the
+// result is false for ok-to-stop.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }

@@ -38,7 +38,7 @@ func (j *Judge) IndexByBroker() {
 type resilientTopics struct {
 	topics, partitions int
 	last               *inspect.UserTopic
-	reliesOn           []bool // reliesOn[i] is true if facts.Brokers[i] must be working for this broker to stop
+	reliesOn           []bool // reliesOn[i] is true if it is safe to stop the broker only while facts.Brokers[i] works
 }
 
 // addIfResilient checks whether every partition of a topic can lose any single broker without harm. If so, it adds the

@@ -35,13 +35,13 @@ type Judge struct {
 
 	facts   *inspect.Facts
 	ignored map[string]bool // the names of the ignored topics
-	used    map[string]bool // the ignore patterns that match at least one topic
+	used    map[string]bool // the ignore patterns that match at least one topic; always includes "*"
 
 	failingBrokers partitions.Nodes              // brokers that Metadata lists, but that are down or not responding
 	lostLeaders    func() partitions.LostLeaders // computed on first use, because it scans all partitions
 	brokerWarnings []string                      // warnings about ignored brokers, which are the same in every report
 	byBroker       map[int32][]position          // the user partitions on each broker; nil until IndexByBroker is called
-	resilient      []resilientTopics             // in the order of facts.Brokers; these topics are not in byBroker
+	resilient      []resilientTopics             // for each of facts.Brokers, totals of the topics that byBroker leaves out
 }
 
 // NewJudge returns a Judge. The caller must first run [inspect.Inspector.Complete] on facts, with all brokers that the
