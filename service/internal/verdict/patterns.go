@@ -83,7 +83,7 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	all := b.matching[:len(b.matching)-fixed]
 	clear(all)
 	all[0] = ^nameSet(0)
-	matching := all[:1] // before the first star, only n = 0 is possible
+	matching := all[:1] // until the first star, stars have consumed 0 characters, so only index 0 is in use
 
 	position := 0
 	for _, char := range []byte(pattern) {

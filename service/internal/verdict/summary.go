@@ -41,14 +41,14 @@ func (r *Report) Summary() Summary {
 	case alsoDown:
 		said = append(said, down)
 		s = r.headline(", because ", down+", and "+lead.cause)
-		if s.Cause == "" { // the line has no room for both
+		if s.Cause == "" { // the headline has no room for both causes
 			s = r.headline(", because ", down)
 			s.addEffects([]string{lead.cause})
 		}
 	case r.facts.Evidence.Frozen && lead.toStart != nil:
 		s = r.frozenHeadline(lead)
 		said = append(said, r.facts.Evidence.FrozenClause())
-	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outage == "": // a crash matters more than lag
+	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outage == "": // report a likely crash before lag
 		lead = r.Reasons[crash]
 		s = r.headline(", and ", english.Brokers(lead.suspects)+" may have just failed")
 		s.addEffects(lead.effects)
@@ -119,8 +119,8 @@ func (s *Summary) addNotChecked(gaps []inspect.Gap) {
 	}
 }
 
-// headline starts a summary. Its headline is the verdict in words (see [Report.answer]), followed by separator and cause.
-// If that would exceed maxHeadline, the cause goes into Effects instead.
+// headline returns a new Summary whose headline joins the verdict in words (see [Report.answer]), the separator and the
+// cause. If that text would be longer than maxHeadline, the cause goes into Effects instead, and Cause stays empty.
 func (r *Report) headline(separator, cause string) Summary {
 	answer := r.answer(r.clusterName())
 	if cause == "" {

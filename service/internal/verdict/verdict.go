@@ -79,7 +79,7 @@ type Reason struct {
 	// covers reports whether Reason.action already says what to do about a gap (a fact that coordsvc could not check). If
 	// so, the gap need not be shown separately. The function may be nil.
 	covers func(inspect.Gap) bool
-	choice choice // set if Advice offers a remedy, or flags that accept the risk
+	choice choice // the remedy and any --ignore flags in Advice; zero if Advice was not built from a [choice]
 
 	// outageFirst reports that Advice must begin with Stop.outage, the advice for bringing back failed nodes. The rule's
 	// own advice, if any, follows.
@@ -88,8 +88,8 @@ type Reason struct {
 	explained   []int32  // brokers that could not be checked, for a cause that is already in Reason.effects
 
 	// The remaining fields are used to build the [Summary]. They hold a short clause for the headline (cause), the
-	// operator's next step (action), and clauses that describe the harm (effects). The action defaults to Advice, and the
-	// other two default to Message. However, the cause has no default if too many nodes would stop.
+	// operator's next step (action), and clauses that describe the harm (effects). If a rule leaves one of these three
+	// empty, [Reason.complete] supplies the default.
 	cause, action string
 	effects       []string
 	toStart       []int32 // the brokers that are down, if this reason blames them
@@ -101,7 +101,7 @@ func (r *Reason) complete(from rule, s *Stop) {
 	r.Name, r.Verdict = from.name, from.verdict
 	r.isFault = r.isFault || r.Verdict != Unknown
 	r.action = cmp.Or(r.action, r.Advice)
-	if !r.stopsTooMany() { // if too many nodes would stop, the word "together" in the headline already says so
+	if !r.stopsTooMany() { // if too many nodes would stop, the headline needs no cause: it says "stop ... together"
 		r.cause = cmp.Or(r.cause, r.Message)
 	}
 	if r.effects == nil {

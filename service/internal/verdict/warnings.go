@@ -13,7 +13,8 @@ import (
 func (s *Stop) warnings(verdict Verdict) (list []string) {
 	active, known := s.facts.ActiveController()
 	needsRepair := slices.Contains(s.facts.Hosts.FailedDisks, active)
-	if known && s.stops(active) && !needsRepair && verdict == Safe { // otherwise the warning would distract from the advice
+	// "Restart it last" would distract from more urgent advice if the stop is not safe, or if the node has a failed disk.
+	if known && s.stops(active) && !needsRepair && verdict == Safe {
 		name := english.Nodes([]int32{active}, filter(s.Controllers, func(node int32) bool { return node == active }))
 		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that the controller fails over only once.")
 	}
@@ -57,7 +58,7 @@ func (s *Stop) withoutListener() partitions.Nodes {
 // an observer until it has registered. Kafka's responses look the same in both cases.
 func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	named := partitions.NodesOf(s.expected).Without(s.IgnoreBrokers)
-	if verdict == Safe { // only a Safe verdict depends on the stopping nodes being controllers
+	if verdict == Safe { // a wrong guess about a stopping node is dangerous only if the verdict is Safe
 		named = partitions.NodesOf(named, s.Controllers)
 	}
 
