@@ -20,8 +20,8 @@ type file struct {
 	data []byte
 }
 
-// fromCheckout reads a file from the checkout. The argument name is its path in the checkout, and path is the path that
-// it gets in the archive, image or package.
+// fromCheckout reads a file from the checkout. The first argument is the file's destination in the archive, image or
+// package. The second is its source, relative to the root of the checkout.
 func (c *checkout) fromCheckout(path, name string) (file, error) {
 	data, err := os.ReadFile(filepath.Join(c.dir, name))
 	return file{path, 0o644, data}, err
