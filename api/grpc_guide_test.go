@@ -56,7 +56,7 @@ func buildProgram(t *testing.T, source string) string {
 	return program
 }
 
-func TestExampleHasTheDocumentedServiceConfig(t *testing.T) {
+func TestGoExampleUsesTheDocumentedGRPCServiceConfig(t *testing.T) {
 	example, err := os.ReadFile("coordsvcv1/example_test.go")
 	require.NoError(t, err)
 	serviceConfig := regexp.MustCompile("const serviceConfig = `([^`]*)`").FindSubmatch(example)
@@ -180,7 +180,7 @@ func serveSecurely(t *testing.T, ca *kafkatest.Authority) string {
 func serve(t *testing.T, settings ...string) string {
 	t.Helper()
 	layout := democluster.Scene("staging")
-	layout.Alter = democluster.Scene("outage").Alter // denies the group "audit"
+	layout.Alter = democluster.Scene("outage").Alter // makes the brokers deny access to the group "audit"
 	kafka, err := democluster.Start(layout)
 	require.NoError(t, err)
 	t.Cleanup(kafka.Close)
