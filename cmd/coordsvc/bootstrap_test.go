@@ -11,7 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The bootstrap address is a load balancer that no broker advertises, so the service dials it again only during an outage.
+// The bootstrap address is a load balancer that no broker advertises, so the service normally keeps no connection to it.
+// After the load balancer has been down, the service must still notice that it is back.
 func TestServiceRetriesTheBootstrapAddressAfterAnOutage(t *testing.T) {
 	t.Parallel()
 
@@ -57,6 +58,6 @@ func TestServiceRetriesTheBootstrapAddressAfterAnOutage(t *testing.T) {
 
 		isDown.Store(false)
 		requireExitAfter(25*time.Second, exitOK)
-		requireExitAfter(5*time.Minute, exitOK) // by now, the pool has closed the new connection as idle
+		requireExitAfter(5*time.Minute, exitOK) // by now, the pool has closed its idle connection to the load balancer
 	})
 }

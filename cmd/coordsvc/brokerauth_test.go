@@ -80,7 +80,7 @@ func TestLookupLogsInWithSASLOverTLS(t *testing.T) {
 	}
 }
 
-// The AWS credentials come from environment variables.
+// The made-up AWS credentials come from environment variables that package testenv sets.
 func TestLookupLogsInToAmazonMSKWithIAM(t *testing.T) {
 	authority := kafkatest.NewAuthority(t, "ca")
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: authority.Server(t, "127.0.0.1")})

@@ -68,7 +68,7 @@ func TestLookupPrintsJSONInTheRESTFormatForEveryKeyType(t *testing.T) {
 	}
 }
 
-// The address accepts connections but never responds. The command must say so, and not show the broker as untried.
+// The address accepts connections but never responds. The command must say so, and show the state "down", not "untried".
 func TestBrokersCommandReportsAnUnresponsiveBrokerAsDown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
@@ -94,7 +94,7 @@ func TestLookupSucceedsWithMoreKeysThanOneCallAllows(t *testing.T) {
 	require.Empty(t, got.err, "progress must be printed only on a terminal")
 }
 
-func TestLookupPrintsAllResultsAndExitsWithOneIfAKeyFails(t *testing.T) {
+func TestLookupPrintsAllResultsButExitsWithCode1WhenAKeyFails(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{Node: 7})
 	stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
 		if key == "secret" {
@@ -322,7 +322,7 @@ func TestServeIsLiveButNotReadyWhileKafkaIsDown(t *testing.T) {
 	require.NotContains(t, b.err.String(), "reached Kafka")
 }
 
-// The test runs each example command exactly as the demo prints it.
+// The test runs the three lookup commands in the demo's startup message, and opens the URLs of the API docs and the console.
 func TestDemoPrintsCommandsAndURLsThatWork(t *testing.T) {
 	busy, err := net.Listen("tcp", "127.0.0.1:8080")
 	if err == nil {
@@ -369,7 +369,7 @@ func runDemoLine(t *testing.T, line string) {
 		require.Contains(t, got.out, "orders")
 		return
 	}
-	if _, flags, ok := strings.Cut(arguments, "grpcurl@latest "); ok { // "go run" would download grpcurl
+	if _, flags, ok := strings.Cut(arguments, "grpcurl@latest "); ok { // use a local grpcurl, because "go run" would download it
 		program, arguments = "grpcurl", flags
 	}
 	path, err := exec.LookPath(program)

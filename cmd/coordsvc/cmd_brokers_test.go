@@ -50,7 +50,7 @@ func TestBrokersCommandExplainsThatTheListenerRequiresSASL(t *testing.T) {
 	})
 }
 
-func TestBrokersCommandShowsEachBrokersStateAndAPIVersions(t *testing.T) {
+func TestBrokersCommandShowsTheStateAndAPIVersionsOfEachBroker(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		stubs := n.stubs(t, 3)
 		stubs[1].SetAPI(kafkawire.APIKeyFindCoordinator, kafkawire.VersionRange{Min: 0, Max: 3})
@@ -79,7 +79,8 @@ func TestBrokersCommandShowsEachBrokersStateAndAPIVersions(t *testing.T) {
 			require.WithinDuration(t, time.Now(), b.GetStateSince().AsTime(), time.Minute)
 		}
 
-		// The command tries every bootstrap address, whichever comes first, and finishes before its timeout.
+		// The command must try every bootstrap address and finish before its timeout. It tries them in random order, so the
+		// test runs it several times.
 		alias := n.stub(t, kafkatest.StubConfig{Node: 1}) // a second address of broker 1
 		alias.SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker())
 		given := strings.Join([]string{seed, alias.Addr(), "127.0.0.1:1"}, ",")

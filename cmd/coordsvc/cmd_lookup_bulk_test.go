@@ -74,7 +74,7 @@ func TestBulkLookupSplitsTheKeysIntoSeveralCalls(t *testing.T) {
 	require.True(t, strings.HasSuffix(out.String(), `],"failed":0}`+"\n"))
 }
 
-// After the first call has succeeded, a failed call affects only its own keys.
+// The second of three calls fails. Only the 10 keys of that call must be reported as failed.
 func TestBulkLookupContinuesIfACallAfterTheFirstFails(t *testing.T) {
 	calls := 0
 	var out bytes.Buffer
@@ -116,7 +116,7 @@ func TestBulkLookupGivesUpAfterSeveralFailedCallsInARow(t *testing.T) {
 
 // Keys that timed out are retried for as long as each call resolves some of them. This applies only to batches of at least
 // 100 keys, and only if the user didn't pass --timeout.
-func TestBulkLookupRetriesTimedOutKeysWhileItMakesProgress(t *testing.T) {
+func TestBulkLookupRetriesTimedOutKeysUntilARetryResolvesNone(t *testing.T) {
 	for _, c := range []struct {
 		keys   int
 		strict bool

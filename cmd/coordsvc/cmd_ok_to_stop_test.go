@@ -21,9 +21,10 @@ func failedCall(t *testing.T, retriable string) error {
 	return s.Err()
 }
 
-// Each letter of a script is the result of one call, and the last letter repeats: S is SAFE, N is NOT_SAFE, W is WAIT, L is
-// WAIT after a slow call, P is WAIT for a partition that is not served, E is a retriable error, and X is a permanent error.
-func TestOkToStopWithWaitFlagPollsUntilTheVerdictStaysSafe(t *testing.T) {
+// Each letter in the field "script" is the result of one OkToStop call, and the last letter repeats. S, N and W are the
+// verdicts SAFE, NOT_SAFE and WAIT. L is WAIT from a call that takes 2 seconds, and P is WAIT with the reason NOT_SERVED.
+// E is a retriable error, and X is a permanent error.
+func TestWaitFlagMakesOkToStopPollUntilTheResultStaysSafe(t *testing.T) {
 	const second = time.Second
 	for name, c := range map[string]struct {
 		script           string
@@ -120,7 +121,7 @@ func TestOkToStopAndIsWholeRejectInvalidArguments(t *testing.T) {
 	})
 }
 
-func TestBrokersCanBeSelectedByIDHostOrRack(t *testing.T) {
+func TestOkToStopSelectsBrokersByIDByHostOrByRack(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")

@@ -60,7 +60,7 @@ func TestCommandsWorkWithSlowDNS(t *testing.T) {
 	}
 }
 
-func TestCommandsTimeOutAndBlameDNSIfItDoesNotRespond(t *testing.T) {
+func TestCommandsReportUnresponsiveDNSWhenTheyTimeOut(t *testing.T) {
 	for _, command := range []string{"lookup orders", "explain orders", "brokers", "clusters", "partitions", "is-whole", "ok-to-stop 1"} {
 		t.Run(command, func(t *testing.T) {
 			simulate(t, func(t *testing.T, n network) {

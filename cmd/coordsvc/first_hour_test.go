@@ -54,8 +54,9 @@ func TestCommandsWarnOfTooFewBrokersToCreateTheOffsetsTopic(t *testing.T) {
 	}
 }
 
-// In these clusters, broker 2 leads partition 43, which stores the group billing-daily. Broker 1 leads partition 0.
-func TestAdviceSuspectsTheLeaderIfSeveralOfItsFollowersLag(t *testing.T) {
+// The map Lagging lists the out-of-sync replicas by partition of __consumer_offsets. Broker 2 leads partition 43, which
+// stores the group billing-daily. Broker 1 leads partition 0.
+func TestCommandsAdviseCheckingTheLeaderWhenSeveralOfItsFollowersLag(t *testing.T) {
 	t.Parallel()
 
 	for name, tc := range map[string]struct {

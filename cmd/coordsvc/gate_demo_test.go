@@ -14,7 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestOkToStopAndIsWholeRefuseTheDemoWhenARealClusterIsConfigured(t *testing.T) {
+// ok-to-stop and is-whole must both refuse, because a user could mistake a result about the demo for a result about their
+// own cluster.
+func TestOkToStopRefusesToCheckTheDemoWhenAnotherClusterIsConfigured(t *testing.T) {
 	t.Parallel()
 	const (
 		demo    = "COORDSVC_SERVER=$url "
@@ -23,7 +25,7 @@ func TestOkToStopAndIsWholeRefuseTheDemoWhenARealClusterIsConfigured(t *testing.
 	)
 	for name, c := range map[string]struct {
 		env, flags, file string
-		says             string // empty if the check passes
+		says             string // part of the expected error; empty if the commands must succeed
 	}{
 		"brokers in a variable":           {env: demo + brokers + "$other", says: "COORDSVC_KAFKA_BROKERS names other brokers; to check your cluster, unset COORDSVC_SERVER"},
 		"--server and a brokers variable": {env: brokers + "$other", flags: "--server $url", says: "to check the demo, unset COORDSVC_KAFKA_BROKERS"},
@@ -61,8 +63,8 @@ func TestOkToStopAndIsWholeRefuseTheDemoWhenARealClusterIsConfigured(t *testing.
 				require.NoError(t, os.Mkdir(filepath.Dir(file), 0o700))
 				require.NoError(t, os.WriteFile(file, []byte(fill(c.file)), 0o600))
 
-				// The demo has no broker 7, so the last command would wait until its timeout. It runs only in the cases that
-				// are rejected.
+				// The last command waits for broker 7, which the demo doesn't have, so it can never succeed. Run it only in
+				// the cases that expect a usage error.
 				commands := []string{"ok-to-stop 2", "is-whole -o json", "ok-to-stop 2 --wait 10m -o json", "is-whole 7 --wait 10m"}
 				if c.says == "" {
 					commands = commands[:3]
@@ -87,7 +89,7 @@ func TestOkToStopAndIsWholeRefuseTheDemoWhenARealClusterIsConfigured(t *testing.
 	}
 }
 
-func TestServerEnvVarOverridesBrokersEnvVarForARealCluster(t *testing.T) {
+func TestServerEnvVarOverridesBrokersEnvVarWhenServerIsNotTheDemo(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		layout := democluster.Scene("staging")
 		layout.Alter = func(_ int32, resp kafkawire.Response) {

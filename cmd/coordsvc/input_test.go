@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestScanKeysReadsOneKeyPerLine(t *testing.T) {
+func TestKeysAreReadFromStdinOnePerLine(t *testing.T) {
 	for _, tc := range []struct {
 		name, in string
 		want     []askedKey
@@ -41,7 +41,7 @@ func TestScanKeysReadsOneKeyPerLine(t *testing.T) {
 	require.EqualError(t, err, "reading standard input: the disk is gone")
 }
 
-func TestCollectKeysReplacesADashWithTheKeysFromStdin(t *testing.T) {
+func TestDashArgumentIsReplacedByTheKeysFromStdin(t *testing.T) {
 	got, err := collectKeys(t.Context(), []string{"a", "-", ""}, strings.NewReader("b\nc\n"))
 	require.NoError(t, err)
 	require.Equal(t, []askedKey{{"a", 0}, {"b", 1}, {"c", 2}, {"", 0}}, got)
@@ -75,10 +75,10 @@ func TestOverlongAndMalformedLookupKeysAreRejected(t *testing.T) {
 	err = checkKeys(kafkawire.KeyTypeShare, many)
 	require.ErrorContains(t, err, "2,000 keys are wrong; the first:\n  line 1 of standard input: ")
 	require.Equal(t, maxBadKeys, strings.Count(err.Error(), "\n"))
-	require.ErrorContains(t, checkKeys(kafkawire.KeyTypeShare, many[:1]), "to look up a share group, use key type GROUP") // franz-go#1330
+	require.ErrorContains(t, checkKeys(kafkawire.KeyTypeShare, many[:1]), "to look up a share group, use key type GROUP") // key type SHARE is for share partitions
 }
 
-func TestKeyThatLooksLikeANodeIDFromAClientLogGetsAHint(t *testing.T) {
+func TestHintIsShownWhenALookupKeyLooksLikeANodeIDFromAClientLog(t *testing.T) {
 	keys := []askedKey{{key: "2147483646"}, {key: "2147483647"}, {key: "2147483646"}, {key: "2147483648"}, {key: "2146483646"}, {key: "orders-2147483646"}, {key: "1"}}
 	require.Equal(t, []int{2147483646, 2147483647}, coordinatorIDs(keys))
 	require.Equal(t, "2147483646 in client logs means broker 1: it is the connection to that broker as coordinator (2147483647 minus the broker's id), not a key",

@@ -36,13 +36,13 @@ func TestBackgroundChecksSendRequestsThatNeedACLs(t *testing.T) {
 	})
 }
 
-// If a metrics scrape can't see __consumer_offsets, it assumes that ACLs hide the topic. An API call must check that
-// assumption instead of reusing it.
-func TestListBrokersSuggestsNoACLIfKafkaHasNoAuthorizer(t *testing.T) {
+// During a metrics scrape, coordsvc assumes that ACLs may hide topics, because asking the broker could log a denial. A later
+// ListBrokers call must ask whether there is an authorizer, instead of reusing that assumption.
+func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)
 		for _, stub := range i.stubs {
-			stub.RemoveAPI(kafkawire.APIKeyDescribeCluster) // before Kafka 4.0, brokers can't list the fenced brokers
+			stub.RemoveAPI(kafkawire.APIKeyDescribeCluster) // like Kafka before 4.0, the stubs can't list fenced brokers
 			stub.On(kafkawire.APIKeyDescribeACLs, func(r *kafkatest.Request) {
 				r.Reply(&kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled})
 			})
@@ -149,7 +149,7 @@ func classifyRequest(t *testing.T, r *kafkatest.Request) (name string, needsACL 
 	}
 	var req kafkawire.MetadataRequest
 	require.NoError(t, req.Decode(r.Body, r.Version))
-	if len(req.Topics) > 0 { // a request for all topics silently omits the hidden ones
+	if len(req.Topics) > 0 { // Kafka logs a denial for a named topic, but not in a request for all topics
 		return "Metadata for named topics", true
 	}
 	return "Metadata with cluster permissions", req.ClusterOperations

@@ -53,8 +53,8 @@ var (
 // programs.
 type monitoredScene struct {
 	layout democluster.Layout
-	alias  bool   // no broker advertises the bootstrap address
-	lastUp string // if set, coordsvc stops after 10 minutes, and the metric "up" continues with these values
+	alias  bool   // if true, the bootstrap address is a load balancer that no broker advertises
+	lastUp string // if set, coordsvc stops after 10 minutes, and the metric "up" continues with these values (promtool syntax)
 	tiles  tiles  // only the tiles that differ from healthyTiles
 	alerts string
 }

@@ -154,8 +154,9 @@ func TestServiceKeepsItsCachedStateAfterAnOutage(t *testing.T) {
 	})
 }
 
-// requireSameAnswers checks three times that a service behind a load balancer gives the same results as a service that
-// connects directly. Only the first service has a separate bootstrap address to check in the background.
+// requireSameAnswers checks three times that a service that bootstraps through a load balancer gives the same results as a
+// service that connects directly. It pauses before each round, so that the first service has time for its background check
+// of the load balancer's address.
 func requireSameAnswers(t *testing.T, balanced, direct *stage) {
 	t.Helper()
 
