@@ -34,7 +34,7 @@ type outage struct {
 // An outageAnswer is the expected result of one command. It holds no message text, so rewording a message doesn't affect it.
 type outageAnswer struct {
 	command  string
-	decision string // a regular expression
+	decision string // a regular expression for the short form of the response (see sceneRow.decision)
 	exit     int
 }
 
@@ -82,7 +82,7 @@ var outages = []outage{
 		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT", exitFailed},
 	}},
 	{"the bootstrap broker is cut off", "cut-off", []outageAnswer{
-		{"ok-to-stop 2 --strict", "NOT_SAFE WRITES_FAIL( BROKER_CUT_OFF)?", exitFailed}, // the second reason appears only if that broker is asked
+		{"ok-to-stop 2 --strict", "NOT_SAFE WRITES_FAIL( BROKER_CUT_OFF)?", exitFailed}, // BROKER_CUT_OFF appears only if coordsvc asks the cut-off broker
 		{"is-whole", "whole=false waitingHelps=true BROKER_(CUT_OFF|DOWN) REPLICAS_LAGGING", exitFailed},
 	}},
 	{"a broker has not heard of a topic", "unheard-topic", []outageAnswer{
@@ -122,7 +122,7 @@ var outages = []outage{
 	}},
 }
 
-func TestEachOutageIsDiagnosedByTheAPIsTheCLIAndTheConsole(t *testing.T) {
+func TestAPIAndCLIAndConsoleDiagnoseEachOutageCorrectly(t *testing.T) {
 	t.Parallel()
 	for _, o := range outages {
 		t.Run(o.state, func(t *testing.T) {
@@ -183,7 +183,7 @@ func (n network) startOutage(t *testing.T, scene string) *outageStage {
 }
 
 // forgetIdle waits a second, and then makes the firewall silently drop the connections that were idle during that time. It
-// waits because the pool trusts a connection for up to a second after its last response.
+// waits because, for up to a second after a response, the pool assumes that the connection is still alive.
 func (s *outageStage) forgetIdle() {
 	idleSince := time.Now()
 	time.Sleep(time.Second)
@@ -287,7 +287,8 @@ var consoleWords = map[string]string{
 	"INVALID_ARGUMENT NO_BROKER_REMAINS": "No broker would remain",
 }
 
-// consoleTexts returns what the console must show for a response. The first text is the decision.
+// consoleTexts returns the texts that the console must show for a response. The first text states the main result, such as
+// "SAFE to stop" for the verdict SAFE.
 func consoleTexts(q question, resp proto.Message) (texts []string) {
 	switch resp := resp.(type) {
 	case *coordsvcv1.OkToStopResponse:
@@ -321,8 +322,8 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 	return append(texts, reasons...)
 }
 
-// decisionOf summarizes a response like q.decide. It adds a suffix if a partition list reports that coordsvc could not check
-// whether some leaders serve their partitions.
+// decisionOf returns the short form of a response that q.decide produces. It adds a suffix if a ListPartitions response says
+// that coordsvc could not check whether some leaders serve their partitions.
 func decisionOf(q question, resp proto.Message) string {
 	decision, _ := q.decide(resp)
 	list, _ := resp.(*coordsvcv1.ListPartitionsResponse)

@@ -41,7 +41,7 @@ var sampleBatches = [][]*coordsvcv1.CoordinatorResult{
 	},
 }
 
-func TestLookupTableMatchesTheGoldenFiles(t *testing.T) {
+func TestTableOutputOfLookupMatchesTheGoldenFiles(t *testing.T) {
 	for name, s := range map[string]style{"table.txt": {}, "table-colors.txt": {colors: true}} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
@@ -58,7 +58,7 @@ func TestLookupTableMatchesTheGoldenFiles(t *testing.T) {
 	}
 }
 
-func TestLookupTablePrintsTheErrorMessageOfAFailedKey(t *testing.T) {
+func TestLookupPrintsTheErrorMessageOfAFailedKeyBelowTheTable(t *testing.T) {
 	var out bytes.Buffer
 	p := newPrinter("table", coordsvcv1.KeyType_GROUP, &out, style{})
 	p.results([]*coordsvcv1.CoordinatorResult{failed("k", "NOT_IN_ANSWER", "the broker's answer left the key out")})
@@ -66,7 +66,7 @@ func TestLookupTablePrintsTheErrorMessageOfAFailedKey(t *testing.T) {
 	require.Equal(t, "KEY  COORDINATOR\nk    NOT_IN_ANSWER\n\nNOT_IN_ANSWER: the broker's answer left the key out\n", out.String())
 }
 
-func TestLookupTableWarnsOncePerCoordinator(t *testing.T) {
+func TestLookupPrintsOneWarningPerUnreachableCoordinator(t *testing.T) {
 	results := []*coordsvcv1.CoordinatorResult{found("a", 1, "one"), found("b", 2, "two"), found("c", 2, "two")}
 	for _, r := range results[1:] {
 		r.Warning = new("Broker 2 is dead.")
@@ -79,7 +79,7 @@ func TestLookupTableWarnsOncePerCoordinator(t *testing.T) {
 	require.True(t, strings.HasSuffix(out.String(), "(2)\n\nWarning: Broker 2 is dead.\nTo find out why, run: coordsvc explain -t transaction b\n"), out.String())
 }
 
-func TestLookupTablePrintsAdviceOncePerErrorReason(t *testing.T) {
+func TestLookupPrintsAdviceOncePerErrorReason(t *testing.T) {
 	var out bytes.Buffer
 	p := newPrinter("table", coordsvcv1.KeyType_TRANSACTION, &out, style{})
 	for _, key := range []string{"-pay 1", "b"} {
@@ -123,7 +123,7 @@ func TestUnprintableCharactersAreEscapedForDisplay(t *testing.T) {
 	}
 }
 
-func TestEmptyPaddedOrUnprintableKeysAreDisplayedInQuotes(t *testing.T) {
+func TestKeyIsQuotedWhenItIsEmptyOrSpacePaddedOrUnprintable(t *testing.T) {
 	for in, want := range map[string]string{"": `""`, "a b": "a b", " a": `" a"`, "a\t": `"a\t"`, "a:b:0": "a:b:0", "\xff": `"\xff"`, `"a"`: `"a"`} {
 		require.Equal(t, want, displayKey(in))
 	}

@@ -42,7 +42,7 @@ func runOnTerminal(t *testing.T, scene string, words ...string) string {
 
 	shown := make(chan []byte, 1)
 	go func() {
-		text, _ := io.ReadAll(screen) // Linux ends the stream with an error
+		text, _ := io.ReadAll(screen) // on Linux, the read ends with an error instead of EOF when the terminal is closed
 		shown <- text
 	}()
 

@@ -43,7 +43,7 @@ func (s *stage) behindKroxylicious(t *testing.T, code kafkawire.ErrorCode, first
 	return &proxied
 }
 
-func TestCommandsWorkBehindAProxyWithDeadBrokers(t *testing.T) {
+func TestCommandsWorkWhenAProxyAnswersOnBehalfOfDeadBrokers(t *testing.T) {
 	for _, tc := range []struct {
 		scene, command string
 		exit           int
@@ -76,7 +76,7 @@ func TestCommandsWorkBehindAProxyWithDeadBrokers(t *testing.T) {
 	}
 }
 
-func TestUnexpectedAPIVersionsErrorIsReportedAsAnInvalidResponse(t *testing.T) {
+func TestUnexpectedErrorCodeFromAPIVersionsIsReportedAsAnInvalidResponse(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "gone").behindKroxylicious(t, kafkawire.ErrInvalidRequest, 1).run(t, "is-whole")
 

@@ -43,7 +43,7 @@ func TestCommandsDoNotBlameBrokersIfAProxyBlocksOneKafkaAPI(t *testing.T) {
 		api            kafkawire.APIKey
 		scene, command string
 		exit           int
-		says           string // a regular expression
+		says           string // a regular expression that the output must match
 	}{
 		{kafkawire.APIKeyDescribeQuorum, "staging", "ok-to-stop 2 --ignore-quorum", exitOK, "It is safe"},
 		{kafkawire.APIKeyDescribeQuorum, "staging", "is-whole --strict --ignore-quorum", exitOK, "is healthy"},

@@ -20,7 +20,7 @@ import (
 )
 
 // advertiseRoutes makes each broker advertise its own host name on the Ingress. As in Kafka, a broker also rejects a request
-// for another broker's configs, with an error that reveals its id.
+// for another broker's configs, and the error reveals which broker received the request.
 func advertiseRoutes(node int32, resp kafkawire.Response) {
 	switch resp := resp.(type) {
 	case *kafkawire.MetadataResponse:
@@ -80,7 +80,7 @@ func relay(client, broker net.Conn) {
 	io.Copy(broker, client)
 }
 
-func TestErrorsBehindAnIngressPointToTheTLSServerNameSetting(t *testing.T) {
+func TestErrorsMentionTheTLSServerNameSettingForBrokersBehindAnIngress(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		addr, flags := n.startIngress(t, map[string]int{"kafka-2.test": 2, "kafka-3.test": 3})
 		run := func(command string) outcome { return n.coordsvc(t, append(splitArgs(command), flags...)...) }

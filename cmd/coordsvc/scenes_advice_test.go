@@ -16,13 +16,14 @@ import (
 
 var offeredFlag = regexp.MustCompile(`--ignore-(quorum|partition-count|(broker|topic) [\w,-]+)`)
 
-// outageScenes lists the scenes that is-whole must report as an outage, because a partition fails or the quorum is lost.
+// outageScenes lists the simulated cluster states (scenes) that is-whole must report as an outage, because a partition fails
+// or the controller quorum is lost.
 var outageScenes = []string{
 	"damaged", "demo-outage", "failed-disk", "frozen", "loading-logs", "migration-frozen",
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
 }
 
-func TestSuggestedIgnoreFlagsWorkAndAdviceRepeatsNoSentence(t *testing.T) {
+func TestAdviceSuggestsIgnoreFlagsThatWorkAndDoesNotRepeatItself(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {

@@ -33,7 +33,7 @@ func stallSecondMember(_ int32, resp kafkawire.Response) {
 	}
 }
 
-func TestExplainDiagnosesTheScenesWithStuckGroupsOrOneReplica(t *testing.T) {
+func TestExplainReportsStuckGroupsAndSingleReplicasInSimulatedScenes(t *testing.T) {
 	t.Parallel()
 	const (
 		repair  = `has only one replica, so it would have no coordinator if its broker stopped. To add replicas, see https://`

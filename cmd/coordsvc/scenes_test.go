@@ -169,7 +169,7 @@ var scenes = map[string][]sceneRow{
 	},
 	"failed-disk": {
 		{"explain billing-daily", "SERVING", exitOK, "log directories has failed"},
-		{"brokers", "DISK_FAILED", exitFailed, "Check the server log"}, // must not be the first row, because ListBrokers doesn't wait for the service to connect
+		{"brokers", "DISK_FAILED", exitFailed, "Check the server log"}, // must not be the scene's first row, because ListBrokers doesn't wait until the service has connected to Kafka
 		{"partitions", "150 HEALTHY", exitOK, "log directories has failed"},
 		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "Check the server log"},
 		{"is-whole --ignore-broker=1", "whole=true waitingHelps=false", exitOK, ""},
@@ -244,8 +244,8 @@ func TestCommandsAgreeWithRESTAndTheConsoleInAllSimulatedScenes(t *testing.T) {
 	}
 }
 
-// The test above uses only the in-memory network. The scene "redpanda" involves no timeout, so it is fast enough to run in
-// real time.
+// This test repeats one case of the test above over real sockets instead of the in-memory network. It uses the simulated
+// Redpanda cluster, where no command waits for a timeout, so it is fast enough to run in real time.
 func TestCommandsAgreeWithRESTAndTheConsoleOverRealSockets(t *testing.T) {
 	realSockets.playScene(t, "redpanda")
 }
@@ -284,7 +284,7 @@ func (s *stage) checkRow(t *testing.T, row sceneRow) {
 	served := s.runViaService(t, words...)
 	require.Equal(t, row.exit, served.code, "--server: %v", served)
 	requireTexts(t, "--server", served.out+served.err, reasons)
-	if row.exit == exitOK && words[0] != "watch" { // the other outputs vary, because they include times or the responding broker
+	if row.exit == exitOK && words[0] != "watch" { // the output of watch or of a failing command may include times or the responding broker, which vary
 		require.Equal(t, terminal, served)
 	}
 
@@ -303,8 +303,8 @@ func (s *stage) checkRow(t *testing.T, row sceneRow) {
 	}
 }
 
-// hasNoPerBrokerVerdict reports whether ListPartitions lacks a verdict to compare with this row. That is the case if the row
-// stops a rack, or broker 4, which Metadata doesn't list.
+// hasNoPerBrokerVerdict reports whether ListPartitions, which has an ok-to-stop verdict for each running broker, has none to
+// compare with this row. That is the case if the row asks about a rack, or about broker 4, which Metadata doesn't list.
 func (row sceneRow) hasNoPerBrokerVerdict() bool {
 	return strings.Contains(row.command, "--rack") || row.command == "ok-to-stop 4"
 }
@@ -318,7 +318,7 @@ func (s *stage) requireSameVerdictInBrokerList(t *testing.T, stop *coordsvcv1.Ok
 	require.Equal(t, stop.GetVerdict(), list.GetBrokers()[i].GetVerdict(), "ListPartitions")
 	require.EqualExportedValues(t, stop.GetReasons(), list.GetBrokers()[i].GetReasons(), "ListPartitions")
 
-	if list.GetBrokers()[i].GetNoResponse() != "" { // the page doesn't offer to stop such a broker
+	if list.GetBrokers()[i].GetNoResponse() != "" { // the brokers page doesn't offer to stop a broker that isn't responding
 		return
 	}
 

@@ -51,7 +51,7 @@ func TestDamagedFilesPrintNoSecretWithKerberos(t *testing.T) {
 	try := func(variable string, content []byte) string {
 		require.NoError(t, os.WriteFile(path, content, 0o600))
 		environ := []string{"COORDSVC_KAFKA_BROKERS=127.0.0.1:1", "COORDSVC_KAFKA_SASL_MECHANISM=GSSAPI", prefix + variable + "=" + path}
-		if variable == "CONFIG_FILE" { // a missing ticket cache ends the login before it can query DNS for a KDC
+		if variable == "CONFIG_FILE" { // name a missing ticket cache, so that the login fails before it can query DNS for a KDC
 			environ = append(environ, prefix+"TICKET_CACHE_FILE="+dir+"/absent")
 		} else {
 			environ = append(environ, prefix+"CONFIG_FILE="+conf)

@@ -152,8 +152,8 @@ var (
 	freeText = regexp.MustCompile(`(?i)(name|client.?id|pool|arn|region|keyid|ur[il])\W*(=|: )[^\s,]*$|(servers=|list=|clusters:|extension\.)\s*$`)
 )
 
-// misplaceSecret returns variants of the text that have the secret in a wrong place: instead of a name, a path or a value,
-// or on a line of its own.
+// misplaceSecret returns variants of the text that have the secret in a wrong place. In each variant, the secret either
+// replaces a setting name, a path or a value, or is inserted as a line of its own.
 func misplaceSecret(text, secret string) (texts []string) {
 	for _, at := range fileToken.FindAllStringIndex(text, -1) {
 		if !freeText.MatchString(text[:at[0]]) && !strings.HasPrefix(text[at[0]:], "https") {
@@ -165,7 +165,7 @@ func misplaceSecret(text, secret string) (texts []string) {
 		done += line
 		indent := line[:len(line)-len(strings.TrimLeft(line, " "))]
 		for _, own := range []string{secret, indent + "  " + secret, indent + secret + ":"} {
-			if line != "  prod:\n" || !strings.HasSuffix(own, ":") { // there, the secret would be a valid cluster name
+			if line != "  prod:\n" || !strings.HasSuffix(own, ":") { // skip "<secret>:" after "prod:", where it would be a valid cluster name
 				texts = append(texts, done+own+"\n"+text[len(done):])
 			}
 		}

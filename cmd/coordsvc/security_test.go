@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestServeAndConfigSayWhereAnInvalidSecuritySettingWasSet(t *testing.T) {
+func TestErrorSaysWhereAnInvalidSecuritySettingWasSet(t *testing.T) {
 	empty := filepath.Join(t.TempDir(), "empty")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
 	settings := filepath.Join(t.TempDir(), "coordsvc.yaml")

@@ -168,7 +168,7 @@ func TestWatchAndOkToStopKeepPollingWhileTheServiceRestarts(t *testing.T) {
 				var calls atomic.Int32
 				flaky := n.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 					if calls.Add(1) == 2 {
-						http.NotFound(w, r) // as some proxies do without a backend
+						http.NotFound(w, r) // simulate the restart: some proxies return 404 while their backend is down
 						return
 					}
 					proxy.ServeHTTP(w, r)
@@ -182,7 +182,7 @@ func TestWatchAndOkToStopKeepPollingWhileTheServiceRestarts(t *testing.T) {
 	}
 }
 
-func TestCLIChoosesItsTargetFromFlagsThenEnvironmentThenFile(t *testing.T) {
+func TestCLIChoosesServerOrBrokersFromFlagsThenEnvironmentThenFile(t *testing.T) {
 	const clusters = "clusters: {eu: {brokers: 'eu:1'}, us: {brokers: 'us:1'}}\n"
 	for _, c := range []struct{ file, env, flags, want string }{
 		{"server: http://file\ncluster: eu", "", "", `server +http://file (?s:.*)cluster +eu (?s:.*)the service \(file`},

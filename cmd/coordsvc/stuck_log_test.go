@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// The tests in this file run in real time. Calls wait for the logger on a mutex, and synctest's clock doesn't advance while
-// a goroutine is blocked on a mutex.
+// The tests in this file run in real time, not under synctest. While the log output is blocked, API calls wait for the
+// logger's mutex, and synctest's clock doesn't advance while a goroutine is blocked on a mutex.
 
 func realTimeNetwork() network {
 	memory := kafkatest.NewNetwork()
@@ -68,7 +68,7 @@ func TestServiceStillRespondsAndShutsDownWhenItsLogOutputIsBlocked(t *testing.T)
 	require.Equal(t, exitOK, service.end(t))
 }
 
-func TestFailedServiceExitsWhileNobodyReadsItsLog(t *testing.T) {
+func TestServiceThatFailsToStartExitsEvenWhenItsLogOutputIsBlocked(t *testing.T) {
 	t.Parallel()
 
 	n := realTimeNetwork()

@@ -34,7 +34,7 @@ const (
 	cutShort faultKind = "cut"     // the connection closes in the middle of the response
 )
 
-// always is a value for fault.times that makes all remaining requests fail, because no call sends that many.
+// always is a value for fault.times that makes all remaining requests fail. No call sends as many as 999 requests.
 const always = 999
 
 func (f fault) String() string {
@@ -46,7 +46,7 @@ type requestCounts map[string]map[int]int
 
 // faults lists the faults that would affect at least one of the counted requests. The order is deterministic.
 func (sent requestCounts) faults() (all []fault) {
-	const maxSkipped = 8 // to limit the number of cases, a fault that skips at least this many requests fails only one
+	const maxSkipped = 8 // to limit the number of cases, fault.times is always 1 if fault.skip is at least this large
 
 	for _, request := range slices.Sorted(maps.Keys(sent)) {
 		kinds := []faultKind{closed, silenced, cutShort}
@@ -82,7 +82,7 @@ type faultyLink struct {
 	sent  requestCounts
 	hits  int
 
-	hitTopicConfigs atomic.Bool // a request for topic configs has failed; unlike broker configs, these may need ZooKeeper
+	hitTopicConfigs atomic.Bool // the fault has hit a request for topic configs, which a broker may have to read from ZooKeeper
 }
 
 // insertLink routes the connections to the brokers through a faultyLink, which has no fault yet. If misrouted is a node id

@@ -14,11 +14,11 @@ import (
 )
 
 // An unevenScene modifies a simulated cluster so that only one broker, or one kind of request, reveals a problem. If every
-// broker revealed the problem, the sweep wouldn't notice when coordsvc ignores a failed request.
+// broker revealed the problem, TestSweep wouldn't notice when coordsvc ignores a failed request.
 type unevenScene struct {
 	base      string
 	changes   changes
-	misrouted int    // see [stage.insertLink]
+	misrouted int    // the id of a broker whose connections go to broker 1 instead, or 0 for none
 	verdict   string // the expected result of ok-to-stop without a fault
 }
 
@@ -105,7 +105,7 @@ func migrateOnlyThree(node int32, resp kafkawire.Response) {
 	}
 }
 
-// sweepScenes returns the names of all scenes, in a fixed order.
+// sweepScenes returns the names of the simulated cluster states (scenes) that TestSweep chooses from, in a fixed order.
 func sweepScenes() []string {
 	withoutRows := []string{"cut-off", "failed-disks", "starting", "vendor"}
 	return slices.Concat(slices.Sorted(maps.Keys(scenes)), withoutRows, slices.Sorted(maps.Keys(unevenScenes)))
@@ -142,7 +142,7 @@ func okToStopCommandFor(scene string) string {
 
 	for _, row := range scenes[scene] {
 		isRefused := strings.HasPrefix(row.command, "ok-to-stop") && row.exit == exitFailed
-		if isRefused && scene != "staging" { // staging is healthy, so the sweep uses it to find false alarms
+		if isRefused && scene != "staging" { // staging is healthy, so it gets a command with a SAFE verdict, which can reveal false alarms
 			return strings.TrimSuffix(row.command, " --strict") + " --strict"
 		}
 	}
@@ -150,7 +150,7 @@ func okToStopCommandFor(scene string) string {
 	return "ok-to-stop 2 --strict"
 }
 
-func TestScenesWhereOneBrokerDiffersGiveTheExpectedVerdict(t *testing.T) {
+func TestOkToStopGivesTheExpectedVerdictInScenesWhereOneBrokerDiffers(t *testing.T) {
 	t.Parallel()
 
 	for name, scene := range unevenScenes {

@@ -24,7 +24,8 @@ var (
 	sweepSeed = flag.Uint64("sweep-seed", 1, "chooses the faults of the sweep")
 )
 
-// runsPerService means that one in this many runs tests a service, which takes much longer than a single command.
+// runsPerService limits how often TestSweep tests a long-running service instead of a single command: once in this many
+// runs, because testing a service takes much longer.
 const runsPerService = 25
 
 // A sweepRun records the results of one run, and the requests that coordsvc sent while the fault was active.
@@ -54,9 +55,9 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultDuration is how long a fault stays active for a service. It exceeds the time that all commands need, so that every
-// run takes equally long. That matters because coordsvc reports a wrong address once a broker has been unreachable for a
-// while.
+// faultDuration is how long a fault stays active for a service. It exceeds the time that all commands need, so the runs
+// with and without the fault take equally long. Otherwise their results could differ only because of timing: coordsvc
+// reports a wrong address once a broker has been unreachable for a while.
 const faultDuration = 35 * time.Second
 
 // playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
@@ -112,8 +113,8 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 // drawTargets chooses the sweep's targets at random. It maps each target to a list with one random number per run.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
-	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor the uneven scenes, where a fault hides the most
-	ages := []time.Duration{0, 0, 2 * time.Minute, 11 * time.Minute}                                // the pool forgets API versions after ten minutes
+	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
+	ages := []time.Duration{0, 0, 2 * time.Minute, 11 * time.Minute}                                // after 11 minutes, the pool's cached API versions have expired
 
 	draws := map[sweepTarget][]int{}
 	for n := range *sweepRuns {
@@ -121,7 +122,7 @@ func drawTargets() map[sweepTarget][]int {
 		if n%runsPerService == 0 {
 			target.age = ages[random.IntN(len(ages))]
 		} else {
-			commands := append(commandsIn(target.scene), okToStopCommandFor(target.scene), "is-whole --strict") // favor these two, which send the most requests
+			commands := append(commandsIn(target.scene), okToStopCommandFor(target.scene), "is-whole --strict") // favor ok-to-stop and is-whole, which send the most requests
 			target.command = commands[random.IntN(len(commands))]
 		}
 		draws[target] = append(draws[target], random.Int())
@@ -139,7 +140,7 @@ func TestSweep(t *testing.T) {
 	t.Cleanup(func() {
 		t.Logf("%d runs, %d of them of a service; requests failed in %d", runs.Load(), services.Load(), disturbed.Load())
 
-		const enoughToJudge = 20 // -run may select only a few
+		const enoughToJudge = 20 // with fewer runs, as when -run selects some subtests, the ratio below means little
 		if runs.Load() >= enoughToJudge {
 			require.Greater(t, disturbed.Load(), runs.Load()/4, "too few of the injected faults affected a request")
 		}

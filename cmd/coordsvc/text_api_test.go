@@ -29,8 +29,8 @@ const (
 	lineBreak        = "~\n~"
 )
 
-// branchValues lists special values for some fields. The CLI and the console show certain other fields only if they see one
-// of these values.
+// branchValues lists realistic values for the response fields that the output code branches on. Without these values, the
+// CLI and the console would never display some of the other fields.
 var branchValues = map[string][]string{
 	"Explanation.finding":    {"SERVING", "SERVING", "NO_LEADER", "NOT_ALLOWED"},
 	"LookupError.reason":     {"UNSUPPORTED_VERSION"},

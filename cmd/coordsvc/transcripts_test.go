@@ -55,7 +55,7 @@ func (s *stage) requireTranscript(t *testing.T, name string, commands []string) 
 		got := s.run(t, words...)
 		entry := fmt.Sprintf("$ coordsvc %s\n%s%s[exit %d]\n", command, truncateTables(got.out), got.err, got.code)
 
-		if words[0] != "partitions" { // partitions has the same console page as brokers
+		if words[0] != "partitions" { // the partitions command has the same console page as the brokers command
 			q := questions[words[0]]
 			query := q.query(words[1:])
 			if words[0] == "explain" {
