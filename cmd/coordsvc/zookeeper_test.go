@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// The broker closes the connection while a request for topic configs is waiting for ZooKeeper. Kafka does that after ten
-// minutes.
+// While ZooKeeper is down, each request for topic configs blocks a broker thread, so is-whole must send only one. In this
+// test the broker closes the connection after a second without responding, as real Kafka does after ten minutes.
 func TestIsWholeDoesNotResendARequestThatMayBeStuckOnZooKeeper(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
