@@ -32,7 +32,7 @@ const (
 	fast = "--set=minReadySeconds=1"
 )
 
-// printing keeps parallel checks from mixing their output.
+// printing is the lock that keeps parallel subtests from mixing their output.
 var printing sync.Mutex
 
 // check runs one step of a test, and prints the outcome at once instead of at the end of the test. If the step fails, the
@@ -490,7 +490,8 @@ func testDrains(t *testing.T, r *release) {
 			return "", err
 		}
 
-		// This count is often 0, because the API server itself retries after half a second if two evictions conflict.
+		// kubectl often reports no refused eviction. When two evictions conflict, the API server itself retries after
+		// half a second, and by then the replacement for the first Pod may be ready.
 		refusals := strings.Count(out.stderr, "would violate the pod's disruption budget")
 		switch {
 		case len(onNode(pods, node)) > 0:

@@ -27,7 +27,8 @@ func testReadme(t *testing.T, c *controlPlane) {
 		t.Fatal("README.md has no helm command")
 	}
 
-	// The shell gets the clone as $1, the Helm to use as $2, and an empty directory for the packaged chart as $3.
+	// In this script, $1 is the repository's root, $2 is the path of the Helm binary relative to $1, and $3 is an empty
+	// directory for the packaged chart.
 	const prepare = `
 program=$(cd "$1" && pwd)/$2
 helm() { "$program" "$@"; }
