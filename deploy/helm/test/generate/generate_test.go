@@ -279,7 +279,8 @@ func TestEveryValueInTheSchemaHasADescriptionAndAType(t *testing.T) {
 			member := members[name].(object)
 			require.NotEmpty(t, member["description"], "%s.%s", at, name)
 			require.True(t, member["type"] != nil || member["$ref"] != nil, "%s.%s has no type", at, name)
-			if member["default"] == nil { // descend only into groups; a map with a default has Kubernetes's own fields
+			// A value with a default, such as securityContext, is described as a whole, so don't check its fields.
+			if member["default"] == nil {
 				walk(at+"."+name, member)
 			}
 		}
