@@ -145,7 +145,8 @@ func casesFor(t *testing.T, service configLoader, s *config.Setting) (cases []st
 }
 
 // "helm template" must reject the generated configs that coordsvc would reject at startup. Helm is slow, so coordsvc's
-// loader checks all cases first, and Helm gets only one case for each distinct error.
+// config loader checks all configs first. Helm then renders only one config for each distinct error, plus the configs
+// that are built from the choices map.
 func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 	service := configLoader(t.TempDir())
 	refused := map[string]string{} // a rejected config for each of coordsvc's error messages
@@ -159,7 +160,7 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 	}
 	require.Greater(t, len(refused), 100)
 
-	var accepted []string // accepted[n] combines the nth valid choice of every setting
+	var accepted []string // accepted[n] is a config in which each setting has its nth valid value from the choices map
 	for _, s := range tableSettings() {
 		n := 0
 		for _, choice := range choices[s.Path] {
@@ -196,8 +197,8 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 // variableDetails matches the parts of an error message that differ between cases of the same error.
 var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
 
-// The chart must render a few unusual but valid configs. It must also render each base config after the test has added as
-// many settings as coordsvc accepts.
+// The chart must render a few unusual but valid configs, and also some very full ones. To build a full config, the test
+// starts with an entry of the bases list, and adds each non-secret setting in turn, unless coordsvc rejects the result.
 func TestChartAcceptsTheSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{
@@ -229,7 +230,7 @@ func TestChartAcceptsTheSettingsThatCoordsvcAccepts(t *testing.T) {
 
 // An address such as SSL://a:9093 turns on TLS. The chart can't see addresses that come from a Secret, so it must accept
 // TLS settings even without kafka.tls.enabled.
-func TestChartAcceptsTLSSettingsIfBrokersComeFromASecret(t *testing.T) {
+func TestChartAcceptsTLSSettingsWhenBrokerAddressesAreInASecret(t *testing.T) {
 	const values = `{configFrom: {kafkaBrokers: {secretKeyRef: {name: a, key: b}}}, config: {kafka: {tls: {crl-file: /a, version: TLSv1.3}}}}`
 	render(t, helms["Helm 4"], "release", valuesArgs(t, values)...)
 }

@@ -60,8 +60,8 @@ func documented(t *testing.T, language string) (sections []string, blocks map[st
 // kafkaSection is the section of docs/kubernetes.md whose values the other examples build on.
 const kafkaSection = "Brokers with TLS and a password"
 
-// This test runs all shell commands of docs/kubernetes.md in one shell. It needs no cluster, because helm only renders
-// the chart, and kubectl only logs its arguments.
+// This test runs all shell commands of docs/kubernetes.md in one shell. It needs no cluster, because scripts stand in for
+// helm and kubectl: the fake helm only renders the chart, and the fake kubectl only logs its arguments.
 func TestShellCommandsInKubernetesDocsWork(t *testing.T) {
 	sections, commands := documented(t, "sh")
 	script := "set -e\n"
@@ -157,7 +157,7 @@ func TestExampleValuesInDocsRenderValidObjects(t *testing.T) {
 		for i, block := range values[section] {
 			t.Run(section+"/"+strconv.Itoa(i), func(t *testing.T) {
 				args := slices.Concat(kafka, valuesArgs(t, block))
-				// The examples of other login mechanisms replace the base values, which use a password.
+				// Render the AWS and Kerberos examples alone, because the values from kafkaSection log in with a password.
 				if strings.Contains(block, "AWS_MSK_IAM") || strings.Contains(block, "GSSAPI") {
 					args = valuesArgs(t, block)
 				}

@@ -463,7 +463,7 @@ func egress(t *testing.T, objects []object) []string {
 	return ports
 }
 
-func TestChartValuesHaveTheIntendedEffectOnObjects(t *testing.T) {
+func TestChartValuesAreAppliedToTheRenderedKubernetesObjects(t *testing.T) {
 	bases := valuesFiles(t)
 	for _, f := range features {
 		for helmName, program := range helms {

@@ -59,7 +59,7 @@ func TestInstallNotesWarnAboutAShortGracePeriod(t *testing.T) {
 	require.NotContains(t, notes(t, "--values", valuesFiles(t)["plain"]), warning)
 }
 
-func TestInstallNotesNameOnlyObjectsAndPortsThatExist(t *testing.T) {
+func TestInstallNotesReferOnlyToObjectsAndPortsThatExist(t *testing.T) {
 	for name, path := range valuesFiles(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -86,7 +86,7 @@ func TestInstallNotesNameOnlyObjectsAndPortsThatExist(t *testing.T) {
 }
 
 // Only root can listen on a port below 1024, so the notes' "kubectl port-forward" must use a higher local port.
-func TestInstallNotesUseHighLocalPortsForPortsBelow1024(t *testing.T) {
+func TestPortForwardInInstallNotesAvoidsLocalPortsBelow1024(t *testing.T) {
 	text := notes(t, append([]string{"--values", valuesFiles(t)["tls"]}, valuesArgs(t, `config: {http: {address: ":443"}, grpc: {address: ":0080"}}`)...)...)
 	require.Contains(t, text, "port-forward service/release-coordsvc 10443:8080 10080:9090 &")
 	require.Contains(t, text, "--connect-to ::127.0.0.1:10443 ")

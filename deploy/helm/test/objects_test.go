@@ -77,7 +77,8 @@ func checkLabels(t *testing.T, m map[string]string) {
 	}
 }
 
-// checkSelectors checks that every Pod selector matches the Deployment's Pods, but not the Pod that "helm test" runs.
+// checkSelectors checks that the Deployment, Services, PodDisruptionBudget, NetworkPolicy and PodMonitor all select the
+// Deployment's Pods, but not the Pod that "helm test" runs. A ServiceMonitor must select exactly one Service.
 func checkSelectors(t *testing.T, objects []object, deployment *appsv1.Deployment) {
 	t.Helper()
 	checkLabels(t, deployment.Spec.Template.Labels)

@@ -480,7 +480,8 @@ func TestSeveralInvalidValuesAreReportedTogether(t *testing.T) {
 	}
 }
 
-// Before version 1.30, Kubernetes can't stop the chart's Pods without losing calls. PreferSameZone needs version 1.34.
+// The chart needs Kubernetes 1.30, because its preStop hook uses the built-in sleep action. Setting
+// service.trafficDistribution to PreferSameZone needs Kubernetes 1.34.
 func TestChartRejectsKubernetesVersionsThatAreTooOld(t *testing.T) {
 	for _, program := range helms {
 		_, errs, err := helm(program, "template", "release", chart, "--values", valuesFiles(t)["plain"], "--kube-version", "1.29.9")

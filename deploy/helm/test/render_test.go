@@ -1,8 +1,9 @@
 // Package test renders the chart with Helm 4 and Helm 3, and checks the objects after decoding them strictly into the
 // types of the Kubernetes API.
 //
-// By default it uses the types of the newest Kubernetes version. With -modfile=oldest.mod, TestObjects and the tests of
-// its helpers use the types of the oldest supported version. "make chart-test-offline" runs both.
+// By default it uses the types of the newest Kubernetes version. With -modfile=oldest.mod, it uses the types of the oldest
+// supported version. "make chart-test-offline" runs all tests with the newest types, and then repeats TestObjects,
+// TestPodSecuritySeesFaults and TestDecodingIsStrict with the oldest.
 package test
 
 import (

@@ -72,7 +72,8 @@ func TestChartDoesNotIgnoreAFlippedBooleanOrANumberSetToZero(t *testing.T) {
 }
 
 // flippedValues returns a test value for each boolean and number among the chart's values, by path: the opposite of a
-// boolean's default, and 0 for a number (or 1 if values.yaml already has 0).
+// boolean's default, and 0 for a number (or 1 if values.yaml already has 0). A null default counts as a number, except for
+// topologySpreadConstraints.
 func flippedValues(t *testing.T) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile(chart + "/values.yaml")
@@ -174,7 +175,7 @@ func TestNullOrEmptyChartValueGivesValidObjectsOrAClearError(t *testing.T) {
 	}
 }
 
-func TestZeroAndFalseValuesReachTheDeploymentAndSettings(t *testing.T) {
+func TestChartDoesNotReplaceZeroOrFalseWithADefault(t *testing.T) {
 	for _, program := range helms {
 		objects := decode(t, render(t, program, "release", "--values", valuesFiles(t)["everything-off"]))
 		require.Len(t, objects, 3, "want only a ConfigMap, a Service and a Deployment")
@@ -197,8 +198,8 @@ func TestZeroAndFalseValuesReachTheDeploymentAndSettings(t *testing.T) {
 	}
 }
 
-// Where a value is a Kubernetes type, the chart's schema must list exactly the fields that the type has in the newest
-// Kubernetes version.
+// Some chart values, such as tolerations, have the format of a Kubernetes API type. For each value listed here,
+// values.schema.json must have exactly the fields that the type has in the newest Kubernetes version.
 func TestValuesSchemaHasTheSameFieldsAsKubernetesTypes(t *testing.T) {
 	text, err := os.ReadFile(chart + "/values.schema.json")
 	require.NoError(t, err)
@@ -254,7 +255,8 @@ func TestLargeNumbersAreRenderedAsIntegers(t *testing.T) {
 	}
 }
 
-// The grace period is the drain timeout, rounded up to whole seconds, plus a margin of 5 seconds.
+// This test sets the preStop sleep and the drain delay to 0. The Pod's grace period must then be the drain timeout, rounded
+// up to whole seconds, plus a margin of 5 seconds.
 func TestGracePeriodRoundsTheDrainTimeoutUpToSeconds(t *testing.T) {
 	for text, seconds := range map[string]int64{
 		"0s": 0, "5s": 5, "1m30s": 90, "1.5m": 90, "100ms": 1, "1s1ns": 2, "2m0.5s": 121, "1h": 3600, "0.1s": 1, "59m60s": 3600,
@@ -263,7 +265,7 @@ func TestGracePeriodRoundsTheDrainTimeoutUpToSeconds(t *testing.T) {
 		_, err := time.ParseDuration(text)
 		require.NoError(t, err)
 		values := fmt.Sprintf(`{preStopSleepSeconds: 0, config: {shutdown: {drain-timeout: %q, drain-delay: 0s}}}`, text)
-		if text == "0s" { // the drain timeout can't be zero, so only the drain delay tests "0s"
+		if text == "0s" { // the chart rejects a drain timeout of 0s, so use 1s instead
 			values = `{preStopSleepSeconds: 0, config: {shutdown: {drain-timeout: 1s, drain-delay: 0s}}}`
 			seconds = 1
 		}
@@ -358,7 +360,8 @@ func TestPodChecksumChangesWithSettingsButNotWithTheAccessPolicy(t *testing.T) {
 	require.Equal(t, plain, checksum("replicaCount: 5"))
 }
 
-// This test sets only the brokers, and checks the defaults that the chart's README promises.
+// This test sets only the brokers. By default the chart must run two Pods, spread them over zones and nodes, and keep both
+// available during a rollout.
 func TestDefaultValuesGiveAHighlyAvailableDeployment(t *testing.T) {
 	for _, program := range helms {
 		objects := decode(t, render(t, program, "coordsvc", "--set", "config.kafka.brokers={kafka-0:9092,kafka-1:9092}"))
