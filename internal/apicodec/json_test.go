@@ -17,7 +17,7 @@ func requireSameAsProtojson(t *testing.T, m proto.Message) {
 	t.Helper()
 	want, err := marshalAny(m)
 	got, ok := appendLookupJSON([]byte("before "), m)
-	if err != nil { // text that is not UTF-8
+	if err != nil { // protojson fails if m has a string that is not valid UTF-8
 		require.False(t, ok)
 		require.Equal(t, "before ", string(got))
 		_, err := MarshalJSON(m)
@@ -28,8 +28,8 @@ func requireSameAsProtojson(t *testing.T, m proto.Message) {
 	require.Equal(t, "before "+string(want), string(got))
 }
 
-// This test fails if the .proto file has a field that json.go doesn't write. It sets every field of each message, and tries
-// the members of a oneof in turn.
+// This test fails if a lookup response has a field in the .proto file that json.go doesn't write. It sets every field, and
+// tries the members of a oneof in turn.
 func TestJSONEncoderWritesEveryField(t *testing.T) {
 	for _, m := range []proto.Message{&coordsvcv1.FindCoordinatorsResponse{}, &coordsvcv1.GetCoordinatorResponse{}, &coordsvcv1.CoordinatorResult{}} {
 		requireSameAsProtojson(t, m)
@@ -69,7 +69,7 @@ func fill(t *testing.T, m protoreflect.Message, variant int) {
 			m.Set(f, protoreflect.ValueOfString(string(f.Name())))
 		case f.Kind() == protoreflect.Int32Kind && f.Name() != "nanos":
 			m.Set(f, protoreflect.ValueOfInt32(-int32(f.Number())))
-		case f.FullName().Parent() == "google.protobuf.Timestamp": // the zero time is valid
+		case f.FullName().Parent() == "google.protobuf.Timestamp": // leave seconds and nanos at 0, which is a valid timestamp
 		case f.Kind() == protoreflect.Uint32Kind:
 			m.Set(f, protoreflect.ValueOfUint32(1<<31))
 		case f.Kind() == protoreflect.BoolKind:

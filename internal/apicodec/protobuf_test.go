@@ -21,7 +21,7 @@ func filled(m protoreflect.Message, choice int) protoreflect.Message {
 	for i := range fields.Len() {
 		f := fields.Get(i)
 		if f.Name() == "explanation" || f.Name() == "warning" || f.Name() == "hint" {
-			continue // the codec passes responses with these fields to protobuf-go, and separate tests cover them
+			continue // with any of these fields set, the codec would use protobuf-go instead of its hand-written encoder
 		}
 		if one := f.ContainingOneof(); one != nil && one.Fields().Get(choice%one.Fields().Len()) != f {
 			continue
@@ -69,6 +69,7 @@ func requireSameAsProtobuf(t *testing.T, m *coordsvcv1.FindCoordinatorsResponse)
 	got.Free()
 }
 
+// This test fails if FindCoordinatorsResponse gets a new field in the .proto file that protobuf.go doesn't write.
 func TestCodecWritesEveryField(t *testing.T) {
 	m := &coordsvcv1.FindCoordinatorsResponse{}
 	filled(m.ProtoReflect(), 0)
