@@ -49,8 +49,8 @@ func timeReading(t *testing.T, settings string) (time.Duration, error) {
 	return cpuTime(t) - start, err
 }
 
-// cpuTime returns the CPU time of this process. The kernel only estimates the shares of user and system time, but their
-// sum is exact.
+// cpuTime returns the CPU time of this process. The kernel only estimates how that time divides into user and system
+// time, but the sum of the two is exact.
 func cpuTime(t *testing.T) time.Duration {
 	t.Helper()
 	var usage syscall.Rusage
@@ -110,7 +110,7 @@ func TestEveryFileSettingRejectsAnOversizedFile(t *testing.T) {
 	paths := strings.NewReplacer("HUGE", huge, "SMALL", small, "KRB5", krb5, "CERT", writeIn(t, t.TempDir(), "pair.pem", string(pair.CertPEM)+string(pair.KeyPEM)))
 
 	for s := range config.All() {
-		readAtLogin := s.Path == "kafka.sasl.kerberos.ticket-cache-file" // the kerberos package tests this file's limit
+		readAtLogin := s.Path == "kafka.sasl.kerberos.ticket-cache-file" // the kerberos package tests this file's size limit
 		if !strings.HasSuffix(s.Path, "-file") || readAtLogin {
 			continue
 		}
@@ -175,12 +175,12 @@ func TestConfigProviderReferencesHaveSizeAndCountLimits(t *testing.T) {
 
 // requireLinearTime checks that reading one large file, settings(n), takes about as much CPU time as reading the same amount
 // of text from 32 small files. That holds for a linear parser however busy the machine is, while a quadratic parser needs up
-// to 32 times as long for the large file. It returns the error from reading the large file.
+// to 32 times as long for the large file. requireLinearTime returns the error from reading the large file.
 func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 	t.Helper()
 	const (
 		pieces    = 32
-		tolerance = 5 // CPU caches and sorting favor small files
+		tolerance = 5 // the large file may take this many times as long, because CPU caches and sorting favor small files
 		attempts  = 3 // other programs can disturb one measurement, but they can't make a quadratic reader fast
 	)
 	n = testenv.Size(n/8, n)

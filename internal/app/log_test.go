@@ -178,7 +178,7 @@ func TestBlockedLogOutputDropsLinesAndReportsHowMany(t *testing.T) {
 			reader := &blockedWriter{resume: make(chan struct{})}
 			log, err := NewServiceLog(t.Context(), reader, config.Log{Level: "error", Format: format})
 			require.NoError(t, err)
-			log.End() // turns off batching, whose timer would block on a mutex and stop synctest's clock
+			log.End() // turns off batching: its timer would wait for the blocked write's mutex, which stops synctest's clock
 
 			began := time.Now()
 			log.Error("first")
@@ -203,7 +203,7 @@ func TestBrieflyBlockedLogOutputLosesNoLines(t *testing.T) {
 		reader := &blockedWriter{resume: make(chan struct{})}
 		log, err := NewServiceLog(t.Context(), reader, config.Log{Level: "info", Format: "text"})
 		require.NoError(t, err)
-		log.End() // turns off batching, whose timer would block on a mutex and stop synctest's clock
+		log.End() // turns off batching: its timer would wait for the blocked write's mutex, which stops synctest's clock
 		time.AfterFunc(990*time.Millisecond, func() { close(reader.resume) })
 
 		for range 1000 {

@@ -21,7 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestErrorsForANamedClusterPrefixSettingsWithTheClusterName(t *testing.T) {
+func TestSettingNamesInErrorsAndLogsIncludeTheClusterName(t *testing.T) {
 	for name, handler := range map[string]kafkatest.Handler{"specific advice": kafkatest.Raw([]byte("HTTP/1.1 400\r\n")), "general advice": kafkatest.Reset} {
 		t.Run(name, func(t *testing.T) {
 			stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
@@ -36,7 +36,7 @@ func TestErrorsForANamedClusterPrefixSettingsWithTheClusterName(t *testing.T) {
 			require.NoError(t, err)
 
 			var lookupErr error
-			require.Eventually(t, func() bool { // on a busy machine, a call may end before the broker has reacted
+			require.Eventually(t, func() bool { // retry, because on a busy machine the call may time out before the broker reacts
 				_, lookupErr = direct.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
 				return status.Code(lookupErr) != codes.DeadlineExceeded
 			}, time.Minute, time.Millisecond)
@@ -63,7 +63,7 @@ func TestRejectedCertificateErrorPointsToTheKeystoreProperty(t *testing.T) {
 	server := authority.Server(t, "127.0.0.1")
 	server.ClientAuth = tls.RequireAndVerifyClientCert
 	server.ClientCAs = authority.Pool()
-	server.MaxVersion = tls.VersionTLS12 // in TLS 1.2 the client reads the alert during the handshake, before any TCP reset
+	server.MaxVersion = tls.VersionTLS12 // with TLS 1.3, a TCP reset could hide the alert that rejects the certificate
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: server})
 	expired := authority.IssueUntil(time.Now().Add(-time.Minute), "client")
 
