@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPrefixFilterAllowsOnlyNamesThatStartWithAPrefix(t *testing.T) {
+func TestFilterAllowsOnlyNamesThatStartWithAListedPrefix(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	texts := func(count int) (list []string) {
 		for range count {
@@ -33,7 +33,7 @@ func TestPrefixFilterAllowsOnlyNamesThatStartWithAPrefix(t *testing.T) {
 	}
 }
 
-// Each iteration checks 200,000 keys against 1,000 prefixes.
+// Each iteration builds a filter from 1,000 prefixes, and checks a name that matches none of them 200,000 times.
 func BenchmarkFilter(b *testing.B) {
 	var prefixes []string
 	for n := range 1_000 {

@@ -124,8 +124,8 @@ func TestKeyRotationAcceptsNewKeysAndRefusesRemovedKeys(t *testing.T) {
 	require.False(t, accepted(second))
 }
 
-// The signature of an accepted token is not verified again, but the token must still expire. The cache also has a size
-// limit.
+// Accepted tokens are cached so that their signatures need not be verified again, but a cached token must still expire.
+// The test also checks that the cache holds at most maxVerified tokens.
 func TestCachedJWTsStillExpire(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
@@ -141,7 +141,7 @@ func TestCachedJWTsStillExpire(t *testing.T) {
 	}, 20*time.Second, time.Millisecond)
 	require.Len(t, a.jwts.verified.claims, 1)
 
-	a.jwts.ClockSkew = 0 // as if an hour had passed
+	a.jwts.ClockSkew = 0 // the token expired a minute ago, and only the allowed skew kept it valid
 	_, cause := authenticate(t.Context(), a, token)
 	require.Equal(t, CauseExpiredToken, cause)
 
@@ -181,7 +181,7 @@ func TestOnlyALimitedNumberOfCallsWaitForAHungJWKSFetch(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
 	i.publish(key)
-	i.change(func() { i.slow = time.Hour }) // the handler returns early when the request is canceled
+	i.change(func() { i.slow = time.Hour }) // the fetch hangs until it is canceled at the end of the test
 	a := i.startAuthenticator(t, nil, keyTimes{refresh: time.Hour, cooldown: time.Hour, retry: time.Hour, timeout: time.Hour})
 	token := key.sign(t, i.claims(nil), nil)
 
@@ -234,8 +234,8 @@ func TestIssuerOutageFailsOnlyTokensWhoseKeyIsNotCached(t *testing.T) {
 
 // The backoff between failed fetches doubles, but only up to the refresh interval. Without that limit it would overflow
 // during a long outage, and coordsvc would retry without any delay.
-func TestIssuerThatStaysDownIsNotFlooded(t *testing.T) {
-	const asked = 100 // more than the 63 doublings that overflow a time.Duration
+func TestJWKSFetchKeepsBackingOffDuringALongIssuerOutage(t *testing.T) {
+	const asked = 100 // failed fetches; without a limit, 63 doublings would overflow any backoff
 	times := keyTimes{refresh: 5 * time.Millisecond, retry: time.Hour, timeout: 5 * time.Second}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -256,7 +256,7 @@ func TestIssuerThatStaysDownIsNotFlooded(t *testing.T) {
 func TestInvalidDiscoveryDocumentsAndKeySetsAreRejected(t *testing.T) {
 	weak, err := rsa.GenerateKey(rand.Reader, 1024)
 	if err != nil {
-		t.Skip("this Go version refuses to generate a 1024-bit RSA key") // GODEBUG rsa1024min
+		t.Skip("this Go version refuses to generate a 1024-bit RSA key") // see the GODEBUG setting rsa1024min
 	}
 
 	for name, c := range map[string]struct {
@@ -293,7 +293,7 @@ func TestIssuerCertificateIsChecked(t *testing.T) {
 	i := newIssuer(t, true)
 
 	_, err := newKeySet(i.URL, nil, fastKeyTimes).fetch(t.Context())
-	require.ErrorContains(t, err, "certificate") // the rest depends on the system's verifier
+	require.ErrorContains(t, err, "certificate") // the rest of the message depends on the operating system
 
 	other := kafkatest.NewAuthority(t, "other")
 	_, err = newKeySet(i.URL, other.Pool, fastKeyTimes).fetch(t.Context())
@@ -307,7 +307,7 @@ func TestJWKSFetchErrorNamesTheProxyThatRefusedTheRequest(t *testing.T) {
 	require.ErrorContains(t, err, "in HTTPS_PROXY does not connect to")
 }
 
-func TestNewRejectsInvalidOIDCSettings(t *testing.T) {
+func TestInvalidOIDCSettingsAreRejected(t *testing.T) {
 	for _, c := range []struct {
 		oidc OIDC
 		says string

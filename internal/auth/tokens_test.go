@@ -116,7 +116,7 @@ func TestAuthenticateAcceptsOnlyAWellFormedKnownBearerToken(t *testing.T) {
 		{[]string{"Bearer " + strings.Repeat("a", maxTokenLength+1)}, CauseMalformed},
 		{[]string{"Bearer " + ciToken, "Bearer " + ciToken}, CauseMalformed},
 		{[]string{"Bearer " + opsToken}, CauseUnknownToken},
-		{[]string{"Bearer a.b.c"}, CauseUnknownToken}, // no issuer is trusted
+		{[]string{"Bearer a.b.c"}, CauseUnknownToken}, // looks like a JWT, but no OIDC issuer is configured
 	} {
 		caller, err := a.Authenticate(t.Context(), Credentials{Authorization: c.headers})
 		if c.cause == "" {
@@ -142,7 +142,7 @@ func TestCredentialsAreIgnoredIfAuthenticationIsOff(t *testing.T) {
 	require.Empty(t, a.Errors())
 }
 
-func TestNewRejectsIncompleteSettings(t *testing.T) {
+func TestIncompleteAuthSettingsAreRejected(t *testing.T) {
 	policy := writeTempFile(t, "policy", goodPolicy)
 	for says, cfg := range map[string]Config{
 		"auth.policy-file: ":       {PolicyFile: policy},
