@@ -35,7 +35,7 @@ func newLog() (*slog.Logger, *bytes.Buffer) {
 	return slog.New(slog.NewTextHandler(&b, nil)), &b
 }
 
-func TestTLSLoadsValidFilesAndNamesTheSettingOfAnInvalidFile(t *testing.T) {
+func TestTLSFilesAreValidatedAndErrorsNameTheSetting(t *testing.T) {
 	f := newTestDir(t)
 	authority := kafkatest.NewAuthority(t, "ca")
 	mine, other := authority.Issue("coordsvc"), authority.Issue("another")
@@ -99,7 +99,7 @@ func TestClientCertificateIsReloadedWhenItsFilesChange(t *testing.T) {
 	require.Equal(t, first, certificate())
 	require.Empty(t, log.String())
 
-	f.write("cert", two.CertPEM) // the key is still the old one
+	f.write("cert", two.CertPEM) // the new certificate doesn't match the old key, which is still in place
 	for range 3 {
 		require.Equal(t, first, certificate())
 	}
@@ -114,7 +114,7 @@ func TestClientCertificateIsReloadedWhenItsFilesChange(t *testing.T) {
 	require.Equal(t, 2, strings.Count(log.String(), "changed files cannot be used"))
 }
 
-func TestSASLPlainWithoutTLSAndInsecureSkipVerifyEachLogAWarning(t *testing.T) {
+func TestWarningIsLoggedForUnencryptedPasswordsOrUnverifiedBrokers(t *testing.T) {
 	logger, log := newLog()
 	for mechanism, warned := range map[string]bool{"PLAIN": true, "SCRAM-SHA-256": false} {
 		for _, encrypted := range []bool{false, true} {
@@ -132,7 +132,7 @@ func TestSASLPlainWithoutTLSAndInsecureSkipVerifyEachLogAWarning(t *testing.T) {
 	require.Contains(t, log.String(), "not checked")
 }
 
-func TestPasswordAndTokenFilesAreValidatedAndTokensReloaded(t *testing.T) {
+func TestSASLCredentialFilesAreValidatedAndTheTokenFileIsReloaded(t *testing.T) {
 	f := newTestDir(t)
 	for _, test := range []struct{ content, want string }{
 		{"hunter2", "hunter2"}, {"hunter2\n", "hunter2"}, {"hunter2\r\n", "hunter2"}, {" hunter2 \n", " hunter2 "},

@@ -95,7 +95,7 @@ func TestBrokerCertificateIsCheckedAgainstTheRevocationList(t *testing.T) {
 	}
 }
 
-func TestSSLEnabledProtocolsLimitsTheTLSVersion(t *testing.T) {
+func TestEnabledProtocolsPropertyLimitsTheTLSVersion(t *testing.T) {
 	f := newTestDir(t)
 	ca := kafkatest.NewAuthority(t, "ca")
 	for protocols, want := range map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13, "TLSv1.2,TLSv1.3": tls.VersionTLS13} {
@@ -211,7 +211,7 @@ func TestStrimziEnvVarsApplyOnlyWhenOAuthSettingsAreIncomplete(t *testing.T) {
 		{strimzi + client, "COORDSVC_KAFKA_SASL_OAUTH_CLIENT_SECRET=own OAUTH_ACCESS_TOKEN=hunter2", "orders:own" + grant, "OAUTH_ACCESS_TOKEN"},
 		{strimzi + client, "COORDSVC_CONFIG=" + shared + " OAUTH_CLIENT_ID=env", "orders:own" + grant, "OAUTH_CLIENT_ID"},
 		{strimzi + complete, "OAUTH_CLIENT_ID=orders OAUTH_READ_TIMEOUT_SECONDS=1 OAUTH_SSL_TRUSTSTORE_TYPE=PEM", "orders:s" + grant, ""},
-		{tokenClient + tokenModule + complete, "OAUTH_CLIENT_ID=env", "orders:s" + grant, ""}, // Kafka's handler reads no variables
+		{tokenClient + tokenModule + complete, "OAUTH_CLIENT_ID=env", "orders:s" + grant, ""}, // unlike Strimzi's login handler, Kafka's own ignores OAUTH_* variables
 	} {
 		environ := append(strings.Fields(tc.environ), "COORDSVC_KAFKA_PROPERTIES_FILE="+f.write("client.properties", []byte(tc.file+";")))
 		loaded, err := config.Load(config.Sources{Environ: environ})
@@ -233,7 +233,7 @@ func TestStrimziEnvVarsApplyOnlyWhenOAuthSettingsAreIncomplete(t *testing.T) {
 	}
 }
 
-func TestTokenEndpointCAIsReadFromTruststoresPEMOrADirectory(t *testing.T) {
+func TestTokenEndpointCAMayComeFromATruststoreInlineTextOrADirectory(t *testing.T) {
 	f := newTestDir(t)
 	authority := kafkatest.NewAuthority(t, "ca")
 	endpoint := httptest.NewUnstartedServer(http.HandlerFunc(echoTokenEndpoint))
@@ -279,7 +279,7 @@ func TestTokenEndpointCAIsReadFromTruststoresPEMOrADirectory(t *testing.T) {
 	require.ErrorContains(t, err, "ca.p12: the password is wrong or missing; check the option oauth.ssl.truststore.password")
 }
 
-// Nothing is sent to AWS: package kafkatest disables the EC2 metadata service, and the only request goes to a fake STS.
+// Nothing is sent to AWS: package testenv disables the EC2 metadata service, and the only request goes to a fake STS.
 func TestAssumeRoleUsesTheKeysAndSTSRegionFromTheJAASConfig(t *testing.T) {
 	asked := make(chan http.Header, 10)
 	sts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -19,7 +19,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// The clients in this file run in synctest's simulated time, which doesn't advance while they wait for a real socket.
+// The tests in this file run in synctest's simulated time, although the server uses real sockets. Simulated time
+// doesn't advance while a client waits for a socket, so requests never time out.
 
 // A loginService is a fake server that acts as an OAuth token endpoint, as AWS STS, and as AWS's credentials endpoint for
 // containers.
@@ -120,7 +121,7 @@ func TestLoginsBackOffWhileTheTokenEndpointOrAWSIsFailing(t *testing.T) {
 		kind     string
 		status   int
 		header   http.Header
-		requests int // in the second minute
+		requests int // how many requests reach the service in the second minute of the outage
 		recovery time.Duration
 	}{
 		"OAuth, 503":                  {"OAuth", http.StatusServiceUnavailable, nil, 6, 10 * time.Second},

@@ -24,7 +24,7 @@ type rotatingEndpoint struct {
 	spent sync.Map
 }
 
-// newRotatingEndpoint returns an endpoint that calls beforeResponse after it has accepted a token.
+// newRotatingEndpoint starts a rotatingEndpoint that calls beforeResponse between accepting a refresh token and responding.
 func newRotatingEndpoint(t *testing.T, beforeResponse func(token string)) *rotatingEndpoint {
 	t.Helper()
 	e := new(rotatingEndpoint)
@@ -44,8 +44,8 @@ func newRotatingEndpoint(t *testing.T, beforeResponse func(token string)) *rotat
 	return e
 }
 
-// uniqueURL appends a random path to the server's URL. Refresh tokens are shared by URL within the process, so a test
-// could otherwise inherit them from an earlier server on the same port.
+// uniqueURL appends a random path to the server's URL. coordsvc remembers rotated refresh tokens globally, by endpoint
+// URL. Without the random path, a test could inherit the tokens of an earlier test whose server had the same port.
 func uniqueURL(server *httptest.Server) string { return server.URL + "/" + rand.Text() }
 
 // cluster returns the token source for a new cluster that uses this endpoint and reads its refresh token from the file.
@@ -67,7 +67,7 @@ func TestClustersShareARotatingRefreshToken(t *testing.T) {
 	file := f.write("token", []byte("a"))
 	eu := endpoint.cluster(t, "eu", file)
 	requireToken(t, eu, "eu:a")
-	us := endpoint.cluster(t, "us", file) // a command connects to its clusters one after another
+	us := endpoint.cluster(t, "us", file) // starts after eu has used up the token in the file
 	copied := endpoint.cluster(t, "copied", f.write("copy", []byte("a")))
 	requireToken(t, us, "us:a+")
 	requireToken(t, eu, "eu:a++")
@@ -78,7 +78,7 @@ func TestClustersShareARotatingRefreshToken(t *testing.T) {
 	requireToken(t, us, "us:b")
 	requireToken(t, eu, "eu:b+")
 	requireToken(t, copied, "copied:a+++")
-	f.write("token", nil) // an empty file is ignored
+	f.write("token", nil) // an empty file is ignored, so the token from before stays in use
 	requireToken(t, us, "us:b++")
 }
 
@@ -98,7 +98,7 @@ func TestConcurrentClustersNeverReuseARefreshToken(t *testing.T) {
 	all.Wait()
 }
 
-func TestNewRefreshTokenIsKeptWhenTheDialIsCanceledDuringTheFetch(t *testing.T) {
+func TestRotatedRefreshTokenIsKeptWhenTheDialIsCanceledMidFetch(t *testing.T) {
 	for name, test := range map[string]struct{ fileMeanwhile, want string }{
 		"same file": {"a", "us:a+"},
 		"new file":  {"b", "us:b"},

@@ -260,7 +260,7 @@ func (e *strictEndpoint) fetchAndCount(t *testing.T, tokens *tokens) (requests i
 	return e.asked.Load() - before, err
 }
 
-func TestTokenFetchRemembersWhetherCredentialsGoInHeaderOrBody(t *testing.T) {
+func TestOAuthClientRemembersWhetherCredentialsGoInHeaderOrBody(t *testing.T) {
 	endpoint := newStrictEndpoint(t, false)
 	settings := oauthSettings(endpoint.URL, oidctest.ClientSecret).OAuth
 	settings.Audience = "https://kafka.example"
@@ -274,7 +274,7 @@ func TestTokenFetchRemembersWhetherCredentialsGoInHeaderOrBody(t *testing.T) {
 		{false, 2, false}, // the client tries the header first
 		{false, 1, false},
 		{false, 1, false},
-		{true, 1, true}, // the administrator has changed the endpoint
+		{true, 1, true}, // the endpoint now wants the header, so the body fails once
 		{true, 1, false},
 		{true, 1, false},
 	} {
@@ -317,7 +317,7 @@ func TestTokenEndpointIsVerifiedWithTheCurrentCAFile(t *testing.T) {
 	endpoint := newStrictEndpoint(t, true)
 	settings := oauthSettings(endpoint.URL, oidctest.ClientSecret).OAuth
 	_, err := endpoint.fetchAndCount(t, startTokens(t, &settings, slog.New(slog.DiscardHandler)))
-	require.ErrorContains(t, err, "certificate") // the rest depends on the system's verifier
+	require.ErrorContains(t, err, "certificate") // the rest of the message depends on the operating system
 
 	settings.CAFile = f.write("ca.pem", kafkatest.NewAuthority(t, "another").PEM)
 	tokens := startTokens(t, &settings, slog.New(slog.DiscardHandler))
@@ -375,7 +375,7 @@ func TestTokenExpiryFallsBackToTheExpClaim(t *testing.T) {
 
 // An endpoint may repeat the request's URL in its error. That error reaches the log and the callers of ListClusters, so
 // it must not contain a secret from the query string.
-func TestErrorsRedactTheQueryStringOfTheTokenEndpoint(t *testing.T) {
+func TestErrorsHideSecretsInTheQueryStringOfTheTokenEndpointURL(t *testing.T) {
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusBadRequest)
