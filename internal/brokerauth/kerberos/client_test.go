@@ -22,7 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-func TestCallersShareOneTicketFetchThatContinuesAfterTheyTimeOut(t *testing.T) {
+func TestSharedTicketFetchContinuesAfterItsCallersTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := tickets{logger: slog.New(slog.DiscardHandler), slots: map[slotID]*slot{}}
 		var fetches atomic.Int32
@@ -107,7 +107,7 @@ func TestKDCErrorCodesAreExplainedToTheUser(t *testing.T) {
 			require.NoError(t, err)
 			client.dns = fixedDNS{}
 
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // less than kdcTimeout
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // ends before a request to a silent KDC times out (kdcTimeout)
 			defer cancel()
 			_, err = client.Begin(ctx, "Kafka-1.test")
 			require.ErrorContains(t, err, c.want)

@@ -24,7 +24,7 @@ func write(t *testing.T, dir, name, content string) string {
 	return path
 }
 
-func TestReadConfParsesIncludesCommentsAndNestedSections(t *testing.T) {
+func TestKrb5ConfMayHaveCommentsNestedSectionsAndIncludedFiles(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "d/10-realm", "[realms]\nEU.TEST = {\n kdc = first.test\n}\n")
 	write(t, dir, "d/kcm.conf", "[libdefaults]\n default_ccache_name = KCM:\n")
@@ -79,7 +79,7 @@ includedir DIR/absent
 	}
 }
 
-func TestReadConfUsesKRB5CONFIGUnlessAPathIsGiven(t *testing.T) {
+func TestKrb5ConfPathComesFromTheEnvironmentUnlessOneIsGiven(t *testing.T) {
 	dir := t.TempDir()
 	first := write(t, dir, "first", "[libdefaults]\ndefault_realm = FIRST.TEST\n")
 	second := write(t, dir, "second", "[libdefaults]\ndefault_realm = SECOND.TEST\ndns_lookup_kdc = No\n")
@@ -98,7 +98,7 @@ func TestReadConfUsesKRB5CONFIGUnlessAPathIsGiven(t *testing.T) {
 	require.ErrorContains(t, err, "KRB5_CONFIG: ")
 }
 
-func TestReadConfRejectsInvalidFiles(t *testing.T) {
+func TestInvalidKrb5ConfFilesAreRejected(t *testing.T) {
 	for content, want := range map[string]string{
 		"include DIR/krb5.conf":                           "includes itself",
 		"includedir DIR":                                  "includes itself",
@@ -117,7 +117,7 @@ func TestReadConfRejectsInvalidFiles(t *testing.T) {
 	}
 }
 
-func TestReadKeytabPicksThePrincipalsNewestKeyOrSaysWhatIsWrong(t *testing.T) {
+func TestReadingAKeytabReturnsTheNewestKeyOrSaysWhatIsWrong(t *testing.T) {
 	entry := func(principal string, version byte) kafkatest.KeytabEntry {
 		return kafkatest.KeytabEntry{Principal: principal, Version: version, Key: someKey}
 	}
@@ -169,7 +169,7 @@ func TestReadingATicketCacheReturnsAValidTicketOrSaysWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestCachePathSupportsOnlyFileBasedTicketCaches(t *testing.T) {
+func TestOnlyFileBasedTicketCachesAreSupported(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "primary", "tkt7\n")
 	c, err := readConf(write(t, dir, "krb5.conf", "[libdefaults]\ndefault_ccache_name = FILE:%{TEMP}/ours\n"))
@@ -186,7 +186,7 @@ func TestCachePathSupportsOnlyFileBasedTicketCaches(t *testing.T) {
 	}
 }
 
-func TestIsPrintableRejectsEmptyOverlongAndUnprintableNames(t *testing.T) {
+func TestPrincipalNameIsUnprintableIfEmptyTooLongOrNotPlainText(t *testing.T) {
 	for _, name := range []string{"app/host.test", "j\u00fcrgen m", strings.Repeat("\u00fc", 255)} {
 		require.True(t, isPrintable(name), name)
 	}
@@ -195,7 +195,7 @@ func TestIsPrintableRejectsEmptyOverlongAndUnprintableNames(t *testing.T) {
 	}
 }
 
-func TestReadConfAcceptsCommentsInLatin1(t *testing.T) {
+func TestKrb5ConfMayHaveCommentsInLatin1(t *testing.T) {
 	for _, start := range []string{"", "\ufeff"} {
 		dir := t.TempDir()
 		write(t, dir, "z\u00fcrich", "[libdefaults]\ndefault_realm = A.TEST # Z\xfcrich\n")

@@ -27,7 +27,7 @@ func serveTCP(t *testing.T, respond func(request []byte) []byte) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
-	t.Cleanup(loginHistories.Clear) // another test may get the same port
+	t.Cleanup(loginHistories.Clear) // a later test's KDC may get the same port, and must not inherit refused logins
 
 	serve := func(conn net.Conn) {
 		defer conn.Close()
@@ -101,7 +101,7 @@ func newClient(t *testing.T, settings config.KafkaKerberos) *Client {
 	return client
 }
 
-func TestServerThatIsNotAKDCIsReportedOrSkipped(t *testing.T) {
+func TestNonKerberosServerIsReportedUnlessAnotherKDCResponds(t *testing.T) {
 	for name, reply := range map[string]string{
 		"HTTP":        "HTTP/1.1 400 Bad Request\r\n\r\n",
 		"SSH":         "SSH-2.0-OpenSSH_9.2\r\n",

@@ -39,7 +39,7 @@ func TestPreauthenticationGoesOnlyToThePrimaryKDC(t *testing.T) {
 			addrs := strings.NewReplacer("PRIMARY", strictKDC(t, &atPrimary, 0), "REPLICA", replica)
 			client := newClient(t, withRealmLines(t, settingsFor(t, "", replica), addrs.Replace(lines)))
 
-			synctest.Test(t, func(t *testing.T) { // simulated time stops during I/O, so the primary never seems slow
+			synctest.Test(t, func(t *testing.T) { // the clock stops during I/O, so a slow primary can't cause a fallback
 				for range 3 {
 					_, err := client.Begin(t.Context(), "kafka.test")
 					require.ErrorContains(t, err, "wait for replication")
