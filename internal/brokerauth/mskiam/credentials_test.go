@@ -84,7 +84,7 @@ func TestAWSKeysAreReloadedWhenTheConfigFileChanges(t *testing.T) {
 	require.NotContains(t, log.String(), "hunter2")
 }
 
-func TestNewRejectsAnUnknownAWSProfile(t *testing.T) {
+func TestUnknownAWSProfileIsRejected(t *testing.T) {
 	useProfile(t, keyLines("ONE", ""))
 	_, err := New(config.KafkaAWS{Profile: "kafak"}, slog.Default())
 	require.ErrorContains(t, err, "kafka.sasl.aws.profile: neither "+os.Getenv("AWS_CONFIG_FILE")+" nor ")
@@ -92,7 +92,7 @@ func TestNewRejectsAnUnknownAWSProfile(t *testing.T) {
 }
 
 // The output of a credential_process contains secrets, so errors must not include it.
-func TestCredentialProcessIsUsedAndErrorsHideItsOutput(t *testing.T) {
+func TestCredentialProcessSuppliesKeysWithoutLeakingThemInErrors(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("the AWS SDK runs a credential_process with sh")
 	}
@@ -161,8 +161,8 @@ const (
 	refusedRole = "arn:aws:iam::123456789012:role/refused"
 )
 
-// The test also checks that the role's session name is fixed instead of random, because brokers don't let a connection
-// change that name when it re-authenticates.
+// Concurrent logins share one request for credentials. The test also checks that the role's session name is fixed instead
+// of generated, because brokers don't let a connection change that name when it re-authenticates.
 func TestRoleCredentialsAreFetchedOnceForAllConnections(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(token, []byte("jwt"), 0o600))
@@ -209,8 +209,9 @@ func TestRoleCredentialsAreFetchedOnceForAllConnections(t *testing.T) {
 	}
 }
 
-// A bootstrap address may be a custom DNS name without a region, while the brokers advertise their AWS host names.
-func TestHostNameWithoutAnAWSRegionReusesThePreviousBrokersRegion(t *testing.T) {
+// coordsvc reads the AWS region from a broker's host name. A bootstrap address may be a custom DNS name that contains no
+// region, so a login there reuses the region of the previous login.
+func TestPreviousAWSRegionIsReusedWhenAHostNameContainsNone(t *testing.T) {
 	aws := startFakeAWS(t)
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
@@ -301,7 +302,7 @@ func TestMissingCredentialsErrorSaysHowToProvideThem(t *testing.T) {
 	require.ErrorContains(t, explain(sdk, ""), "found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: no EC2")
 }
 
-func TestNewRejectsOversizedAWSFiles(t *testing.T) {
+func TestOversizedAWSFilesAreRejected(t *testing.T) {
 	for _, variable := range []string{"AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CA_BUNDLE", "AWS_WEB_IDENTITY_TOKEN_FILE"} {
 		t.Run(variable, func(t *testing.T) {
 			useProfile(t, keyLines("ONE", ""))
