@@ -19,9 +19,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// TestMain makes sure that no test contacts AWS or the EC2 metadata service. It routes all outgoing requests to a local
-// proxy, and fails the run if the proxy receives any. In addition, package kafkatest sets fake AWS keys and disables the
-// metadata service.
+// TestMain makes sure that no test contacts AWS or the EC2 metadata service. It points the HTTP proxy variables at a
+// local server, and fails the run if that server receives a request. In addition, package testenv (which kafkatest imports)
+// sets fake AWS keys and stops the AWS SDK from using the metadata service.
 func TestMain(m *testing.M) {
 	var caught atomic.Bool
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
