@@ -163,7 +163,8 @@ func TestReadReportsOneClearErrorForEachInvalidFile(t *testing.T) {
 	}
 }
 
-// Each expected password is what Kafka's Java client sends for the same file.
+// Each expected password is what Kafka's Java client sends for the same file. The exception is the unquoted abc/1+2=, which
+// the Java client can't parse, but coordsvc reads in full.
 func TestPasswordsAreUnescapedAsInTheJavaClient(t *testing.T) {
 	for value, want := range map[string]string{
 		`"hunter2"`:             "hunter2",
