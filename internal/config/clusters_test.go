@@ -139,7 +139,7 @@ clusters:
 
 // A named cluster must not inherit the shared password if the cluster's protocol has no SASL, or if it sets another
 // username.
-func TestClusterDoesNotInheritThePasswordWithoutSASLOrForAnotherUser(t *testing.T) {
+func TestClusterWithNoSASLOrAnotherUsernameDoesNotInheritThePassword(t *testing.T) {
 	client := writeProperties(t, "PLAINTEXT", "")
 	shared := "kafka: {brokers: ['SASL_SSL://k:1'], sasl: {mechanism: PLAIN, username: common, password: hunter2}}\nclusters:\n"
 	load := func(cluster string) (*Loaded, error) {
@@ -173,8 +173,8 @@ func TestClusterDoesNotInheritThePasswordWithoutSASLOrForAnotherUser(t *testing.
 	require.NotContains(t, err.Error(), "hunter")
 }
 
-// The output of "coordsvc config -o yaml" must load as the same settings, so the broker addresses have to keep their
-// protocol.
+// Users can load the output of "coordsvc config -o yaml" as a settings file. A prefix such as PLAINTEXT:// affects TLS and
+// SASL, so that output must keep the prefix.
 func TestListedSettingsKeepTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: p}}\nclusters: {a: {brokers: 'PLAINTEXT://a:1,b:1'}}")
 	loaded, err := Load(Sources{File: path})
@@ -183,7 +183,8 @@ func TestListedSettingsKeepTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
 	require.Equal(t, "PLAINTEXT://a:1,PLAINTEXT://b:1", entries[0].Value)
 }
 
-// With Sources.OneCluster, an error in a named cluster is reported only when that cluster is selected.
+// A command that uses only one cluster sets Sources.OneCluster. An invalid value in a named cluster is then reported only
+// when that cluster is selected.
 func TestInvalidClusterDoesNotStopACommandThatUsesAnother(t *testing.T) {
 	file := writeFile(t, "kafka: {brokers: 'SSL://k:1'}\nclusters: {a: {brokers: 'PLAINTEXT://a:1'}, b: {properties-file: /missing}, c: {brokers: 'c:1', sasl: {mechanism: PLAIN}}}")
 	_, err := Load(Sources{File: file})
@@ -201,7 +202,7 @@ func TestInvalidClusterDoesNotStopACommandThatUsesAnother(t *testing.T) {
 	require.ErrorContains(t, err, "PLAIN needs clusters.c.sasl.username")
 }
 
-func TestUsersOwnConfigFileIsLoadedWhenNoOtherFileIsGiven(t *testing.T) {
+func TestPersonalConfigFileIsLoadedWhenNoOtherFileIsGiven(t *testing.T) {
 	home := t.TempDir()
 	folder := filepath.Join(home, ".config", "coordsvc")
 	require.NoError(t, os.MkdirAll(folder, 0o700))

@@ -85,7 +85,7 @@ func TestSettingsTableHasOneValidRowForEachField(t *testing.T) {
 		})
 	}
 
-	fields[&settings.Kafka.Protocol] = "kafka.brokers" // this setting fills two fields
+	fields[&settings.Kafka.Protocol] = "kafka.brokers" // kafka.brokers fills Kafka.Protocol as well as Kafka.Brokers
 	fields[&settings.Kafka.Properties], fields[&settings.Kafka.Variables] = propertiesFile, propertiesFile
 	require.Len(t, fields, countLeafFields(reflect.TypeFor[Settings]()), "every field of Settings needs a row in the table")
 }
@@ -101,7 +101,7 @@ func countLeafFields(t reflect.Type) (n int) {
 	return n
 }
 
-func TestSettingDerivesItsFlagEnvVarSectionAndSummary(t *testing.T) {
+func TestSettingReportsItsFlagNameVariableNameSectionAndSummary(t *testing.T) {
 	s := find(table, "pool.max-connections-per-broker")
 	require.Equal(t, "pool-max-connections-per-broker", s.Flag())
 	require.Equal(t, "COORDSVC_POOL_MAX_CONNECTIONS_PER_BROKER", s.Env())
@@ -405,7 +405,7 @@ func TestKubernetesServiceEnvVarsAreIgnored(t *testing.T) {
 	}
 }
 
-func TestCheckBrokerAddressRequiresAValidHostAndPort(t *testing.T) {
+func TestBrokerAddressNeedsAValidHostAndPort(t *testing.T) {
 	for address, want := range map[string]string{
 		"kafka-1.example:9092":          "",
 		"10.0.0.1:1":                    "",
@@ -475,7 +475,7 @@ func TestListenAddressNeedsAValidPortButMayOmitTheHost(t *testing.T) {
 	}
 }
 
-func TestListenAddressesConflictOnTheSamePortAndOverlappingHosts(t *testing.T) {
+func TestListenAddressesConflictWhenPortsMatchAndHostsOverlap(t *testing.T) {
 	for _, tc := range []struct {
 		a, b string
 		want bool
@@ -520,7 +520,7 @@ func TestSecretsAreNeverShown(t *testing.T) {
 	require.Contains(t, err.Error(), "test.pin (flag --test-pin): the value is not valid; it is a secret and not shown here")
 }
 
-func TestEntriesListsEverySettingWithItsValueAndOrigin(t *testing.T) {
+func TestEverySettingIsListedWithItsValueAndOrigin(t *testing.T) {
 	loaded, err := Load(Sources{Environ: []string{"COORDSVC_KAFKA_BROKERS=a:1,b:2", "COORDSVC_POOL_MAX_IDLE_TIME=3600s"}})
 	require.NoError(t, err)
 	entries := loaded.Entries()

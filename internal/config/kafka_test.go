@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Load finds invalid TLS and SASL settings before any broker is dialed. So this test needs no Kafka cluster, although its
-// name has the same prefix as the tests that do.
+// Unlike most tests whose names begin with TestKafka, this test needs no Kafka cluster, because Load checks the TLS and
+// SASL settings without connecting to a broker.
 func TestKafkaTLSAndSASLErrorsNameTheInvalidSetting(t *testing.T) {
 	for args, want := range map[string]string{
 		"":                          "",
@@ -75,7 +75,7 @@ func TestKafkaTLSAndSASLErrorsNameTheInvalidSetting(t *testing.T) {
 
 // An editor or the echo command may add a byte order mark or a trailing newline to a secret. Load removes both, but keeps
 // spaces.
-func TestPasswordEnvVarIsValidatedAndLosesItsBOMAndTrailingNewline(t *testing.T) {
+func TestPasswordFromTheEnvironmentIsTrimmedAndValidated(t *testing.T) {
 	for _, c := range []struct{ value, want string }{
 		{"hunter2", "hunter2"}, {"hunter2\n", "hunter2"}, {"hunter2\r\n", "hunter2"}, {"\ufeffhunter2", "hunter2"}, {" hunter2 ", " hunter2 "},
 	} {

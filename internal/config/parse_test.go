@@ -15,7 +15,7 @@ func TestAlternativeSpellingsOfAValueLoadTheSameFromEverySource(t *testing.T) {
 	for _, c := range []struct {
 		path   string
 		values []string
-		want   string // as coordsvc config prints it
+		want   string // the value as the command "coordsvc config" prints it
 	}{
 		{"log.level", []string{"info", "INFO", "Info", " info ", `"info"`, "'INFO'", "info\r\n"}, "info"},
 		{"log.level", []string{"warn", "WARNING"}, "warn"},
@@ -41,7 +41,7 @@ func TestAlternativeSpellingsOfAValueLoadTheSameFromEverySource(t *testing.T) {
 	} {
 		s := find(table, c.path)
 		for _, value := range c.values {
-			quoted, err := json.Marshal(value) // valid YAML
+			quoted, err := json.Marshal(value) // a JSON string is also a valid YAML string
 			require.NoError(t, err)
 			require.True(t, s.Limit.OneOf != nil || schemaAccepts(s, value), "the schema refuses %s %q", c.path, value)
 
@@ -77,7 +77,7 @@ func schemaAccepts(s *Setting, text string) bool {
 }
 
 // The JSON schema's patterns and Load must agree on which of these numbers, sizes, durations and booleans are well formed.
-func TestSchemaAcceptsWhatLoadAccepts(t *testing.T) {
+func TestJSONSchemaAndParserAgreeOnWhichValuesAreWellFormed(t *testing.T) {
 	for path, values := range map[string][]string{
 		"http.docs":                {"true", "No", " off ", `"yes"`, "'0'", "maybe", "", `"no`, `"no'`, `'"no"'`, `""no""`, "2", "tr ue"},
 		"lookup.max-keys":          {"5000", "10_000", "1e3", `"5000"`, " 7 ", "2.5", "1,000", "many", "", `"5`, "5 0"},
@@ -111,8 +111,8 @@ func TestFreeTextSettingsKeepTheirQuotesAndSpaces(t *testing.T) {
 	}
 }
 
-// An entry in the list of brokers is split at commas, but an audience keeps its commas and quotes. Empty entries are
-// dropped.
+// An entry of kafka.brokers is split at commas. An entry of auth.oidc.audience is free text, so it keeps its commas and
+// quotes. Both lists drop empty entries.
 func TestYAMLListEntriesAreSplitAtCommasUnlessTheyAreFreeText(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, `
 kafka:

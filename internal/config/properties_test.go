@@ -20,7 +20,8 @@ func writeProperties(t *testing.T, protocol, more string) string {
 	return path
 }
 
-// The origin of each value is its line in the properties file, unless a flag, a variable or the YAML file overrides it.
+// Flags, environment variables and the YAML file override a Kafka client's properties file. The test checks each setting's
+// value, and where Load says that the value came from.
 func TestPropertiesFileSuppliesValuesThatNoOtherSourceSets(t *testing.T) {
 	path := writeProperties(t, "SASL_SSL", "ssl.truststore.location=/ca.pem\nclient.id=payments\n")
 	yaml := writeFile(t, "kafka:\n  properties-file: "+path+"\n  client-id: of-the-file\n")
@@ -103,7 +104,7 @@ func TestPropertiesFileMayBeAPipe(t *testing.T) {
 
 // A cluster with its own OAuth client must not inherit the username and password that belong to the shared client. The
 // second half checks that incomplete or conflicting OAuth and AWS settings are rejected.
-func TestClusterWithItsOwnOAuthClientDoesNotInheritTheUser(t *testing.T) {
+func TestClusterWithItsOwnOAuthClientDoesNotInheritSharedCredentials(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, `
 kafka:
   brokers: a:1

@@ -55,7 +55,7 @@ func boolToInt(b bool) int {
 	return 0
 }
 
-func TestOldSettingNameFailsWithAnInvalidValueOrAlongsideTheNewName(t *testing.T) {
+func TestOldSettingNameIsRejectedIfItsValueIsInvalidOrTheNewNameIsSet(t *testing.T) {
 	for name, c := range map[string]struct {
 		environ []string
 		args    []string
