@@ -69,7 +69,7 @@ func TestAuthorizationHeaderIsUsedIfTheCookieIsInvalid(t *testing.T) {
 	c.get("keys?cluster=staging").requireText(t, http.StatusOK, "token:billing Sign out")
 }
 
-func TestSignInAcceptsALargeJWTAndRejectsAnExpiredJWT(t *testing.T) {
+func TestSessionCookiesCanHoldALargeJWTButAnExpiredJWTIsRejected(t *testing.T) {
 	issuer := oidctest.Start(t)
 	c := startAsOnCall(t, func(cfg *server.Config) {
 		cfg.Auth.OIDC = auth.OIDC{Issuer: issuer.URL, Audiences: []string{"coordsvc"}}
@@ -83,7 +83,7 @@ func TestSignInAcceptsALargeJWTAndRejectsAnExpiredJWT(t *testing.T) {
 	c.with("Cookie", "coordsvc-token-0="+token(-time.Hour)).get("brokers").requireText(t, http.StatusUnauthorized, "Your token has expired", "Sign in")
 }
 
-func TestAccessPolicyHidesForbiddenGroupsAndSuggestsARule(t *testing.T) {
+func TestConsoleHidesForbiddenGroupsAndSuggestsARuleToAllowThem(t *testing.T) {
 	c := startAsOnCall(t).as(consoletest.Billing)
 	for _, path := range []string{"keys?cluster=prod-eu&partitions=43", "ok-to-stop?cluster=prod-eu&nodeIds=2"} {
 		page := c.get(path)
@@ -98,7 +98,7 @@ func TestAccessPolicyHidesForbiddenGroupsAndSuggestsARule(t *testing.T) {
 	page.html = inlineTag.ReplaceAllString(page.html, "")
 	rule := consoletest.File(t, page.findAll(`>(rules:[^<]*)`)[0])
 	c = startAsOnCall(t, func(cfg *server.Config) { cfg.Auth.PolicyFile = rule }).as(consoletest.Billing)
-	c.get(path).requireText(t, http.StatusForbidden, "1 of 6 groups", "billing-daily Not allowed") // the suggested rule allows only the five denied groups
+	c.get(path).requireText(t, http.StatusForbidden, "1 of 6 groups", "billing-daily Not allowed") // the policy now has only the suggested rule, which omits billing-daily
 }
 
 func TestConsoleRejectsTooManyKeysAndOversizedRequests(t *testing.T) {
@@ -129,7 +129,7 @@ func TestPageThatWaitsForKafkaCountsTowardMaxCallsInFlight(t *testing.T) {
 	require.Equal(t, http.StatusOK, c.get("brokers").status)
 }
 
-func TestConsoleRoutesSetRedirectsStatusCodesAndCacheHeaders(t *testing.T) {
+func TestConsoleReturnsTheExpectedRedirectsStatusCodesAndHeaders(t *testing.T) {
 	c := startAsOnCall(t)
 	require.Equal(t, "console", c.anonymous().get("/").header.Get("Location"))
 	require.Equal(t, http.StatusNotFound, c.get("/").status, "only browsers are redirected to the console")

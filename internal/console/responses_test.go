@@ -18,8 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console"
 )
 
-// A scriptedAPI builds its responses from one JSON object, and ignores the fields that a response type lacks. ListClusters
-// is an exception: it always returns one reachable cluster.
+// A scriptedAPI builds its responses from one JSON object, and ignores the fields that a response type lacks. There are two
+// exceptions: ListClusters always returns one reachable cluster, and ListPartitions lists only the first broker.
 type scriptedAPI struct {
 	console.API
 
@@ -97,7 +97,7 @@ func TestPagesShowTheWarningsAndExplanationsFromTheAPI(t *testing.T) {
 	}
 }
 
-// A runningAPI is a scriptedAPI that reports all brokers as up.
+// A runningAPI is a scriptedAPI whose ListPartitions response lists every broker, so that none of them appears to be down.
 type runningAPI struct{ scriptedAPI }
 
 func (r runningAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
@@ -168,7 +168,7 @@ func TestIncompleteChecksGetAWarningIconOnlyIfTheyNeedAttention(t *testing.T) {
 	}
 }
 
-func TestOnlyURLsOfTheManualBecomeLinks(t *testing.T) {
+func TestURLInAMessageBecomesALinkOnlyIfItPointsToTheManual(t *testing.T) {
 	const manual = "https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#a-heading"
 	const cause = "see " + manual + ". Not https://example.com/docs/a.md or <b>this</b>"
 	api := scriptedAPI{json: `{"gaps":[{"fact":"a fact","cause":"` + cause + `"}]}`}

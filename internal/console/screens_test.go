@@ -100,7 +100,7 @@ func TestEachScreenShowsTheExpectedTextForTheDemoClusters(t *testing.T) {
 	}
 }
 
-func TestScreensShowWhichBrokersAreDownOrCutOff(t *testing.T) {
+func TestScreensShowWhichBrokersAreDownOrCutOffFromTheCluster(t *testing.T) {
 	t.Parallel()
 	c := client{t: t, site: consoletest.StartOutages(t)}.as(consoletest.OnCall)
 	for path, want := range map[string][]string{
@@ -161,7 +161,7 @@ func TestScreensExplainUnreachableClustersAndInvalidQueries(t *testing.T) {
 	require.Contains(t, missing.html, `href="../console.css`)
 }
 
-func TestBrokersPageShowsTheSameVerdictsAsTheOkToStopPage(t *testing.T) {
+func TestBrokersPageAgreesWithTheOkToStopPageOnWhichBrokersMayStop(t *testing.T) {
 	t.Parallel()
 	c := startAsOnCall(t)
 	seen := map[string]bool{}
@@ -237,7 +237,7 @@ func TestCurlCommandOnAPageReturnsTheJSONShownThere(t *testing.T) {
 
 	c := startAsOnCall(t)
 	anyBroker := strings.NewReplacer(`By":"kafka-2`, `By":"kafka-1`, `By":"kafka-3`, `By":"kafka-1`)
-	restOnly := regexp.MustCompile(`,"hint":".*"`) // the console shows its own warnings about odd keys
+	restOnly := regexp.MustCompile(`,"hint":".*"`) // only REST responses have "hint", a note about a suspicious key
 	for _, path := range []string{"lookup?" + url.Values{"keys": consoletest.Hostile}.Encode(), "ok-to-stop?nodeIds=1,2", "keys?nodeIds=1&pageSize=2", "lookup?nodeIds=7&ignoreQuorum=true"} {
 		page := c.get(path + "&cluster=staging")
 		require.NotContains(t, page.html, consoletest.OnCall)
