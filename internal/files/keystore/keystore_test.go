@@ -53,7 +53,7 @@ func TestJKSAndPKCS12TruststoresAreReadAndAWrongPasswordIsRejected(t *testing.T)
 	require.ErrorIs(t, err, ErrPassword)
 }
 
-func TestKeyPairsReadsJKSAndPKCS12Keystores(t *testing.T) {
+func TestKeyPairIsReadFromJKSAndPKCS12Keystores(t *testing.T) {
 	jks := store(t, "keystore.jks", "changeit")
 	jks.KeyPassword = "key-pass"
 	for _, s := range []Store{jks, store(t, "keystore.pkcs12", "changeit")} {
@@ -86,7 +86,7 @@ func TestUnencryptedPKCS12StoreOpensWithAnyPassword(t *testing.T) {
 	}
 }
 
-func TestOtherFormatsAndDamagedStoresAreRejected(t *testing.T) {
+func TestUnsupportedFileFormatsAndDamagedKeystoresAreRejected(t *testing.T) {
 	certificate := kafkatest.NewAuthority(t, "ca").Issue("a")
 	pair, err := tls.X509KeyPair(certificate.CertPEM, certificate.KeyPEM)
 	require.NoError(t, err)
@@ -104,8 +104,8 @@ func TestOtherFormatsAndDamagedStoresAreRejected(t *testing.T) {
 	require.ErrorContains(t, err, "is damaged")
 }
 
-// A key's chain must not include the certificates of the other key.
-func TestKeyPairsReturnsEachKeyWithItsOwnChain(t *testing.T) {
+// Each of these keystores holds two keys. Neither key's chain may include the certificates of the other key.
+func TestEachKeyInAKeystoreGetsItsOwnCertificateChain(t *testing.T) {
 	for _, name := range []string{"two-keys.jks", "two-keys.pkcs12"} {
 		pairs, err := store(t, name, "changeit").KeyPairs()
 		require.NoError(t, err, name)
