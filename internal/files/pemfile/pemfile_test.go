@@ -80,7 +80,7 @@ func read(content string) (names string, log string, err error) {
 	return names, out.String(), err
 }
 
-func TestCACertificatesToleratesCommonEncodingsAndFormatting(t *testing.T) {
+func TestCAFileIsAcceptedInCommonEncodingsAndLayouts(t *testing.T) {
 	a, b := issue(t, "a", nil, nil), issue(t, "b", nil, nil)
 	both := a.pem + b.pem
 	utf16 := func(mark unicode.BOMPolicy) string {
@@ -143,7 +143,7 @@ func TestCACertificatesToleratesCommonEncodingsAndFormatting(t *testing.T) {
 }
 
 // A damaged certificate must never be skipped silently. If it has a BEGIN line, the error gives that line's number.
-func TestCACertificatesRejectsDamagedFilesAndOtherFormats(t *testing.T) {
+func TestCAFileIsRejectedWhenDamagedOrInAnUnsupportedFormat(t *testing.T) {
 	a, b := issue(t, "a", nil, nil), issue(t, "b", nil, nil)
 	lines := strings.Count(a.pem, "\n")
 	second := "line " + big.NewInt(int64(lines+1)).String() + ": "
@@ -205,7 +205,7 @@ func TestUnparsableCAIsSkippedWithAWarningUnlessItIsTheOnlyOne(t *testing.T) {
 
 var certFile, keyFile = reload.File{Setting: "tls.cert-file", Path: "tls.crt"}, reload.File{Setting: "tls.key-file", Path: "tls.key"}
 
-func TestKeyPairSortsTheChainAndRejectsUnusableFiles(t *testing.T) {
+func TestLoadingAKeyPairSortsTheChainAndRejectsUnusableFiles(t *testing.T) {
 	root := issue(t, "root", nil, nil)
 	between := issue(t, "between", root, nil)
 	leaf := issue(t, "leaf", between, nil)
