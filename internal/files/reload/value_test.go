@@ -47,7 +47,7 @@ func loadPair(t *testing.T) (v *Value[pair], a, b string) {
 	return v, a, b
 }
 
-func TestCheckReloadsChangedFilesAndKeepsTheLastValidValue(t *testing.T) {
+func TestChangedFilesReplaceTheLoadedValueOnlyWhenTheyAreValid(t *testing.T) {
 	v, a, b := loadPair(t)
 	require.Equal(t, "one", v.Get().text)
 	unchanged := func() {
@@ -103,7 +103,7 @@ func swap(t *testing.T, dir, version, text string) {
 	require.NoError(t, os.Rename(next, filepath.Join(dir, "..data")))
 }
 
-func TestCheckDetectsAKubernetesSymlinkSwap(t *testing.T) {
+func TestFilesAreReloadedAfterAKubernetesSymlinkSwap(t *testing.T) {
 	dir := t.TempDir()
 	swap(t, dir, "..v1", "one")
 	for _, name := range []string{"a", "b"} {
@@ -129,7 +129,7 @@ func TestReloadRetriesWhenTheFilesChangeWhileItReadsThem(t *testing.T) {
 	v.parse = func(contents [][]byte) (*pair, error) {
 		made, err := parsePair(contents)
 		if err != nil {
-			write(t, b, "two") // the writer is done by now
+			write(t, b, "two") // the second file is rewritten just after Check has read its old content
 		}
 		return made, err
 	}
