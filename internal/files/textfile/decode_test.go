@@ -35,7 +35,7 @@ func inAllEncodings(t *testing.T, text string) map[string][]byte {
 	}
 }
 
-func TestDecodeAcceptsOnlyUTF8AndUTF16WithAByteOrderMark(t *testing.T) {
+func TestDecodeAcceptsUTF8AndUTF16ButRequiresABOMForUTF16(t *testing.T) {
 	const text = " Schlüssel 1 \r\n😀 2"
 	for name, content := range inAllEncodings(t, text) {
 		got, err := Decode(content)
@@ -52,7 +52,7 @@ func TestDecodeAcceptsOnlyUTF8AndUTF16WithAByteOrderMark(t *testing.T) {
 		"\xff\xfe":                 "",
 		"\xef\xbb\xbf":             "",
 		"a":                        "a",
-		"a\x00bcdefgh":             "a\x00bcdefgh", // Kafka allows a NUL byte in a key
+		"a\x00bcdefgh":             "a\x00bcdefgh", // Kafka allows a NUL byte in a group id, so this must not be taken for UTF-16
 		"\xef\xbb\xbf\xef\xbb\xbf": "\ufeff",
 		"M\ufffdnchen":             "M\ufffdnchen", // a replacement character that another program wrote is valid UTF-8
 	} {
@@ -87,7 +87,7 @@ func TestNewReaderConvertsAStreamToUTF8(t *testing.T) {
 	require.Equal(t, "a\xfc\n", string(got), "NewReader must pass invalid UTF-8 through unchanged")
 }
 
-func TestSecretKeepsSpacesAndRejectsEmptyOrMultilineContent(t *testing.T) {
+func TestSecretFileMustBeOneNonEmptyLineWhoseSpacesAreKept(t *testing.T) {
 	for name, content := range inAllEncodings(t, " hunter2 ") {
 		got, err := Secret(content)
 		if strings.Contains(name, "without") || strings.Contains(name, "32") {
@@ -114,7 +114,7 @@ func TestSecretKeepsSpacesAndRejectsEmptyOrMultilineContent(t *testing.T) {
 	}
 }
 
-func TestTokenTrimsWhitespaceAndRejectsEmptyOrMultilineContent(t *testing.T) {
+func TestTokenFileMustBeOneNonEmptyLineAfterWhitespaceIsTrimmed(t *testing.T) {
 	for name, content := range inAllEncodings(t, "\n hunter2 ") {
 		if !strings.Contains(name, "without") && !strings.Contains(name, "32") {
 			got, err := Token(content)
