@@ -463,8 +463,8 @@ func TestRefusedCallsLeakNoFileDescriptors(t *testing.T) {
 }
 
 // BenchmarkRefusal measures the cost of refusing a call with a wrong token. It calls the REST handler and the gRPC
-// interceptor directly, without sockets. cpu-ns/op is the CPU time of the whole process, which doesn't grow when the machine
-// is busy.
+// interceptor directly, without sockets. cpu-ns/op is the CPU time of the whole process. Unlike ns/op, it leaves out the
+// time spent waiting for a CPU on a busy machine.
 func BenchmarkRefusal(b *testing.B) {
 	cfg := DefaultConfig()
 	cfg.Auth.TokenFile = secretFile(b, "tokens", "ci:"+ciToken+"\nops:"+opsToken+"\n")

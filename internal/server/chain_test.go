@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
-func TestInterceptorChainRunsOutermostFirst(t *testing.T) {
+func TestInterceptorsRunInTheListedOrderAndReturnInReverseOrder(t *testing.T) {
 	var trace []string
 	mark := func(name string) step {
 		return step{unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
@@ -115,7 +115,7 @@ func TestDrainingWaitsUntilCallsInFlightFinishOrTheTimeoutExpires(t *testing.T) 
 }
 
 // A call with several keys has the status OK even if some keys fail, so its log line must say how many failed.
-func TestCallLogCountsTheFailedKeys(t *testing.T) {
+func TestLogLineOfACallSaysHowManyKeysFailed(t *testing.T) {
 	r := start(t, &fakeService{find: func(_ context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 		resp := &coordsvcv1.FindCoordinatorsResponse{}
 		for _, key := range req.GetKeys() {
@@ -145,7 +145,7 @@ func TestCallLogCountsTheFailedKeys(t *testing.T) {
 	}, lines())
 }
 
-func TestCallLogNamesTheBrokerAndAPIThatTheCallWaitedFor(t *testing.T) {
+func TestLogLineNamesTheBrokerAndAPIThatACallWaitedFor(t *testing.T) {
 	r := start(t, &fakeService{find: func(ctx context.Context, _ *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 		waits.Of(ctx).Add(waits.Wait{Cause: waits.Response, Broker: "broker 2", API: "DescribeLogDirs", Took: time.Hour})
 		return &coordsvcv1.FindCoordinatorsResponse{}, nil

@@ -49,7 +49,8 @@ func TestDocsCanBeDisabled(t *testing.T) {
 	}
 }
 
-// Anyone can request the API documentation without a token, so a request must not cost a decompression.
+// Anyone can request the API documentation without a token, so requests must be cheap. The server decompresses a gzipped
+// page once, and writes the same slice for every later request.
 func TestStaticPagesAreDecompressedOnlyOnce(t *testing.T) {
 	packed := 0
 	for path, write := range docsPages() {

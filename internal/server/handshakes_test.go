@@ -28,7 +28,7 @@ func TestFailedTLSHandshakesAreLoggedWithTheirCause(t *testing.T) {
 	}
 	stranger := issue(t, strangers, "x", time.Hour).pair
 	openSSL := &tls.Config{RootCAs: ca.Pool(), GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		return &stranger, nil // OpenSSL sends its certificate to every server
+		return &stranger, nil // like OpenSSL, send the certificate even if the server didn't ask for one from its CA
 	}}
 
 	for name, c := range map[string]struct {
@@ -51,7 +51,7 @@ func TestFailedTLSHandshakesAreLoggedWithTheirCause(t *testing.T) {
 				cfg := c.client.Clone()
 				cfg.NextProtos = []string{"h2"}
 				client, err := tls.Dial("tcp", at.String(), cfg)
-				if err == nil { // in TLS 1.3 the server checks the certificate later
+				if err == nil { // in TLS 1.3, the client learns that its certificate was refused only when it reads
 					_, err = client.Read(make([]byte, 1))
 					client.Close()
 				}
@@ -66,7 +66,8 @@ func TestFailedTLSHandshakesAreLoggedWithTheirCause(t *testing.T) {
 	require.Equal(t, 1, strings.Count(r.log.String(), "a CA certificate has expired"), "the server must warn about the expired CA at startup")
 }
 
-// Clients retry, and anybody can connect, so the server logs each cause of failure at most once per minute.
+// Clients retry, and anybody can connect, so the server logs each known cause of failure at info level at most once per
+// minute. Repeated failures, and those without a known cause, such as EOF, are logged at debug level.
 func TestFailedHandshakesDoNotFloodTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer

@@ -165,7 +165,7 @@ func FuzzPathToKey(f *testing.F) {
 		f.Add(key)
 	}
 	f.Add("\xff")
-	f.Add("a\xc0\xafb") // an overlong slash
+	f.Add("a\xc0\xafb") // invalid UTF-8: a slash encoded in two bytes instead of one
 
 	svc := &fakeService{}
 	h := handlerOf(f, svc)
@@ -173,7 +173,7 @@ func FuzzPathToKey(f *testing.F) {
 		for _, form := range append(forms, form{"path, barely encoded", minimallyEncodedPath}) {
 			method, target, body := form.request(key)
 			if body != "" && !utf8.ValidString(key) {
-				continue // json.Marshal has replaced the bytes
+				continue // json.Marshal has replaced the key's invalid bytes, so the body is valid UTF-8
 			}
 
 			svc.setLastRequest(nil)

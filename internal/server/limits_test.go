@@ -112,11 +112,11 @@ func TestCallsBeyondMaxCallsInFlightAreRefusedAsOverloaded(t *testing.T) {
 	require.Equal(t, 200, r.do(t, "GET", "/v1/brokers", "").status)
 }
 
-func TestMemoryForCallsIsHalfTheProcessLimitButAtLeastEnoughForOne(t *testing.T) {
+func TestCallsGetHalfTheProcessMemoryButAlwaysEnoughForTheLargestCall(t *testing.T) {
 	const MiB = 1 << 20
 	largest := DefaultConfig().largestCall()
 	require.EqualValues(t, 1024*MiB, chooseMemory(math.MaxInt64, largest))
-	const manyKeys = 10_000 * (memoryPerKey + memoryPerByte*40) // with ids of 36 bytes
+	const manyKeys = 10_000 * (memoryPerKey + memoryPerByte*40) // memory for a call with 10,000 keys of 36 bytes, rounded up to 40
 	require.LessOrEqual(t, int64(64*manyKeys), chooseMemory(math.MaxInt64, largest)*3/4, "the default limit must allow 64 calls of 10,000 keys")
 	require.EqualValues(t, 512*MiB, chooseMemory(1024*MiB, largest))
 	require.Equal(t, minMemory(largest), chooseMemory(50*MiB, largest), "a small container must still have room for the largest call")
@@ -166,7 +166,7 @@ func TestRejectedRESTCallsDoNotStayCountedAsInFlight(t *testing.T) {
 	eventually(t, func() bool { return r.inFlight.count() == 0 })
 }
 
-func TestGRPCAndRESTAcceptMaxMessageBytesAndRejectOneByteMore(t *testing.T) {
+func TestGRPCAndRESTAcceptARequestAtTheSizeLimitButNotOneByteMore(t *testing.T) {
 	const most = 10_000
 	limits := &limitCounter{counts: map[string]int{}}
 	r := start(t, &fakeService{}, func(c *Config) { c.MaxMessageBytes, c.OnLimit = most, limits.met })
@@ -227,8 +227,8 @@ func TestCallsWithMoreThanMaxKeysDoNotReachTheService(t *testing.T) {
 // When memory runs low, both protocols refuse large calls immediately but still accept small calls. All memory must be free
 // again after the calls have ended.
 func TestLargeCallsAreRefusedWhenCallMemoryRunsLow(t *testing.T) {
-	const size = 100_000 // bytes per request; two such calls fit into the 3/4 of the memory that large calls may use
-	const most = 1_204_000
+	const size = 100_000   // bytes per request; each call reserves about four times as much memory
+	const most = 1_204_000 // the memory limit; large calls may use 3/4 of it, which is enough for two of them
 	gate, inside := make(chan struct{}), make(chan struct{}, 10)
 	svc := &fakeService{find: func(context.Context, *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 		inside <- struct{}{}
@@ -436,7 +436,7 @@ func TestGRPCClientThatFloodsPingsIsDisconnected(t *testing.T) {
 			for range c.pings {
 				_ = framer.WritePing(false, [8]byte{})
 			}
-			_ = framer.WriteSettings() // the server acknowledges these only after it has handled all pings
+			_ = framer.WriteSettings() // the server acknowledges this SETTINGS frame only after it has handled all pings
 
 			var said string
 			for acknowledged := 0; acknowledged < 2 && said == ""; {
@@ -468,8 +468,8 @@ func TestBodyTimeoutIsShorterWhenTheServerIsBusy(t *testing.T) {
 	}
 }
 
-// The default idle timeout must exceed that of load balancers, which close idle connections after 10 minutes (Google) or
-// 60 minutes (Envoy).
+// The default idle timeout must be longer than a load balancer's, which is 10 minutes at Google and 60 minutes in Envoy.
+// Otherwise the load balancer may reuse a connection that the server is closing.
 func TestIdleHTTPConnectionsAreClosedAfterTheIdleTimeout(t *testing.T) {
 	require.Greater(t, DefaultConfig().HTTPIdleTimeout, time.Hour)
 

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// The fake service does not implement these RPCs, so UNIMPLEMENTED means that the request reached it.
+// The fake service implements neither ListKeys nor OkToStop, so UNIMPLEMENTED means that a request passed the length check.
 func TestOverlongListFieldsAreRejectedBeforeReachingTheService(t *testing.T) {
 	r := start(t, &fakeService{})
 	refusal := func(field string, limit int) string {

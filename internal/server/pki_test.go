@@ -111,7 +111,7 @@ type client struct {
 	grpc coordsvcv1.CoordinatorServiceClient
 	conn *grpc.ClientConn
 	http *http.Client
-	rest string // https://127.0.0.1:1234
+	rest string // the base URL of the REST port, such as https://127.0.0.1:1234
 }
 
 // connect returns a client that trusts ca and presents the given certificates. Clients don't share connections.

@@ -55,7 +55,7 @@ func TestReceive(t *testing.T) {
 	limits := &limitCounter{counts: map[string]int{}}
 	limited := func(c *Config) { c.MaxMessageBytes, c.OnLimit = most, limits.met }
 	r := start(t, &fakeService{}, limited)
-	hasty := start(t, &fakeService{}, limited, func(c *Config) { c.bodyTimeout = time.Second }) // for clients that never half-close
+	hasty := start(t, &fakeService{}, limited, func(c *Config) { c.bodyTimeout = time.Second }) // a server that times out quickly, for cases that leave the stream open
 
 	good, err := proto.Marshal(&coordsvcv1.FindCoordinatorsRequest{Keys: []string{"orders", "", "orders"}})
 	require.NoError(t, err)
@@ -190,7 +190,8 @@ func FuzzCountField(f *testing.F) {
 	})
 }
 
-// The server reuses the timers that end slow gRPC streams. A reused timer must not fire early, or end another call's stream.
+// Each gRPC call has a timer that ends its stream if the request doesn't arrive in time. With fast and slow calls running at
+// once, no call may be refused before its own timeout has expired.
 func TestConcurrentGRPCCallsAreNeverRefusedAsTooSlowBeforeTheTimeout(t *testing.T) {
 	t.Parallel()
 	const limit = 100 * time.Millisecond
@@ -239,7 +240,7 @@ func TestConcurrentGRPCCallsAreNeverRefusedAsTooSlowBeforeTheTimeout(t *testing.
 
 // This test simulates a version of grpc-go whose streams don't implement messageStream (see receive.go). The server must
 // fall back to normal decoding, and log the fallback only once.
-func TestCallsStillWorkIfGRPCGoLacksItsInternalStreamMethods(t *testing.T) {
+func TestCallsStillWorkWhenTheGRPCLibraryDropsItsUndocumentedMethods(t *testing.T) {
 	log := new(testenv.Buffer)
 	limits := newLimiter(DefaultConfig())
 	service := readAfterAuth(&coordsvcv1.CoordinatorService_ServiceDesc, slog.New(slog.NewTextHandler(log, nil)))

@@ -42,7 +42,7 @@ const asJSON = "application/json"
 // A successful case has the exact response body in its "want" field. A failing case expects a google.rpc.Status with the
 // given reason, and with a message that contains every string in its "says" field. Responses to HEAD, and those with status
 // 204, must have no body.
-func TestRESTResponsesToValidAndInvalidRequests(t *testing.T) {
+func TestRESTAnswersValidRequestsAndRejectsInvalidOnesWithAReason(t *testing.T) {
 	const (
 		ordersFound = `{"key":"orders","coordinator":{"nodeId":0,"host":"kafka-2.example","port":9092},"apiVersion":6,"answeredBy":"kafka-1.example:9092"}`
 		oneFound    = `{"result":` + ordersFound + `}`
@@ -193,7 +193,7 @@ func TestRESTResponsesToValidAndInvalidRequests(t *testing.T) {
 			`"hint":"\"a,b\" looks like a list; coordsvc treats it as one key. To look up several keys, make each one a separate string in the array"}`},
 		{name: "too large", method: "POST", target: find, contentType: asJSON, body: `{"keys":["` + strings.Repeat("x", 5000) + `"]}`, status: 413, reason: "REQUEST_TOO_LARGE", says: []string{"4096", "limits.max-message-bytes"}},
 	}
-	const nested = 250_000 // more bytes than the deeply nested body has
+	const nested = 250_000 // an upper bound for the bodies in the table; the "deeply nested" case has the largest
 	r := start(t, &fakeService{})
 	small := start(t, &fakeService{}, func(c *Config) { c.MaxMessageBytes = 4096 })
 	for _, c := range cases {
@@ -335,7 +335,7 @@ func TestRESTRejectsDuplicateHostAndContentHeaders(t *testing.T) {
 		{post + json + "Content-Type: text/plain\r\n" + body, 415, "UNSUPPORTED_MEDIA_TYPE"},
 		{post + json + json + body, 415, "UNSUPPORTED_MEDIA_TYPE"},
 		{post + json + "Content-Encoding: identity\r\nContent-Encoding: gzip\r\n" + body, 415, "UNSUPPORTED_MEDIA_TYPE"},
-		{"GET /v1/brokers HTTP/1.1\r\nHost: x\r\nHost: y\r\nConnection: close\r\n\r\n", 400, ""}, // answered by net/http
+		{"GET /v1/brokers HTTP/1.1\r\nHost: x\r\nHost: y\r\nConnection: close\r\n\r\n", 400, ""}, // net/http rejects this itself, so the response has no reason field
 		{post + json + "Content-Length: 15\r\n" + body, 400, ""},
 	} {
 		got := exchange(t, r.HTTPAddr(), c.head)
@@ -432,7 +432,9 @@ func TestStalledRequestBodyTimesOut(t *testing.T) {
 		requireStatus(t, got, "REQUEST_TOO_SLOW", "within 500ms")
 	}
 
-	for head, refusal := range map[string]string{ // these are refused without waiting for the body
+	// These requests are refused because of their path or headers. net/http still tries to discard the stalled body before
+	// it responds, so the header timeout must end that wait.
+	for head, refusal := range map[string]string{
 		"POST /nothing HTTP/1.1\r\n":                                          "NOT_FOUND",
 		"POST /v1/coordinators:find HTTP/1.1\r\nContent-Type: text/plain\r\n": "UNSUPPORTED_MEDIA_TYPE",
 	} {
@@ -527,7 +529,7 @@ func TestValidRequestIDIsEchoedAndInvalidIDIsReplaced(t *testing.T) {
 			require.Contains(t, r.log.String(), `"request_id":"`+ids[0]+`"`)
 		}
 		if given == "a\tb" {
-			continue // gRPC clients refuse to send it
+			continue // grpc-go refuses to send a metadata value that contains a tab
 		}
 		var header metadata.MD
 		ctx := metadata.AppendToOutgoingContext(t.Context(), "x-request-id", given)
@@ -615,7 +617,7 @@ func TestEachOpenAPIPathAllowsExactlyItsDocumentedMethods(t *testing.T) {
 
 func TestPanicInTheRESTHandlerReturnsAJSONError(t *testing.T) {
 	log := new(testenv.Buffer)
-	h := &restHandler{maxConnectionAge: time.Hour, stopping: new(atomic.Bool), logger: slog.New(slog.NewJSONHandler(log, nil))} // panics, because it has no gateway
+	h := &restHandler{maxConnectionAge: time.Hour, stopping: new(atomic.Bool), logger: slog.New(slog.NewJSONHandler(log, nil))} // this handler will panic, because its gateway field is nil
 	w, ok := send(t, h, "GET", "/v1/brokers", "")
 	require.True(t, ok)
 	require.Equal(t, 500, w.Code)

@@ -154,7 +154,8 @@ func TestClientsRetry(t *testing.T) {
 		require.NoError(t, err)
 		defer conn.Close()
 
-		// A new server reports NOT_SERVING for a moment. Without WaitForReady, that would use up an attempt.
+		// The service config enables health checks, and a new server reports NOT_SERVING for a moment. Without
+		// WaitForReady, the client could waste one of its three attempts during that time.
 		_, err = coordsvcv1.NewCoordinatorServiceClient(conn).GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"}, grpc.WaitForReady(true))
 		require.NoError(t, err)
 		require.EqualValues(t, 3, calls.Load())
