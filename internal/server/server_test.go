@@ -24,7 +24,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	_ = flag.Set("test.parallel", "10") // many tests mostly wait for a server timeout; -parallel overrides this
+	_ = flag.Set("test.parallel", "10") // run 10 tests at once by default, because many just wait for a server timeout
 	goleak.VerifyTestMain(m)
 }
 
@@ -221,7 +221,7 @@ func TestDefaultConfigIsValidAndConsistent(t *testing.T) {
 	require.Greater(t, maxHeaderBytes, 3*32767, "the longest key fits into a path")
 }
 
-func TestListenErrorNamesTheSettingOfThePortInUse(t *testing.T) {
+func TestListenErrorSaysWhichSettingHasAPortThatIsAlreadyInUse(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer taken.Close()

@@ -151,7 +151,7 @@ func TestExplainCallThatCanNeverFitInMemoryIsRejectedAsTooLarge(t *testing.T) {
 	s.requireAllFree(t, 0)
 }
 
-func TestCachedListResultsAreLimitedToAQuarterOfTheMemoryForCalls(t *testing.T) {
+func TestCachedListResultsUseAtMostAQuarterOfTheMemoryLimit(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.MaxMemory = 400
 	limits := newLimiter(cfg)

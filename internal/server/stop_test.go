@@ -314,7 +314,7 @@ func TestServerStopsWithAnErrorWhenAListenerFails(t *testing.T) {
 }
 
 func TestManyConcurrentCallsOnOneConnectionAllSucceed(t *testing.T) {
-	const callers = 1500 // exceeds the limit on concurrent streams per connection
+	const callers = 1500 // more than maxConcurrentStreams, so calls over that limit must wait instead of failing
 	svc := &fakeService{get: func(_ context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		time.Sleep(10 * time.Millisecond)
 		return &coordsvcv1.GetCoordinatorResponse{Result: found(req.GetKey())}, nil

@@ -48,7 +48,7 @@ func TestServerCertificateIsReloadedOnGRPCAndRESTPorts(t *testing.T) {
 			servedSerial(t, r.HTTPAddr(), ca, "http/1.1") == serial(want)
 	}
 	require.True(t, shows(first))
-	old := r.connect(t, ca) // this client's connections must survive every reload
+	old := r.connect(t, ca) // this client connects before the reloads, and must keep working after them
 	ask := func() {
 		t.Helper()
 		_, err := old.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
@@ -165,7 +165,7 @@ func TestTLSPortsRejectPlaintextAndOldTLSVersions(t *testing.T) {
 	})
 }
 
-func TestErrorsOverTLSAreJSON(t *testing.T) {
+func TestRESTErrorResponsesAreJSONOnTLSConnections(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
 	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour)).enableTLS)
 	for request, want := range map[string]int{
@@ -208,7 +208,7 @@ func TestOnlyClientCertificatesWithAnAllowedSubjectAreAccepted(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		shown  []tls.Certificate
-		caller string // empty if the subject is not allowed
+		caller string // the client's identity in the server's log; empty if the client is rejected
 		fails  bool   // the TLS handshake fails
 	}{
 		"no certificate":             {fails: true},
@@ -246,7 +246,7 @@ func TestOnlyClientCertificatesWithAnAllowedSubjectAreAccepted(t *testing.T) {
 				require.Equal(t, 2, strings.Count(r.log.String(), `"caller":"`+c.caller+`"`))
 			}
 
-			if c.caller == "cert:orders" { // two cases log this caller, so don't count it twice
+			if c.caller == "cert:orders" { // two cases count this caller's log lines, so the later case needs an empty log
 				r.log.Reset()
 			}
 		})
@@ -271,7 +271,7 @@ func TestClientCertificateWithTwoSPIFFEIDsIsRefused(t *testing.T) {
 	require.Equal(t, codes.Unauthenticated, status.Code(err))
 }
 
-// The client never sent a request, so the log must not report a 400 response.
+// A client whose TLS handshake fails has not sent an HTTP request, so the log must not say that a request was refused.
 func TestFailedTLSHandshakesAreNotLoggedAsRefusedRequests(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
 	r := start(t, &fakeService{}, newTLSDir(t, issue(t, ca, "server", time.Hour), ca).enableMutualTLS)
@@ -314,7 +314,7 @@ func TestClientCAFileIsReloadedWhenItChanges(t *testing.T) {
 	folder.swap(t, server.cert, server.key, ca, second)
 	eventually(t, func() bool { overGRPC, _, err := ask(fresh); return overGRPC == nil && err == nil })
 
-	folder.swap(t, []byte("no certificate"), server.key, second) // removing the CA must work even if tls.crt is broken
+	folder.swap(t, []byte("no certificate"), server.key, second) // removing a CA must work even if the server's certificate is invalid
 	eventually(t, func() bool { overGRPC, _, _ := ask(old); return status.Code(overGRPC) == codes.Unauthenticated })
 	_, overREST, err = ask(old)
 	require.NoError(t, err, "the connection is still open")

@@ -60,7 +60,7 @@ func TestQueuedCallsAreAdmittedAsEarlierCallsReleaseTheirMemory(t *testing.T) {
 	require.Zero(t, s.slots.used.Load())
 }
 
-func TestListCallsLeaveMemoryForOkToStopAndExplain(t *testing.T) {
+func TestListRPCsCannotUseUpTheMemoryNeededByOkToStopAndExplainCalls(t *testing.T) {
 	for _, list := range []any{&coordsvcv1.ListKeysRequest{PageSize: 10_000}, new(coordsvcv1.ListPartitionsRequest)} {
 		s := sharesWith(115<<20, true)
 		causes := map[string]bool{}
@@ -80,7 +80,7 @@ func TestListCallsLeaveMemoryForOkToStopAndExplain(t *testing.T) {
 	}
 }
 
-func TestListCallsLeaveInFlightSlotsForOkToStop(t *testing.T) {
+func TestOkToStopRPCIsAdmittedWhileListRPCsAreAtTheirConcurrencyLimit(t *testing.T) {
 	s := sharesWith(1<<30, false)
 	s.slots.max = 4
 	var err error
@@ -108,7 +108,7 @@ func TestOverloadedErrorSaysWhichLimitWasReached(t *testing.T) {
 
 // An operator who sees the cause of an OVERLOADED error must find exactly one row for it in docs/errors.md, and exactly one
 // place in the code.
-func TestEachOverloadedCauseIsDocumentedOnceAndRaisedInOnePlace(t *testing.T) {
+func TestEachCauseOfOverloadErrorsIsDocumentedOnceAndRaisedInOnePlace(t *testing.T) {
 	page, err := os.ReadFile("../../docs/errors.md")
 	require.NoError(t, err)
 	_, section, _ := strings.Cut(string(page), "\n## OVERLOADED")
@@ -125,7 +125,7 @@ func TestEachOverloadedCauseIsDocumentedOnceAndRaisedInOnePlace(t *testing.T) {
 		source, err := os.ReadFile(file)
 		require.NoError(t, err)
 		for _, match := range cause.FindAllStringSubmatch(string(source), -1) {
-			if !strings.HasSuffix(file, "_test.go") && match[1] != "REQUEST_OVERDUE" { // a cause of DEADLINE_EXCEEDED
+			if !strings.HasSuffix(file, "_test.go") && match[1] != "REQUEST_OVERDUE" { // this cause belongs to a different error
 				places = append(places, match[1])
 			}
 		}
