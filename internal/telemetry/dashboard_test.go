@@ -92,7 +92,7 @@ func TestEveryMetricUsedByAnAlertHasADashboardPanel(t *testing.T) {
 	}
 }
 
-func TestDashboardStartsWithKafkaHealth(t *testing.T) {
+func TestFirstDashboardRowShowsKafkaHealthMetrics(t *testing.T) {
 	require.Subset(t, metricsByRow(t)[0], []string{
 		"coordsvc_brokers",
 		"coordsvc_quorum_up",

@@ -53,7 +53,7 @@ func families(t *testing.T) map[string]*dto.MetricFamily {
 	return all
 }
 
-// openLabels has a description for each label whose possible values docs/metrics.md can't simply list.
+// openLabels maps a label name to the text that docs/metrics.md shows in place of a generated list of the label's values.
 var openLabels = map[string]string{
 	"node": "node id of the broker", "go_version": "Go version", "version": "coordsvc version", "commit": "Git commit", "certificate": "`server` for tls.cert-file, `kafka` for kafka.tls.cert-file",
 }
@@ -141,7 +141,7 @@ func labelValues(family *dto.MetricFamily, name, label string) string {
 var metricName = regexp.MustCompile(`\bcoordsvc_[a-z_]*[a-z]\b`)
 
 // A panel or an alert that queries a missing metric shows no error, so nobody would notice a wrong name.
-func TestMetricsNamedInDashboardAlertsAndManualExist(t *testing.T) {
+func TestEveryMetricMentionedInTheDashboardTheAlertsOrTheManualExists(t *testing.T) {
 	exists := map[string]bool{}
 	for name, family := range families(t) {
 		exists[name] = true

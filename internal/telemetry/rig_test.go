@@ -140,8 +140,8 @@ func (r *rig) do(t testing.TB, method string, at net.Addr, target string, header
 	return resp.StatusCode, string(text)
 }
 
-// scraped holds the values of one scrape. Its keys are series in Prometheus's text format, such as
-// coordsvc_calls_total{code="OK",method="GetCoordinator",protocol="REST"}.
+// scraped maps each series of one /metrics scrape to its value. A key is the metric name with its labels, such as
+// coordsvc_calls_total{code="OK",method="GetCoordinator",protocol="REST"}. For a bucket, the upper bound is appended.
 type scraped map[string]float64
 
 // scrape fetches and parses /metrics. For a histogram, it returns the _count, _sum and _bucket series.

@@ -290,7 +290,7 @@ func TestSpansAreExportedToAnOTLPCollector(t *testing.T) {
 func TestUnresponsiveCollectorBlocksNeitherCallsNorShutdown(t *testing.T) {
 	t.Cleanup(func() { // registered first, so it runs after all other cleanups
 		// The SDK discards the remaining spans in a background goroutine, which can take a while on a busy machine.
-		err := goleak.Find() // waits for about a second
+		err := goleak.Find() // reports leaked goroutines, after waiting briefly for them to exit
 		for tries := 0; err != nil && tries < 20; tries++ {
 			err = goleak.Find()
 		}
@@ -307,7 +307,7 @@ func TestUnresponsiveCollectorBlocksNeitherCallsNorShutdown(t *testing.T) {
 	require.NoError(t, err)
 	r := start(t, options{tracing: tracing})
 
-	for range 3000 { // more than the queue holds
+	for range 3000 { // creates more spans than the SDK's export queue holds
 		_, err := r.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
 		require.NoError(t, err)
 	}
