@@ -16,7 +16,7 @@ func TestShortenTruncatesWithoutSplittingACharacter(t *testing.T) {
 		{"orders", 6, "orders"},
 		{"orders", 5, "order…"},
 		{"orders", 0, "…"},
-		{"größe", 3, "gr…"}, // ö is bytes 3 and 4
+		{"größe", 3, "gr…"}, // a cut after 3 bytes would split the two-byte ö
 		{"größe", 4, "grö…"},
 		{"\x80\x80\x80", 2, "…"},
 	} {
