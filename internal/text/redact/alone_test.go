@@ -28,7 +28,7 @@ func TestOrdinaryValuesAreNotMistakenForRandomSecrets(t *testing.T) {
 	}
 }
 
-func TestPathKeepsRealPathsAndRedactsPossibleSecrets(t *testing.T) {
+func TestPathRedactionKeepsRealPathsAndHidesPossibleSecrets(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.Mkdir("X7y8Z9", 0o700))
 	for _, path := range []string{

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTextRedactsSecretsAndLeavesOrdinaryValuesAlone(t *testing.T) {
+func TestSecretsInTextAreRedactedButOrdinaryValuesAreNot(t *testing.T) {
 	for value, want := range map[string]string{
 		"alice sasl.password=hunter2":             "alice sasl.password=[redacted]",
 		"alice\n  password: hunter2":              "alice\n  password:[redacted]",
