@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestNearestSuggestsTheCandidateClosestToAMisspelledName(t *testing.T) {
+func TestClosestCandidateIsSuggestedForAMisspelledName(t *testing.T) {
 	candidates := []string{"kafka.brokers", "kafka.dial-timeout", "log.level", "keyType", "keys", "timeout"}
 	for given, want := range map[string]string{
 		"kafka.broker":                  "kafka.brokers",

@@ -15,7 +15,7 @@ func TestSurroundingWhitespaceAndQuotesAreStrippedFromAValue(t *testing.T) {
 	}
 }
 
-func TestChooseMatchesAnAllowedValueIgnoringCaseAndSeparators(t *testing.T) {
+func TestInputMatchesAnAllowedValueRegardlessOfCaseAndSeparators(t *testing.T) {
 	allowed := []string{"SCRAM-SHA-256", "SCRAM-SHA-512"}
 	for _, text := range []string{"SCRAM-SHA-512", "scram-sha-512", "Scram_SHA512", ` "scram sha 512" `} {
 		require.Equal(t, "SCRAM-SHA-512", Choose(text, allowed), text)
@@ -23,7 +23,7 @@ func TestChooseMatchesAnAllowedValueIgnoringCaseAndSeparators(t *testing.T) {
 	require.Equal(t, "scram", Choose("scram", allowed))
 }
 
-func TestDurationRejectsMalformedTextAndMissingUnits(t *testing.T) {
+func TestDurationParsingRejectsMalformedTextAndMissingUnits(t *testing.T) {
 	for text, says := range map[string]string{
 		"5": "has no unit", " 5 ": "write 5s for seconds", "": "is not a duration", "PT": "is not a duration", "5 apples": "is not a duration",
 		"s": "is not a duration", "5s!": "is not a duration", "1,5s": "is not a duration", "999999999 days": "out of range",
