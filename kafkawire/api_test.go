@@ -59,7 +59,7 @@ func TestSupportedVersionRangeIsReportedPerAPIKey(t *testing.T) {
 	}
 }
 
-func TestStringMethodsFormatAPIKeysVersionRangesKeyTypesAndErrorCodes(t *testing.T) {
+func TestProtocolValuesAreFormattedAsReadableStrings(t *testing.T) {
 	for want, value := range map[string]interface{ String() string }{
 		"Metadata":                  APIKeyMetadata,
 		"FindCoordinator":           APIKeyFindCoordinator,

@@ -31,7 +31,7 @@ func TestEncodingIntoALargeEnoughBufferAllocatesNothing(t *testing.T) {
 	}))
 }
 
-// Decoding a FindCoordinator response takes at most eight allocations, however many coordinators it contains.
+// Decoding a FindCoordinator response takes at most eight allocations, even if it contains 100,000 coordinators.
 func TestDecodingAllocatesLittle(t *testing.T) {
 	for v := FirstBatched; v <= Supported(APIKeyFindCoordinator).Max; v++ {
 		for _, rows := range []int{0, 1, 50, 10_000, 100_000} {
@@ -45,7 +45,7 @@ func TestDecodingAllocatesLittle(t *testing.T) {
 }
 
 // decodeAllocations returns the average number of allocations per call of decode, after one warm-up call. It fails the
-// test unless each response has the given number of rows.
+// test unless each response has the given number of coordinators (rows).
 func decodeAllocations(t *testing.T, rows int, decode func() (*FindCoordinatorResponse, error)) float64 {
 	return testing.AllocsPerRun(5, func() {
 		if answer, err := decode(); err != nil || len(answer.Coordinators) != rows {
@@ -62,8 +62,8 @@ func manyKeys(n int) []string {
 	return keys
 }
 
-// batchResponseBody returns an encoded FindCoordinator response with the given number of rows, none of which has an
-// error.
+// batchResponseBody returns an encoded FindCoordinator response with the given number of coordinators (rows), none of
+// which has an error.
 func batchResponseBody(t testing.TB, rows int, v Version) []byte {
 	t.Helper()
 	answer := &FindCoordinatorResponse{}

@@ -24,6 +24,7 @@ func largeMetadata(t testing.TB, topics int) (*MetadataResponse, []byte) {
 	return m, body
 }
 
+// Decoding a Metadata response with 200,000 partitions takes fewer than 150 allocations.
 func TestLargeMetadataAllocatesLittle(t *testing.T) {
 	_, body := largeMetadata(t, 20_000)
 	var err error
@@ -32,8 +33,8 @@ func TestLargeMetadataAllocatesLittle(t *testing.T) {
 	require.Less(t, allocs, 150.0)
 }
 
-// Before Kafka 0.10, the Metadata request that pings a broker returns all topics. If DecodeBrokers copied that large
-// body, each ping would need twice the memory.
+// DecodeBrokers must not copy the whole Metadata response. coordsvc pings brokers with Metadata requests, and before Kafka
+// 0.10 the response always lists all topics, so a copy would double the memory that each ping needs.
 func TestDecodeBrokersAllocatesLittle(t *testing.T) {
 	m, _ := largeMetadata(t, 5_000)
 	m.Brokers = []MetadataBroker{{NodeID: 1, Host: "kafka-1.example", Port: 9092}}
@@ -48,7 +49,7 @@ func TestDecodeBrokersAllocatesLittle(t *testing.T) {
 	require.NoError(t, err)
 	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(len(body)/10))
 
-	clear(body) // the caller reuses its buffer
+	clear(body) // the decoded brokers must stay valid when the caller reuses its buffer
 	require.Equal(t, m.Brokers, got.Brokers)
 }
 
@@ -65,8 +66,9 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// The decoder cuts many short slices out of one allocation, called a block. A small message gets no spare room. Otherwise
-// a new block is normally a quarter as large as all slices so far, but no larger than the unread bytes can fill.
+// To save allocations, the decoder allocates spare room for slices that it will decode later. It starts to do so only after
+// it has decoded minSharedElements elements. It then allocates a quarter as many elements as it has decoded so far (the taken
+// field), but no more than the rest of the message can contain.
 func TestDecoderPreallocatesInProportionToTheMessageSize(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},

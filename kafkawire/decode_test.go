@@ -115,7 +115,7 @@ func TestDecodeAcceptsUnusualButHarmlessBodies(t *testing.T) {
 	}
 }
 
-func TestEncodeAndDecodeErrorsNameTheMessageAndTheCause(t *testing.T) {
+func TestEncodingAndDecodingErrorsIncludeTheMessageTypeAndTheCause(t *testing.T) {
 	err := new(SaslHandshakeRequest).Decode([]byte{0, 1, 'a', 'b'}, 1)
 	require.EqualError(t, err, "kafkawire: cannot decode SaslHandshakeRequest v1 at byte 3: bytes are left after the message: 1")
 	_, _, err = DecodeResponseHeader([]byte{1}, APIKeyMetadata, 0)

@@ -21,6 +21,7 @@ type describedGroups struct {
 }
 
 // groupsResponse converts m to the response type of the given API, and clears the fields that version v doesn't have.
+// Except for DescribeGroups, it also gives every group member an empty assignment.
 func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 	classic := key == APIKeyDescribeGroups
 	if classic && v == 0 {
@@ -143,7 +144,7 @@ func (g generator) fill(v reflect.Value) {
 		for i := range v.Len() {
 			g.fill(v.Index(i))
 		}
-	case g.IntN(4) == 0: // stays nil
+	case g.IntN(4) == 0: // leave one in four pointers and slices nil
 	case kind == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		g.fill(v.Elem())
@@ -179,6 +180,7 @@ func TestDecodeSkipsUnusedFieldsOfDescribedGroups(t *testing.T) {
 	}
 }
 
+// Decoding a DescribeGroups response with 1,000 members must not copy the members' large metadata and assignment bytes.
 func TestLargeGroupAllocatesLittle(t *testing.T) {
 	large := make([]byte, 4096)
 	member := kmsg.DescribeGroupsResponseGroupMember{MemberID: "m-1", ClientID: "app", ProtocolMetadata: large, MemberAssignment: large}

@@ -820,7 +820,7 @@ func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 	layout := v
 	unsupported := m.name == "ApiVersionsResponse" && len(src) >= 2 && src[0] == 0 && src[1] == 35
 	if unsupported {
-		layout = 0 // UNSUPPORTED_VERSION comes in the v0 format, which franz-go also handles outside kmsg
+		layout = 0 // brokers send UNSUPPORTED_VERSION (35) in the v0 format, and kmsg doesn't detect that by itself
 	}
 
 	theirs := newKmsg(m)

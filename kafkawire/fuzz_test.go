@@ -96,7 +96,7 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 	}
 	encoded, err := withoutAssignments(first).Encode(nil, v)
 	if errors.Is(err, ErrKeyType) || errors.Is(err, ErrNotExpressible) {
-		return // Encode rejects some invalid requests that Decode accepts so that a test broker can answer them
+		return // Decode accepts some invalid requests, so that a test broker can answer them, but Encode rejects them
 	}
 	require.NoError(t, err)
 	second, _ := sample(t, m, v) // Decode must overwrite all of the sample's values
