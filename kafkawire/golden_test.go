@@ -44,7 +44,7 @@ func TestMinimalFindCoordinatorResponseHasTheExpectedBytes(t *testing.T) {
 		"00000000"+ // correlation id
 		"00"+ // tagged fields of the header
 		"00000000"+ // ThrottleTimeMs
-		"02"+ // one row
+		"02"+ // an array of one coordinator
 		"01"+"00000000"+"01"+"00000000"+"0000"+"01"+"00"+ // Key, NodeId, Host, Port, ErrorCode, ErrorMessage, tagged fields
 		"00") // tagged fields
 	require.Len(t, want, 29)

@@ -34,7 +34,7 @@ func TestFrameHeaderAndBodySurviveARoundTrip(t *testing.T) {
 	})
 }
 
-func TestFailedAppendOfAFrameReturnsTheOriginalBuffer(t *testing.T) {
+func TestAppendingAFrameReturnsTheOriginalBufferOnError(t *testing.T) {
 	ok := RequestHeader{Version: 4}
 
 	for name, c := range map[string]struct {
@@ -83,7 +83,7 @@ func TestFrameSizeMustFitIntoAnInt32(t *testing.T) {
 	}
 }
 
-func TestDecodeRequestHeader(t *testing.T) {
+func TestDecodeRequestHeaderAcceptsValidHeadersAndRejectsBadOnes(t *testing.T) {
 	for name, c := range map[string]struct {
 		frame string
 		key   APIKey
@@ -115,7 +115,7 @@ func TestDecodeRequestHeader(t *testing.T) {
 	}
 }
 
-func TestDecodeResponseHeader(t *testing.T) {
+func TestDecodeResponseHeaderAcceptsValidHeadersAndRejectsBadOnes(t *testing.T) {
 	for name, c := range map[string]struct {
 		frame   string
 		key     APIKey

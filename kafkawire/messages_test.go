@@ -393,7 +393,7 @@ func TestEncodeAndDecodeRejectUnsupportedVersions(t *testing.T) {
 }
 
 // withTags returns a copy of an encoded message with the given tagged fields at its end. They replace the last byte,
-// which is the count of zero tagged fields.
+// which is the message's number of tagged fields (0).
 func withTags(encoded []byte, tags string) []byte {
 	return append(append([]byte(nil), encoded[:len(encoded)-1]...), tags...)
 }
@@ -401,7 +401,7 @@ func withTags(encoded []byte, tags string) []byte {
 func TestUnknownTaggedFieldsAreSkipped(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		if !m.key.flexible(v) {
-			return // no tagged fields
+			return // only flexible versions have tagged fields
 		}
 		want, encoded := sample(t, m, v)
 		got := m.new()
@@ -442,10 +442,10 @@ func TestHugeLengthFieldsDoNotCauseLargeAllocations(t *testing.T) {
 	})
 }
 
-// A decoded array element may be at most ten times as large as its smallest encoding, so that a small response can't use
-// much memory. ListedGroup, LogDirTopic and ReassignedTopic are exempt, because their decoders limit the number of
-// elements instead.
-func TestDecodedElementsAreAtMostTenTimesTheirWireSize(t *testing.T) {
+// The Go struct for an array element may be at most ten times as large as the element's smallest encoding, so that
+// decoding a small response can't use much memory. ListedGroup, LogDirTopic and ReassignedTopic are exempt, because their
+// decoders limit the number of elements instead.
+func TestArrayElementStructsAreAtMostTenTimesTheirWireSize(t *testing.T) {
 	const most = 10
 	for name, size := range map[string]struct {
 		element any

@@ -13,7 +13,7 @@ func TestEncodeRejectsInvalidMessagesBeforeWritingAnything(t *testing.T) {
 		message  Request
 		versions []Version
 		want     error
-		text     string // the expected error message for versions[0], if not empty
+		text     string // the expected error message for versions[0], or "" to skip this check
 	}{
 		"key too long": {&FindCoordinatorRequest{Keys: []string{long}}, []Version{0, 3, 4, 6}, ErrKeyTooLong,
 			"kafkawire: cannot encode FindCoordinatorRequest v0, key 0: key is too long: 32768 bytes, at most 32767"},

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestParseSharePartition(t *testing.T) {
+func TestParseSharePartitionSplitsAKeyIntoGroupTopicIDAndPartition(t *testing.T) {
 	for key, want := range map[string]SharePartition{
 		"sg:nT3i4OXyR0mr0my1RZx9pQ:0":             {GroupID: "sg"},
 		"a:b:nT3i4OXyR0mr0my1RZx9pQ:3":            {GroupID: "a:b", Partition: 3},

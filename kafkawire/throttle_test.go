@@ -9,7 +9,8 @@ import (
 )
 
 // In old API versions the broker delays a throttled response itself, and in newer ones the client must wait (KIP-219).
-// The Throttle method must return zero unless the client has to wait. The test asks kmsg which versions require waiting.
+// The Throttle method must return zero unless the client has to wait. franz-go's kmsg package is the reference for which
+// versions make the client wait.
 func TestClientSideThrottlingAppliesToTheSameAPIVersionsAsInFranzGo(t *testing.T) {
 	eachVersion(t, func(t *testing.T, m message, v Version) {
 		ours := m.new()

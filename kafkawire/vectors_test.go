@@ -137,7 +137,7 @@ func TestRecordedBrokerTrafficHasTheExpectedNumberOfExchanges(t *testing.T) {
 
 // Every response in testdata/brokers.jsonl must decode. It must also encode to the same bytes again, unless it contains
 // something that Decode doesn't keep: the broker's features, or a null error message.
-func TestRecordedResponsesDecodeAndEncodeAgain(t *testing.T) {
+func TestRecordedResponsesCanBeDecodedAndReencoded(t *testing.T) {
 	var decoded, identical, features, nullMessage int
 	codes := make(map[ErrorCode]int)
 	for _, x := range recordedExchanges(t) {
