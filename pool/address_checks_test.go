@@ -41,8 +41,8 @@ func startHungBroker(t *testing.T, network *kafkatest.Network, ip string) {
 	s.On(metadata, kafkatest.Silent)
 }
 
-// The host name takes 3 seconds to resolve, as it does when the first DNS server is down. A dial has 5 seconds, so it must
-// not resolve the name twice.
+// The host name takes 3 seconds to resolve, as it can when the first DNS server is down. The dial timeout is 5 seconds, so
+// a dial that resolved the name twice would time out.
 func TestPoolConnectsAndReconnectsDespiteSlowDNS(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.1:9092"})
@@ -66,8 +66,8 @@ func TestPoolConnectsAndReconnectsDespiteSlowDNS(t *testing.T) {
 	})
 }
 
-// The first two IP addresses of a host name don't respond. The pool must not conclude that the broker at the third address
-// is too old to support ApiVersions.
+// The first two IP addresses of a host name accept connections, but never respond to ApiVersions. Kafka 0.9 doesn't respond
+// to it either. The pool must not conclude that the broker at the third address is also too old to support ApiVersions.
 func TestBrokerIsNotMistakenForOldKafkaAfterTwoOtherIPAddressesHang(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		startHungBroker(t, network, "10.0.0.1")
@@ -77,7 +77,7 @@ func TestBrokerIsNotMistakenForOldKafkaAfterTwoOtherIPAddressesHang(t *testing.T
 			withResolver(network, func(context.Context) []string { return []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} }))
 		c.Start()
 		time.Sleep(time.Minute)
-		lease, err := c.Acquire(t.Context(), 1) // FindCoordinator v1, which a transactional id needs
+		lease, err := c.Acquire(t.Context(), 1) // asks for FindCoordinator v1, which Kafka 0.9 lacks
 		require.NoError(t, err)
 		lease.Release()
 	})
@@ -99,8 +99,8 @@ func TestDialFallsBackQuicklyFromHungIPv6AddressesToIPv4(t *testing.T) {
 	})
 }
 
-// The DNS server returns the two IP addresses in a different order each time. The pool must still reach the healthy
-// broker.
+// A host name has two IP addresses, of a hung broker and of a healthy one. The DNS server swaps their order in each
+// response. The pool must still reach the healthy broker.
 func TestDialSkipsAHungIPAddressWithRoundRobinDNS(t *testing.T) {
 	for first := range int64(2) {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -133,7 +133,7 @@ func TestDownBrokerWithTwoIPAddressesIsLoggedOnce(t *testing.T) {
 
 // Several brokers may share an address, as they do behind a load balancer. If one broker hangs, a second connection may
 // reach a healthy broker, so the pool must not wait for the dial timeout.
-func TestSecondConnectionIsTriedSoonIfApiVersionsHangs(t *testing.T) {
+func TestPoolDialsAgainWithinASecondWhenApiVersionsGetsNoResponse(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), withoutDiscovery)

@@ -14,7 +14,7 @@ import (
 type bootstrapBroker struct {
 	node      int32
 	noID      bool
-	listeners string // "" means that an ACL hides the broker configs
+	listeners string // the advertised.listeners config; if "", the broker denies DescribeConfigs
 	topics    []kafkawire.MetadataTopic
 }
 
@@ -48,9 +48,9 @@ func oneTopic(name string, id byte) []kafkawire.MetadataTopic {
 	return []kafkawire.MetadataTopic{{Name: name, TopicID: [16]byte{id}}}
 }
 
-// Two bootstrap addresses have no broker in common in their Metadata, and the cluster id doesn't tell them apart. They may
-// still lead to one cluster, so the pool compares their advertised listeners, node ids and topics.
-func TestDisjointBrokerListsAreReportedOnlyIfTheClustersDiffer(t *testing.T) {
+// The Metadata responses from two bootstrap addresses list different broker addresses, but have the same cluster id or
+// none. To decide whether there is one cluster or two, the pool compares the advertised listeners, node ids and topics.
+func TestDisjointBrokerListsAloneAreNotReportedAsDifferentClusters(t *testing.T) {
 	const (
 		both   = "IN://east:9092, OUT://WEST:9092"
 		proven = "so they belong to different clusters;"
@@ -116,7 +116,7 @@ func TestBootstrapBrokersCountAsOneClusterWhileANewTopicPropagates(t *testing.T)
 	})
 }
 
-func TestMixedClustersProblemClearsWhenAStrayBrokerJoinsOrStops(t *testing.T) {
+func TestReportOfTwoClustersEndsWhenTheSeparateBrokerJoinsOrStops(t *testing.T) {
 	for name, end := range map[string]func(east, west *kafkatest.Stub){
 		"the broker joins": func(east, west *kafkatest.Stub) { west.SetBrokers(east.Broker(), west.Broker()) },
 		"the broker stops": func(_, west *kafkatest.Stub) { west.Down() },

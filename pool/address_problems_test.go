@@ -39,7 +39,8 @@ func requireReachable(t *testing.T, c *Cluster, node int32) {
 	lease.Release()
 }
 
-// advertise makes the stubs list broker N at the Nth host, on port 9092.
+// advertise makes the stubs' Metadata responses list broker 1 at the first host, broker 2 at the second, and so on. The
+// port is always 9092.
 func advertise(stubs []*kafkatest.Stub, hosts ...string) {
 	var brokers []kafkawire.MetadataBroker
 	for i, host := range hosts {
@@ -102,7 +103,7 @@ func TestBootstrapAddressesOfTwoClustersAreReportedAndLoggedOnce(t *testing.T) {
 	}
 }
 
-func TestPoolDetectsMixedClustersByItselfAndUsesOnlyOneCluster(t *testing.T) {
+func TestPoolWithBootstrapAddressesOfTwoClustersUsesOnlyOneCluster(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		c := newCluster(t, network, kafkatest.Addrs(twoClusters(t, network)...))
 		c.Start()
@@ -138,7 +139,7 @@ func TestSilentAddressDelaysOnlyTheFirstCallToCheckBootstrap(t *testing.T) {
 	})
 }
 
-func TestRecreatedClusterIsNotReportedAsMixedClusters(t *testing.T) {
+func TestRecreatedClusterIsNotMistakenForTwoDifferentClusters(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, identifiableConfig(network))
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -270,7 +271,7 @@ func TestErrorForUnreachableAdvertisedAddressesSuggestsAWorkingAddressMap(t *tes
 	})
 }
 
-func TestDownBrokerIsAnAddressProblemOnlyIfItStaysInMetadata(t *testing.T) {
+func TestAddressProblemIsReportedOnlyWhenADownBrokerStaysInMetadata(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, identifiableConfig(network))
 		stubs[1].Down()
@@ -301,7 +302,7 @@ func TestTLSVerifiesTheOriginalHostNameOfAMappedAddress(t *testing.T) {
 	require.Equal(t, "alias:9092", addr)
 }
 
-func TestAddressProblemSuggestsAHungBrokerOnlyAfterATimeout(t *testing.T) {
+func TestAddressProblemMentionsAHungBrokerOnlyWhenDialsTimeOut(t *testing.T) {
 	for _, timesOut := range []bool{true, false} {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
 			stubs := kafkatest.NewStubs(t, 3, identifiableConfig(network))

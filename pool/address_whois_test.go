@@ -91,7 +91,8 @@ func TestAddressLeadingToTheWrongBrokerIsDetectedWithoutDescribeConfigs(t *testi
 }
 
 func TestCoordinatorChangesAreNotMistakenForAWrongBrokerAddress(t *testing.T) {
-	// This function makes broker 1 keep serving the partitions whose leadership has moved to broker 2.
+	// With this function, broker 1 serves the groups that broker 2 coordinates, as if it had not yet noticed that they
+	// have moved. That makes it look like broker 2.
 	keeps := func(node, coordinator int32) kafkawire.ErrorCode { return serveOwnGroups(node+1, coordinator) }
 	for name, code := range map[string]func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode{
 		"leaders move": func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode {

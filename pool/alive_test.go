@@ -57,7 +57,7 @@ func TestConnectionIsKeptIfTheBrokerAnswersAPingSlowly(t *testing.T) {
 	}
 }
 
-func TestUnansweredPingMarksTheBrokerSuspectAndDialsOnceMore(t *testing.T) {
+func TestPoolMarksABrokerAsSuspectAndRedialsAfterAnUnansweredPing(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -98,7 +98,7 @@ func TestReconnectFailsWhenTheAddressNowLeadsToAnotherBroker(t *testing.T) {
 	})
 }
 
-func TestRequestsThatNeedZooKeeperPauseAfterAFirewallDropsOne(t *testing.T) {
+func TestPoolBacksOffAfterAFirewallDropsARequestThatNeedsZooKeeper(t *testing.T) {
 	var firewall kafkatest.Firewall
 	behindFirewall := func(cfg *Config) {
 		dial := cfg.Dial

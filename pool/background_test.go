@@ -152,7 +152,7 @@ func TestIdleConnectionsAreClosedExceptOnePerBroker(t *testing.T) {
 }
 
 // Some proxies don't support the Metadata API.
-func TestBrokerWithoutMetadataIsPingedWithApiVersions(t *testing.T) {
+func TestBrokerThatLacksTheMetadataAPIIsPingedWithApiVersions(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RemoveAPI(metadata)
@@ -168,7 +168,7 @@ func TestBrokerWithoutMetadataIsPingedWithApiVersions(t *testing.T) {
 	})
 }
 
-// Kafka 0.8 and 0.9 don't support ApiVersions, so their cheapest ping is a Metadata request for all topics.
+// Kafka 0.8 and 0.9 don't support ApiVersions, so the pool can ping them only with Metadata.
 func TestBrokerWithoutApiVersionsIsPingedWithMetadata(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Release: "0.8.2.2"})
@@ -204,7 +204,7 @@ func TestLogAdvisesStartingKafkaOnlyIfNoBrokerWorks(t *testing.T) {
 	})
 }
 
-func TestRefusedLoginAtABootstrapAddressIsNotRepeated(t *testing.T) {
+func TestPoolDoesNotRedialABootstrapAddressThatRejectedItsLogin(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		member := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		member.RequireSASL(&kafkatest.SASL{Users: testUsers()})

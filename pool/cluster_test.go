@@ -134,7 +134,7 @@ func TestUnreachableErrorListsEachAddressAndItsCause(t *testing.T) {
 }
 
 // If a caller times out while a dial is in progress, the error must not present an earlier dial's failure as the cause.
-func TestAcquireErrorSeparatesTheCurrentDialFromThePreviousFailure(t *testing.T) {
+func TestAcquireErrorDistinguishesAPendingDialFromAnEarlierFailedDial(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(apiVersions, kafkatest.Raw([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")))
@@ -151,7 +151,7 @@ func TestAcquireErrorSeparatesTheCurrentDialFromThePreviousFailure(t *testing.T)
 	})
 }
 
-func TestAcquireKeepsTheErrorKindIfAllAddressesFailTheSameWay(t *testing.T) {
+func TestAcquireReturnsANotKafkaErrorWhenAllAddressesAreWebServers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		var addrs []string
 		for _, addr := range []string{"web-1:80", "web-2:80"} {
@@ -227,7 +227,7 @@ func TestWaitingCallersAreServedInOrderOfArrival(t *testing.T) {
 	})
 }
 
-func TestAcquireReturnsExhaustedIfTheQueueIsFullOrTheWaitTimesOut(t *testing.T) {
+func TestAcquireReportsAnExhaustedPoolOnAFullQueueOrATimeout(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection, func(cfg *Config) { cfg.MaxWaiters = 2 })
@@ -302,7 +302,7 @@ func TestDialContinuesAfterItsCallerTimesOut(t *testing.T) {
 }
 
 // A waiting caller gets the first connection that becomes free, even if the pool has started a dial for that caller.
-func TestWaitingCallerTakesAReleasedConnectionBeforeItsDialEnds(t *testing.T) {
+func TestCallerTakesAReleasedConnectionInsteadOfWaitingForADial(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -400,9 +400,9 @@ func TestCallerWaitingForANewerBrokerDoesNotBlockOtherCallers(t *testing.T) {
 	})
 }
 
-// lookupsAt makes the given number of lookups, and returns how many of them reach the stub. It sleeps between lookups,
-// because otherwise they could all fall into the one millisecond in which the pool checks the stub's idle connection. They
-// would then all go to other brokers.
+// lookupsAt makes the given number of lookups, and returns how many of them reach the stub. The pool sometimes occupies the
+// stub's idle connection for a millisecond, to check that it is still open. Without the sleep between lookups, they could
+// all happen during that millisecond, and so all go to other brokers.
 func lookupsAt(t *testing.T, c *Cluster, stub *kafkatest.Stub, lookups int) int {
 	t.Helper()
 	stub.Forget()
@@ -460,7 +460,7 @@ func TestUnresponsiveBrokerIsAvoidedUntilItRecovers(t *testing.T) {
 }
 
 // The pool normally avoids a broker after a timeout. If there is no other broker, the next lookup must still go to it.
-func TestBrokerIsUsedRightAfterATimeoutIfThereIsNoOther(t *testing.T) {
+func TestSoleBrokerIsUsedAgainImmediatelyAfterATimeout(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -476,7 +476,8 @@ func TestBrokerIsUsedRightAfterATimeoutIfThereIsNoOther(t *testing.T) {
 	})
 }
 
-// The broker behaves like a proxy without a backend. The pool sends it fewer and fewer lookups until it recovers.
+// One broker closes the connection on every lookup, as a proxy without a backend might. The pool sends that broker fewer
+// and fewer lookups until it recovers.
 func TestBrokerThatAnswersPingsButFailsLookupsIsAvoided(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
@@ -542,7 +543,7 @@ func TestLookupsWorkOnEachBrokerOfTheFranzGoFakeCluster(t *testing.T) {
 	for node, addr := range fake.ListenAddrs() {
 		want := int32(node)
 		for i := range 10 {
-			lease, err := c.AcquireFor(t.Context(), Want{Node: &want}) // without Node, the pool may pick a faster broker
+			lease, err := c.AcquireFor(t.Context(), Want{Node: &want}) // without Want.Node, the pool may skip a slower broker
 			require.NoError(t, err)
 			require.Equal(t, addr, lease.Addr())
 			row, err := lookup(t.Context(), lease, fmt.Sprint("group-", i))
@@ -573,9 +574,9 @@ func TestShortContextDeadlineDoesNotMarkTheBrokerUnhealthy(t *testing.T) {
 	})
 }
 
-// If one connection to a broker is lost, the others are probably dead too. The pool closes them, so that only one caller
-// fails instead of four.
-func TestLostConnectionClosesIdleConnectionsToTheSameBroker(t *testing.T) {
+// If one connection to a broker is lost, the other connections to that broker are probably dead too. The pool closes the
+// idle ones, so that no further caller fails on them.
+func TestPoolClosesIdleConnectionsToABrokerAfterLosingAConnectionToIt(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -670,7 +671,7 @@ func TestIdleConnectionThatReceivesDataIsReplaced(t *testing.T) {
 	})
 }
 
-func TestConnectionsCloseAfterMaxIdleTimeAndMaxLifetime(t *testing.T) {
+func TestConnectionIsClosedAfterMaxIdleTimeOrMaxLifetime(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -739,7 +740,7 @@ func TestUsingALeaseAfterReleasePanics(t *testing.T) {
 	})
 }
 
-func TestCloseFailsWaitingCallersAndWaitsForBorrowedConnections(t *testing.T) {
+func TestCloseRejectsQueuedCallersButWaitsForBorrowedConnections(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
@@ -851,7 +852,7 @@ func TestConnectionCountsStayConsistentUnderConcurrentFailures(t *testing.T) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		unit := time.Millisecond
 		if network == nil {
-			unit *= 10 // in real time, a busy machine may not finish any lookup within 40 ms
+			unit *= 10 // on real sockets, a busy machine may need longer than the callers' timeouts (up to 40 units)
 		}
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]), func(cfg *Config) {
 			cfg.MaxConnectionsPerBroker = 2

@@ -255,7 +255,7 @@ func TestBadOrMissingResponseMakesThePoolReplaceTheConnection(t *testing.T) {
 	}
 }
 
-func TestCanceledExchangeClosesTheConnectionButIsNoBrokerError(t *testing.T) {
+func TestCanceledLookupClosesTheConnectionWithoutBlamingTheBroker(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.Silent)
@@ -288,7 +288,7 @@ func TestCanceledExchangeClosesTheConnectionButIsNoBrokerError(t *testing.T) {
 
 // If a context is canceled just as the response arrives, the cancellation may still set an expired deadline on the
 // connection afterward. That deadline must not fail the next caller's lookup.
-func TestCancelAsTheResponseArrivesDoesNotBreakLaterLookups(t *testing.T) {
+func TestCancelingJustAsAResponseArrivesDoesNotBreakLaterLookups(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -392,7 +392,7 @@ func respondTwice(r *kafkatest.Request) {
 
 // The broker sends its ApiVersions response twice. The pool must not use the connection, and must not redial for each
 // caller.
-func TestUnexpectedBytesAfterApiVersionsFailTheDialWithBackoff(t *testing.T) {
+func TestDialsFailAndBackOffWhenExtraBytesFollowTheApiVersionsResponse(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(kafkawire.APIKeyAPIVersions, respondTwice)
@@ -455,7 +455,7 @@ type badDecoder struct {
 func (badDecoder) Decode([]byte, kafkawire.Version) error { panic("no answer is expected here") }
 
 // An expiringConn cancels a context just before the nth call to SetDeadline takes effect. The field named end holds the
-// cancel function.
+// cancel function, and calls are counted only once that field is set.
 type expiringConn struct {
 	net.Conn
 	end     func()
@@ -504,7 +504,8 @@ func TestCancelDuringSetDeadlineStillAbortsTheExchange(t *testing.T) {
 	}
 }
 
-// If a broker stops reading, the write gives up early, so that the caller has time left to try another broker.
+// If a broker stops reading from the connection, writing a request fails well before the request timeout. That leaves the
+// caller time to try another broker.
 func TestBlockedWriteFailsAfterHalfTheRequestTimeout(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
@@ -553,7 +554,7 @@ func TestFailedExchangeClosesTheConnectionOnlyIfARequestWasSent(t *testing.T) {
 
 // Programs that use the deprecated Ask must keep working. Ask takes two contexts, but ignores the second one, so canceling
 // that context must not end the wait for the responses.
-func TestDeprecatedAskBehavesLikeExchange(t *testing.T) {
+func TestDeprecatedAskMethodIgnoresItsSecondContext(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.After(time.Second, kafkatest.Default))
