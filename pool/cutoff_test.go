@@ -42,7 +42,9 @@ func formCluster(stubs ...*kafkatest.Stub) {
 	}
 }
 
-func TestBootstrapAliasIsNotReportedAsCutOffWhenAnotherBrokerLeaves(t *testing.T) {
+// The last Metadata from the bootstrap address still lists the stopped broker. That alone must not make the pool conclude
+// that the broker behind the address is cut off from the cluster.
+func TestBrokerShutdownDoesNotMakeABootstrapAddressLookCutOff(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()
 		formCluster(stubs[:2]...)
@@ -55,7 +57,7 @@ func TestBootstrapAliasIsNotReportedAsCutOffWhenAnotherBrokerLeaves(t *testing.T
 	})
 }
 
-func TestBootstrapAliasIsAvoidedIfItsBrokerIsCutOffFromTheCluster(t *testing.T) {
+func TestBootstrapAddressIsAvoidedWhenItsBrokerIsCutOffFromTheCluster(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		formCluster(stubs[1:]...)
 		time.Sleep(noticeWithin)
@@ -80,7 +82,7 @@ func TestStaleMetadataDoesNotMakeARestartedBrokerLookCutOff(t *testing.T) {
 		formCluster(stubs[:2]...)
 		time.Sleep(time.Minute)
 		stubs[2].Up()
-		formCluster(stubs[1:]...) // the first broker is cut off, and never learns that the third one is back
+		formCluster(stubs[1:]...) // stubs[0] is now cut off, so its Metadata never shows that stubs[2] is back
 		time.Sleep(time.Minute)
 		for range 100 {
 			require.Equal(t, []string{alias}, c.CutOff())
@@ -89,7 +91,7 @@ func TestStaleMetadataDoesNotMakeARestartedBrokerLookCutOff(t *testing.T) {
 	})
 }
 
-func TestBootstrapBrokerStopsCountingAsLostOnceItIsDecommissioned(t *testing.T) {
+func TestDecommissionedBootstrapBrokerIsNoLongerReportedAsLost(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))

@@ -98,7 +98,7 @@ func TestLoadBalancerAddressIsNotUsedOnceBrokersAreDiscovered(t *testing.T) {
 	})
 }
 
-// The advertised addresses may work only inside the cluster's own network.
+// The addresses that brokers advertise may be reachable only from inside the cluster's own network.
 func TestBootstrapAddressIsUsedIfNoAdvertisedAddressIsReachable(t *testing.T) {
 	for name, silent := range map[string]bool{"refused": false, "packets dropped": true} {
 		t.Run(name, func(t *testing.T) {
@@ -130,7 +130,8 @@ func TestBootstrapAddressIsUsedIfNoAdvertisedAddressIsReachable(t *testing.T) {
 	}
 }
 
-// As long as the pool depends on the bootstrap addresses, it redials a failed address even if another address works.
+// The pool can't use any advertised address here, so it depends on the bootstrap addresses. It must therefore redial a
+// failed bootstrap address, even while the other one works.
 func TestPoolReconnectsToABootstrapAddressThatComesBack(t *testing.T) {
 	for name, set := range map[string]func(*kafkatest.Stub){
 		"the advertised address is unreachable": func(s *kafkatest.Stub) {
@@ -339,7 +340,7 @@ func TestBrokerIsDroppedIfTheOtherBrokersNoLongerListIt(t *testing.T) {
 
 // The two brokers with the lowest latency are cut off from the cluster together, as in a rack failure. They would return
 // stale coordinators, so the pool must drop them although they still list each other.
-func TestFastestBrokersAreDroppedIfTheOthersNoLongerListThem(t *testing.T) {
+func TestEvenTheFastestBrokersAreDroppedWhenTheOthersStopListingThem(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 5, kafkatest.StubConfig{Network: network})
 		for i, s := range stubs {

@@ -69,7 +69,7 @@ func TestBrokerWithAnotherClusterIDGetsNoLookups(t *testing.T) {
 
 // A broker that is cut off from the cluster may list only itself. The pool must check with other brokers before it drops
 // any.
-func TestOneBrokerListingOnlyItselfDoesNotShrinkTheBrokerList(t *testing.T) {
+func TestBrokerThatListsOnlyItselfDoesNotMakeThePoolDropTheOthers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		for _, s := range stubs {
@@ -82,7 +82,7 @@ func TestOneBrokerListingOnlyItselfDoesNotShrinkTheBrokerList(t *testing.T) {
 		stubs[1].SetBrokers(stubs[1].Broker())
 		until := time.Now().Add(5 * time.Minute)
 		var callers sync.WaitGroup
-		for range 6 { // the callers keep all connections busy, so a refresh can't choose which broker to ask
+		for range 6 { // the callers keep all connections busy, so a Metadata refresh can't choose which broker to ask
 			callers.Go(func() {
 				for time.Now().Before(until) {
 					_, err := acquireAndLookup(t.Context(), c, "group")
@@ -96,7 +96,7 @@ func TestOneBrokerListingOnlyItselfDoesNotShrinkTheBrokerList(t *testing.T) {
 }
 
 // An address starts leading to another cluster while callers are busy. The pool must notice this when it reconnects.
-func TestAddressThatMovesToAnotherClusterUnderLoadIsNotUsed(t *testing.T) {
+func TestBusyPoolStopsUsingAnAddressThatMovesToAnotherCluster(t *testing.T) {
 	t.Parallel()
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
@@ -161,8 +161,8 @@ func TestNodeIDOfAnAddressIsUpdatedEvenWithoutDiscovery(t *testing.T) {
 	})
 }
 
-// If the broker doesn't support Metadata, the pool never learns a cluster id, so it must not wait for an id after an
-// outage.
+// Without Metadata, the pool never learns a cluster id. After an outage, it must not wait for an id before it concludes
+// that it still has the same cluster, or MaySwitch would stay true forever.
 func TestPoolRecoversFromAnOutageWhenTheBrokerLacksTheMetadataAPI(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})

@@ -31,7 +31,7 @@ func TestDefaultMaxListBytesFitsHalfAMillionGroups(t *testing.T) {
 
 func TestListResponsesAreAcceptedUpToMaxListBytes(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	list := &kafkawire.ListGroupsResponse{Groups: make([]kafkawire.ListedGroup, 600)} // 17 MiB
+	list := &kafkawire.ListGroupsResponse{Groups: make([]kafkawire.ListedGroup, 600)} // 17 MiB, above the usual 16 MiB limit
 	for i := range list.Groups {
 		list.Groups[i].ID = strings.Repeat("g", 30_000)
 	}
@@ -69,10 +69,10 @@ func acquireExpectingSlow(t *testing.T, c *Cluster) *Lease {
 	return lease
 }
 
-func TestLeaseMarkedAsSlowAcceptsLargerResponsesUntilItIsReleased(t *testing.T) {
+func TestLeaseThatExpectsSlowResponsesHasAHigherResponseSizeLimit(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
-		large := &kafkawire.MetadataResponse{Topics: make([]kafkawire.MetadataTopic, 600)} // 17 MiB
+		large := &kafkawire.MetadataResponse{Topics: make([]kafkawire.MetadataTopic, 600)} // 17 MiB, too much for an ordinary lease
 		for i := range large.Topics {
 			large.Topics[i].Name = strings.Repeat("t", 30_000)
 		}
@@ -87,7 +87,7 @@ func TestLeaseMarkedAsSlowAcceptsLargerResponsesUntilItIsReleased(t *testing.T) 
 	})
 }
 
-func TestTimeoutOnALeaseMarkedAsSlowDoesNotMakeTheBrokerSuspect(t *testing.T) {
+func TestBrokerStaysHealthyWhenARequestExpectedToBeSlowTimesOut(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

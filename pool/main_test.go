@@ -90,7 +90,7 @@ func assertCountsMatchPuddle(t testing.TB, c *Cluster) {
 		open += b.open()
 	}
 	assert.Equal(t, idle, c.idle)
-	assert.GreaterOrEqual(t, len(c.open), open) // brokers that left may still have connections
+	assert.GreaterOrEqual(t, len(c.open), open) // c.open also has the connections of brokers that have left c.brokers
 }
 
 func withoutDiscovery(cfg *Config) { cfg.DiscoverBrokers = false }

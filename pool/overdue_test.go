@@ -16,7 +16,7 @@ import (
 )
 
 // An outage is a test setup with a pool and three brokers that act as if ZooKeeper were down. They don't respond to
-// DescribeConfigs, DescribeLogDirs or ListTransactions until the test opens the gate in the field named end.
+// DescribeConfigs, DescribeLogDirs or ListTransactions until the test calls end.Open.
 type outage struct {
 	*Cluster
 
@@ -30,7 +30,7 @@ func inOutage(t *testing.T, test func(*testing.T, *outage), adjust ...func(*Conf
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		o := &outage{stubs: kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network}), end: kafkatest.NewGate()}
 		for _, stub := range o.stubs {
-			stub.SetAPI(4, kafkawire.VersionRange{Max: 7}) // LeaderAndIsr
+			stub.SetAPI(4, kafkawire.VersionRange{Max: 7}) // offering LeaderAndIsr shows that the broker uses ZooKeeper
 			o.hold(stub, &kafkawire.DescribeConfigsResponse{Resources: []kafkawire.DescribedConfigs{{Name: "orders"}}})
 			o.hold(stub, new(kafkawire.DescribeLogDirsResponse))
 			o.hold(stub, new(kafkawire.ListTransactionsResponse))
@@ -95,7 +95,7 @@ func TestOnlyOneRequestIsLeftBlockedWhileZooKeeperIsDown(t *testing.T) {
 			callers.Go(func() { assert.ErrorContains(t, o.describeConfigs(t.Context(), n%3), "ZooKeeper is probably down") })
 		}
 		callers.Wait()
-		time.Sleep(2 * time.Hour) // longer than any connection lives
+		time.Sleep(2 * time.Hour) // longer than MaxLifetime, which must not close the blocked request's connection
 		began := time.Now()
 		require.True(t, requireOverdue(t, o.describeConfigs(t.Context(), 1), "ZooKeeper is probably down").ZooKeeper)
 		require.Less(t, time.Since(began), slowAfter)
@@ -109,7 +109,7 @@ func TestOnlyOneRequestIsLeftBlockedWhileZooKeeperIsDown(t *testing.T) {
 	})
 }
 
-func TestDescribeLogDirsIsHeldBackOnlyFromTheBrokerThatLeftOneUnanswered(t *testing.T) {
+func TestDescribeLogDirsIsNotSentAgainToABrokerThatHasYetToAnswerIt(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		requireKind(t, o.logDirs(t.Context(), 0), Timeout)
 		require.False(t, requireOverdue(t, o.logDirs(t.Context(), 0), "an earlier request (DescribeLogDirs)").ZooKeeper)
@@ -125,7 +125,7 @@ func TestDescribeLogDirsIsHeldBackOnlyFromTheBrokerThatLeftOneUnanswered(t *test
 
 // The pool can't tell a lost response from a blocked broker thread, so it keeps holding back further requests. The error
 // must tell the user how to get out of that state.
-func TestHeldBackRequestErrorSaysHowToRecoverFromALostResponse(t *testing.T) {
+func TestErrorSaysHowToRecoverWhenALostResponseBlocksLaterRequests(t *testing.T) {
 	const (
 		heldBack  = "coordsvc is holding the request back, because the broker has not responded to an earlier request (ListTransactions)"
 		zooKeeper = "ZooKeeper is probably down: a broker has not responded to a request that needs it"
@@ -145,7 +145,7 @@ func TestHeldBackRequestErrorSaysHowToRecoverFromALostResponse(t *testing.T) {
 				}
 				requireKind(t, list(), Timeout)
 				requireKind(t, o.describeConfigs(t.Context(), 1), Timeout)
-				time.Sleep(2 * time.Hour) // longer than any connection lives
+				time.Sleep(2 * time.Hour) // longer than MaxLifetime, which must not close the blocked connections
 				require.EqualError(t, requireOverdue(t, list(), heldBack), c.forList)
 				require.EqualError(t, requireOverdue(t, o.describeConfigs(t.Context(), 1), zooKeeper), c.forZooKeeper)
 				require.EqualValues(t, 2, o.held.Load())
@@ -193,7 +193,7 @@ func TestLostZooKeeperRequestsAreRetriedWithGrowingBackoff(t *testing.T) {
 	}, withoutDiscovery, func(cfg *Config) { cfg.Bootstrap = cfg.Bootstrap[:2] })
 }
 
-func TestBackgroundZooKeeperRequestsResumeOnlyAfterACallerSucceeds(t *testing.T) {
+func TestBackgroundZooKeeperRequestsResumeOnlyAfterAForegroundOneSucceeds(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		background := OneHandler(t.Context())
 		requireOverdue(t, o.describeConfigs(background, 0), "ZooKeeper is probably down")

@@ -21,7 +21,7 @@ func dialsTake(delay time.Duration) func(*Config) {
 	})
 }
 
-func TestExtraDialsOfLowPriorityCallersAreRateLimited(t *testing.T) {
+func TestLowPriorityCallersOpenAdditionalConnectionsGradually(t *testing.T) {
 	const brokers = 100
 
 	for name, tc := range map[string]struct {

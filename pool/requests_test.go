@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestRequestCountsCoverEverySupportedAPIVersion(t *testing.T) {
+func TestEverySupportedAPIVersionHasItsOwnRequestCounter(t *testing.T) {
 	var n requestCounts
 	rows := 0
 	for key := range kafkawire.APIKey(1000) {

@@ -35,7 +35,7 @@ func TestHungDNSLookupDelaysOtherBootstrapAddressesOnlyBriefly(t *testing.T) {
 	}
 }
 
-func TestTimeSpentOnDNSDoesNotCountAsBrokerSilence(t *testing.T) {
+func TestTimeSpentOnDNSDoesNotCountAsWaitingForTheBroker(t *testing.T) {
 	for name, test := range map[string]struct {
 		lookup     dns.LookupFunc
 		silence    time.Duration
@@ -62,7 +62,7 @@ func TestTimeSpentOnDNSDoesNotCountAsBrokerSilence(t *testing.T) {
 	}
 }
 
-func TestProxyHostNameMayResolveSlowlyAndDNSErrorsAreExplained(t *testing.T) {
+func TestProxyConnectionToleratesSlowDNSAndReportsDNSFailures(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		kafkatest.NewStubs(t, 1, kafkatest.StubConfig{Network: network})
 		try := func(lookup dns.LookupFunc) error {

@@ -23,7 +23,7 @@ func TestSASLSessionsAreRenewedUnderLoad(t *testing.T) {
 				stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 				session := time.Second
 				if mechanism == "SCRAM-SHA-256" {
-					session = 2 * time.Second // leaves time for the handshake and SCRAM's two steps
+					session = 2 * time.Second // SCRAM takes two steps of 300 ms, so it needs a longer session
 				}
 				sasl := &kafkatest.SASL{Users: testUsers(), Session: session, Takes: 300 * time.Millisecond}
 				stub.RequireSASL(sasl)
@@ -195,7 +195,7 @@ func TestCloseSucceedsDuringAReauthentication(t *testing.T) {
 		sasl.Change(func(s *kafkatest.SASL) { s.Takes = time.Hour })
 		time.Sleep(9900 * time.Millisecond)
 		go func() { _, _ = c.Acquire(t.Context(), 0) }()
-		time.Sleep(10 * time.Millisecond) // the pool first spends a millisecond checking the idle connection
+		time.Sleep(10 * time.Millisecond) // Acquire checks the idle connection for 1 ms before it re-authenticates
 		require.Len(t, sasl.Began(), 2)
 		require.NoError(t, c.Close(t.Context()))
 	})

@@ -10,7 +10,7 @@ import (
 )
 
 // StateSince must be the time when the broker's state changed, even if nobody asks for the state until an hour later.
-func TestStateSinceIsTheTimeOfTheLastStateChange(t *testing.T) {
+func TestBrokerStatusReportsWhenTheStateLastChanged(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

@@ -51,7 +51,7 @@ func TestThrottledConnectionIsNotReusedUntilTheThrottleTimeEnds(t *testing.T) {
 	})
 }
 
-func TestAcquireTimeoutNamesTheQuotaIfConnectionsAreThrottled(t *testing.T) {
+func TestErrorMentionsTheQuotaWhenAllConnectionsAreThrottled(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, throttles(8*time.Second))

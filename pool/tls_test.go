@@ -25,7 +25,7 @@ func TestTLSConnectionIsReusedUntilTheBrokerClosesIt(t *testing.T) {
 		for range 5 {
 			_, err := acquireAndLookup(t.Context(), c, "group")
 			require.NoError(t, err)
-			time.Sleep(20 * time.Millisecond) // the pool now checks the idle connection, and must ignore TLS session tickets
+			time.Sleep(20 * time.Millisecond) // Acquire then checks the idle connection, and must ignore TLS session tickets
 		}
 		require.Equal(t, 1, stub.Accepted())
 		stub.Disconnect()
@@ -77,8 +77,8 @@ func TestFailedTLSHandshakesReportTheirCause(t *testing.T) {
 	}
 }
 
-// A plaintext listener reads the start of the TLS handshake as a request size of 369,295,616 bytes, and closes the
-// connection.
+// A plaintext listener reads the first four bytes of the TLS handshake as a request size of about 369 MB. That is too
+// large, so it closes the connection.
 func TestTLSErrorSaysThatTheServerDoesNotSpeakTLS(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	_, err := newCluster(t, nil, kafkatest.Addrs(stub), withTLS(&tls.Config{})).Acquire(t.Context(), 0)

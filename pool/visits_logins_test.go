@@ -36,6 +36,8 @@ func (m *movingNames) startWithPassword(t *testing.T, password func() (string, e
 	return sasl
 }
 
+// The pool checks its bootstrap addresses periodically, and logs in each time. Repeating a rejected login that often could
+// lock the account.
 func TestBootstrapChecksBackOffAfterARejectedLogin(t *testing.T) {
 	for _, until := range []string{"a new password", "another address accepts it", "two hours"} {
 		t.Run(until, func(t *testing.T) {
@@ -64,7 +66,7 @@ func TestBootstrapChecksBackOffAfterARejectedLogin(t *testing.T) {
 				case "a new password":
 					password.Store(new("another"))
 				case "another address accepts it":
-					m.point("a", dropsAddr) // both addresses go down, so only a periodic check can find that they are back
+					m.point("a", dropsAddr) // keeps the pool's regular dials from logging in at a or b
 					m.point("b", dropsAddr)
 					m.east.Disconnect()
 					time.Sleep(5 * time.Second)
@@ -219,7 +221,7 @@ func TestBootstrapChecksBackOffIfTheTokenIssuerRejectsTheClient(t *testing.T) {
 			fails.Store(false)
 			if !IsLoginOutage(failure) {
 				require.EqualValues(t, 2, failures.Load())
-				m.east.Disconnect() // the pool's next login shows that the issuer works again
+				m.east.Disconnect() // forces a new login, whose success ends the backoff
 			}
 
 			time.Sleep(2 * oneRound)

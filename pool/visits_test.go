@@ -139,7 +139,7 @@ func (m *movingNames) requireNoProblemFor(t *testing.T, d time.Duration) {
 	}
 }
 
-func TestBootstrapAddressOfAnotherClusterIsReportedUntilResolved(t *testing.T) {
+func TestBootstrapAddressIsReportedWhileItLeadsToAnotherCluster(t *testing.T) {
 	for want, end := range map[string]func(*movingNames){
 		"id-east": func(m *movingNames) { m.point("a", eastAddr) },
 		"id-west": func(m *movingNames) { m.east.Down() },
@@ -205,7 +205,9 @@ func TestClusterChangeIsDetectedWithManySlowBootstrapAddresses(t *testing.T) {
 	})
 }
 
-func TestAddressThatFailsAndThenReachesAnotherClusterOnceIsNotReported(t *testing.T) {
+// If a periodic check of a bootstrap address reaches another cluster, a second check must confirm it. The checks of address
+// b time out, reach the other cluster, and reach ours, in turn. The earlier timeout must not count as the confirmation.
+func TestTimeoutFollowedByOneWrongClusterIDIsNotReportedAsAClusterChange(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
@@ -247,7 +249,7 @@ func TestDeadOrPartlyMovedBootstrapAddressesAreNotAClusterChange(t *testing.T) {
 	}
 }
 
-func TestCorrectingTheBootstrapAddressesClearsMixedClusters(t *testing.T) {
+func TestCorrectingTheBootstrapAddressesEndsTheWarningAboutTwoClusters(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", refusesAddr)
@@ -305,7 +307,9 @@ func TestBootstrapChecksIgnoreTheBrokerListOfAStaleBroker(t *testing.T) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		time.Sleep(4 * time.Minute) // lets the first connections expire, because a ping on them would correct the broker list
+		// Let the first connections expire. If a check stored the stale broker list, a ping on them would replace that
+		// list, and hide the bug.
+		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")
 		m.west.SetBrokers(m.east.Broker(), m.west.Broker())
