@@ -80,7 +80,7 @@ func TestReauthenticationErrorSuggestsThatCoordsvcWasPaused(t *testing.T) {
 
 // A broker that has reached a connection limit looks like a listener with another security protocol. The error must name
 // the limit, and must not tell the user to change the protocol.
-func TestErrorsSuggestAConnectionLimitAndNotAProtocolChange(t *testing.T) {
+func TestConnectionLimitIsNotMistakenForAWrongSecurityProtocol(t *testing.T) {
 	for fault, limit := range map[string]string{"closes": "max.connections.per.ip", "resets": "connection_creation_rate", "waits": "max.connections or"} {
 		for _, protocol := range []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"} {
 			for history, hasWorked := range map[string]bool{"new": false, "known": true} {

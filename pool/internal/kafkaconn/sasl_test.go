@@ -7,14 +7,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// If the broker adds nothing to the client's nonce, its message could be a replay of an earlier login.
+// SCRAM requires the broker to append its own random characters to the client's nonce, so that a login can't be replayed.
 func TestScramServerNonceMustExtendTheClientNonce(t *testing.T) {
 	s := &scramConversation{nonce: "abc"}
 	require.ErrorContains(t, s.checkServerFirst("r=abc,s=QQ==,i=4096"), "does not extend coordsvc's nonce")
 	require.NoError(t, s.checkServerFirst("r=abcd,s=QQ==,i=4096"))
 }
 
-func TestScramKeysAreReusedUntilANewPasswordOrTooManyLogins(t *testing.T) {
+func TestScramKeysAreRenewedOnlyAfterAPasswordChangeOrManyLogins(t *testing.T) {
 	var s scramClients
 	s.begin(MechanismScramSHA256, "a", "b")
 	one := s.client
