@@ -95,7 +95,7 @@ func TestTryAcquireDoesNotWait(t *testing.T) {
 	})
 }
 
-func TestAcquireForDistinguishesUnknownDownAndUnlistedBrokers(t *testing.T) {
+func TestAcquireForErrorSaysWhetherABrokerIsUnknownDownOrNoLongerListed(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
@@ -209,7 +209,8 @@ func TestRequestForAnUnsupportedAPIFailsAndKeepsTheConnection(t *testing.T) {
 	})
 }
 
-// Both brokers have a late response outstanding, so the pool would rather use neither. It must still honor Want.Avoid.
+// The pool avoids a broker whose response is overdue, but here that applies to both brokers. A retry must still go to the
+// broker that it has not tried yet, which is the one that Want.Avoid doesn't list.
 func TestRetryGoesToAnUntriedBrokerEvenIfAllBrokersAreSlow(t *testing.T) {
 	for name, idle := range map[string]bool{"with idle connections": true, "with a dial": false} {
 		for tried := range 2 {

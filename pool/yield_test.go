@@ -81,7 +81,7 @@ func TestLookupTakesTheOnlyConnectionFromALowPriorityCaller(t *testing.T) {
 	})
 }
 
-func TestAdmitCallbackCanRejectAResponseBeforeItIsRead(t *testing.T) {
+func TestLowPriorityCallerCanRejectALargeResponseBeforeReadingIt(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -98,7 +98,7 @@ func TestAdmitCallbackCanRejectAResponseBeforeItIsRead(t *testing.T) {
 	})
 }
 
-func TestPrepareOpensConnectionsUpToTheLowPriorityLimit(t *testing.T) {
+func TestPrepareOpensAsManyConnectionsAsLowPriorityCallersMayUse(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
