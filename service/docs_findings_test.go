@@ -101,7 +101,7 @@ func findingRows(t *testing.T) string {
 func addressRows(t *testing.T) string {
 	t.Helper()
 	_, rows := contractRows(t, "AddressProblem")
-	rows, _, _ = strings.Cut(rows, "| `DISK_FAILED`") // the kinds from here on are about the broker, not its address
+	rows, _, _ = strings.Cut(rows, "| `DISK_FAILED`") // drops this row and the later ones, which aren't about addresses
 	return rows
 }
 

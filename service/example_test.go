@@ -14,7 +14,7 @@ import (
 )
 
 func ExampleFinder() {
-	kafka := kfake.MustCluster(kfake.NumBrokers(1)) // stands for your brokers
+	kafka := kfake.MustCluster(kfake.NumBrokers(1)) // a fake cluster, in place of your brokers
 	defer kafka.Close()
 
 	config := pool.DefaultConfig()

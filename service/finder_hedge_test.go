@@ -53,7 +53,7 @@ func TestSlowResponseIsAcceptedUntilTheDeadline(t *testing.T) {
 						}
 						r.requireFound(r.find(call.limit, keys...))
 
-						time.Sleep(call.takes) // lets the repeated request finish too
+						time.Sleep(call.takes) // the Finder may have resent the slow request; let that copy finish too
 						r.onLookup(nil)
 						r.forgetRequests()
 						r.requireFound(r.find(time.Second, "next"))
@@ -79,10 +79,10 @@ func TestLookupIgnoresALateResponseToARequestSentBeforeItBegan(t *testing.T) {
 					r.requireFound(results)
 					require.EqualValues(t, 7, results[0].Coordinator.NodeID)
 				})
-				time.Sleep(2700 * time.Millisecond) // by now the key is queued again, and waits for the only connection
+				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// An immediate second response could overtake the delivery of the first one.
+				// Delay the second response by 1 ms. Otherwise it could reach the first call before the first response does.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)
@@ -149,7 +149,7 @@ func TestPartialResultsOfASlowOldBrokerAreReturned(t *testing.T) {
 		other   kafkatest.Handler
 		found   int
 	}{
-		"the second broker is silent":  {128, kafkatest.Silent, 90}, // at most 100 responses fit into the timeout
+		"the second broker is silent":  {128, kafkatest.Silent, 90}, // at 30 ms each, at most 100 responses fit into 3 s
 		"the second broker takes over": {20, kafkatest.Default, 128},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -195,7 +195,7 @@ func TestLookupKeepsTheKafkaErrorIfTheRetryTimesOut(t *testing.T) {
 
 // Both brokers are slow, so the Finder sends the keys to both. The error from one broker must not displace the result from
 // the other.
-func TestKeySentToTwoBrokersSucceedsIfOneReturnsAnError(t *testing.T) {
+func TestLookupSentToTwoBrokersSucceedsEvenIfOneOfThemFails(t *testing.T) {
 	for name, first := range map[string]kafkatest.Handler{
 		"loading":              kafkatest.Fail(kafkawire.ErrCoordinatorLoadInProgress),
 		"not a Kafka response": kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n")),
@@ -256,7 +256,7 @@ func TestLateKafkaErrorIsReturnedInsteadOfATimeout(t *testing.T) {
 }
 
 // 39 of the 40 brokers are paused, so their requests stay in flight. The keys must still reach the remaining broker.
-func TestStuckRequestsDoNotKeepKeysFromTheOnlyWorkingBroker(t *testing.T) {
+func TestLookupReachesTheOnlyWorkingBrokerWhileAllOthersHang(t *testing.T) {
 	inSimulation(t, 40, "4.4.0", service.FinderConfig{ChunkKeys: 1}, func(r *rig) {
 		r.onLookup(kafkatest.After(50*time.Millisecond, kafkatest.Default))
 		r.requireFound(r.find(30*time.Second, keysOf(1000, "warm")...)) // opens a connection to each broker
@@ -462,8 +462,8 @@ func TestEarlierResultsAreKeptIfAnOldBrokerHangsOnAKey(t *testing.T) {
 	}
 }
 
-// The call ends early so that its response reaches the caller in time. The margin is a tenth of the caller's timeout, but
-// at most 100 ms.
+// FindCoordinators stops retrying before the caller's deadline, so that its response arrives in time. The margin is a tenth
+// of the caller's timeout, but at most 100 ms.
 func TestFindCoordinatorsReturnsShortlyBeforeTheCallersDeadline(t *testing.T) {
 	for timeout, want := range map[time.Duration]time.Duration{
 		100 * time.Millisecond: 90 * time.Millisecond,

@@ -21,7 +21,7 @@ var badKeyReactions = []struct {
 	name    string
 	handler kafkatest.Handler
 	reason  service.Reason
-	cost    time.Duration // the longest delay for other keys in the same request
+	cost    time.Duration // the longest that a concurrent lookup of a good key may take
 }{
 	{"close", kafkatest.Hangup, service.ReasonBrokerUnreachable, 500 * time.Millisecond},
 	{"silent", kafkatest.Silent, service.ReasonDeadlineExceeded, 4 * time.Second},
@@ -63,8 +63,8 @@ func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 func TestKeysThatBrokersNeverAnswerDoNotFailTheRestOfALookup(t *testing.T) {
 	for _, bad := range badKeyReactions {
 		for _, c := range []struct{ keys, bad int }{{64, 1}, {64, 3}, {64, 8}, {5000, 2}} {
-			// The Finder first splits the keys into 8 batches. If each batch has a key that times out, the call is too
-			// short to isolate all of them.
+			// To find the bad keys, the Finder splits the 64 keys into 8 batches. If every batch has a bad key and has to
+			// time out, the call's 5 s are over before the search ends. So skip that case.
 			if c.bad == 8 && bad.name == "silent" {
 				continue
 			}
@@ -152,7 +152,7 @@ func TestCallsWithManyBadKeysDoNotFailOtherCalls(t *testing.T) {
 
 // After two closed connections, the Finder suspects a bad key and retries the keys in small batches, one batch at a time.
 // If one of these batches gets no response, it must not hold up the others for long.
-func TestOneHungRetryDoesNotStallALookupAfterTwoLostConnections(t *testing.T) {
+func TestHungRequestDoesNotStallTheSearchForAKeyThatBreaksConnections(t *testing.T) {
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var seen atomic.Int64
 		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
@@ -190,7 +190,7 @@ func TestLookupFailsPromptlyIfBrokersAnswerWithHTTPAfterAReconnect(t *testing.T)
 }
 
 // After two closed connections, the Finder suspects a bad key and retries with a short timeout. The brokers are merely
-// slow, so all keys must be found, even if one quick response has come first.
+// slow, so the Finder must raise that timeout and find all keys, even if the first retry happens to get a quick response.
 func TestKeysAreFoundOnSlowBrokersAfterTwoLostConnections(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, takes := range []time.Duration{300 * time.Millisecond, 1500 * time.Millisecond} {

@@ -73,7 +73,7 @@ func TestTakingABatchDoesNotCopyTheQueue(t *testing.T) {
 }
 
 // A key that is suspected of breaking requests has a limit on the size of its batch, in the field atMost.
-func TestEachKeyCanLimitTheSizeOfTheBatchThatContainsIt(t *testing.T) {
+func TestBatchRespectsTheMaximumBatchSizeOfEachOfItsKeys(t *testing.T) {
 	n := newLine(6, 0)
 	for i, atMost := range []int{8, 3, 8, 1, 8, 8} {
 		n.keys[fmt.Sprint("short-", i)].atMost = atMost
@@ -103,7 +103,8 @@ func finderWithoutBatches(t *testing.T) (*Finder, *pending) {
 	return f, p
 }
 
-// If no batch gets a connection for a long time, the keys of calls that have timed out must not pile up in memory.
+// Keys stay queued for as long as no connection is free. If their calls time out meanwhile, the keys must not pile up in
+// memory.
 func TestKeysOfAbandonedCallsAreRemovedFromTheQueue(t *testing.T) {
 	f, p := finderWithoutBatches(t)
 	first, second := newCall(t.Context(), []string{"a", "b"}), newCall(t.Context(), []string{"b", "c"})
@@ -137,9 +138,9 @@ func TestAbandoningManyCallsForTheSameKeyIsFast(t *testing.T) {
 	require.Empty(t, p.fresh.keys)
 }
 
-// While one call keeps a key in the queue, other calls for that key come and go. They and their results must not stay in
-// memory.
-func TestQueuedKeyDoesNotRetainAbandonedCalls(t *testing.T) {
+// One call keeps waiting for a queued key, while 1,000 other calls ask for the same key and give up. The queue must not
+// keep those calls or their results in memory.
+func TestAbandonedCallsAreFreedWhileAnotherCallWaitsForTheSameKey(t *testing.T) {
 	f, p := finderWithoutBatches(t)
 	stays := newCall(t.Context(), []string{"hot"})
 	require.True(t, f.begin(p, stays))

@@ -30,7 +30,7 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// grace is how much later than the caller's timeout a failure may be reported.
+// grace is how far a call may overrun its time limit in simulated time.
 const grace = 250 * time.Millisecond
 
 // An environment holds the network and the timeouts for a test of odd brokers, which are the slow, broken or hostile
@@ -52,8 +52,8 @@ func simulation() environment {
 	return environment{network: kafkatest.NewNetwork(), dial: time.Second, request: 2 * time.Second, timeout: 5 * time.Second, warm: time.Second, promptLimit: grace}
 }
 
-// sockets returns an environment with real sockets. Its timeouts are short, so that testing every odd broker doesn't take
-// long.
+// sockets returns an environment with real sockets. Its timeouts are short, so that testing every kind of
+// misbehaving broker doesn't take long.
 func sockets() environment {
 	return environment{dial: 300 * time.Millisecond, request: 400 * time.Millisecond, timeout: 1500 * time.Millisecond, warm: 50 * time.Millisecond}
 }
@@ -120,7 +120,7 @@ func (r *oddRig) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), busyMachineSlack)
 	defer cancel()
 	if r.isSimulated() {
-		defer time.Sleep(time.Second) // lets the DescribeQuorum request that ListBrokers started finish
+		defer time.Sleep(time.Second) // ListBrokers starts a DescribeQuorum request; wait for it to finish
 	}
 	return errors.Join(r.finder.Close(ctx), r.cluster.Close(ctx))
 }
@@ -167,7 +167,7 @@ func outcomeOf(err error) (kafkatest.Outcome, error) {
 	return kafkatest.Outcome{}, fmt.Errorf("a status without ErrorInfo: %w", err)
 }
 
-// tryAlone makes two calls to a cluster whose only broker is the odd broker. It checks the results and the duration, and
+// tryAlone makes two calls to a cluster whose only broker misbehaves. It checks the results and the duration, and
 // in a simulation also the number of requests and connections.
 func tryAlone(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	begin := time.Now()
@@ -212,8 +212,8 @@ func tryAlone(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 }
 
 // accepts reports whether a key's outcome is acceptable. In a simulation, it must be the expected outcome. With real
-// sockets, a retriable or late error is accepted too, because a call on a busy machine can time out between two attempts.
-// An unexpected success is never accepted.
+// sockets on a busy machine, a call can time out between two attempts. So there, any error is accepted if it is retriable,
+// or if the call took more than half of its timeout. An unexpected success is never accepted.
 func (s *environment) accepts(got, want kafkatest.Outcome, took time.Duration) bool {
 	late := took > s.timeout/2 && got != kafkatest.Outcome{}
 	return got == want || !s.isSimulated() && (got.Retriable || late)
@@ -242,9 +242,9 @@ func (r *oddRig) limit(broker *kafkatest.OddBroker) time.Duration {
 	return r.promptLimit
 }
 
-// tryWithHealthyBrokers makes nine calls to a cluster with the odd broker and two healthy brokers. In a simulation, a key
-// may fail only if the odd broker returns a final error for that key. After any other fault, the healthy brokers must
-// answer.
+// tryWithHealthyBrokers makes nine calls to a cluster with one misbehaving broker and two healthy brokers. In a simulation,
+// a key may fail only if the misbehaving broker returns a non-retriable Kafka error for that key. After any other fault,
+// the healthy brokers must answer.
 func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	r := newOddRig(t, s, broker, 2)
 
@@ -276,7 +276,7 @@ func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBro
 	return errors.Join(append(wrong, r.checkListBrokers(), r.close())...)
 }
 
-// checkOddBrokerAvoided checks that the odd broker delayed the calls only briefly, and that the healthy brokers got
+// checkOddBrokerAvoided checks that the misbehaving broker delayed the calls only briefly, and that the healthy brokers got
 // requests if any key failed.
 func (r *oddRig) checkOddBrokerAvoided(longest, total time.Duration, failed bool) error {
 	var wrong []error
@@ -292,7 +292,7 @@ func (r *oddRig) checkOddBrokerAvoided(longest, total time.Duration, failed bool
 	return errors.Join(wrong...)
 }
 
-// checkListBrokers checks that ListBrokers returns a valid response, whatever the odd broker has sent.
+// checkListBrokers checks that ListBrokers returns a valid response, whatever the misbehaving broker has sent.
 func (r *oddRig) checkListBrokers() error {
 	resp, err := r.service.ListBrokers(context.Background(), &coordsvcv1.ListBrokersRequest{})
 	if err != nil {
@@ -343,8 +343,8 @@ func TestOddBrokersOnSockets(t *testing.T) {
 	require.Eventually(t, func() bool { return countOpenFiles(t) <= before }, 5*time.Second, 10*time.Millisecond, "file descriptors have leaked")
 }
 
-// tryOnSockets runs either the hostile brokers, which try to exhaust the client's memory, or all other odd brokers. The
-// last argument limits how many cases run in parallel.
+// tryOnSockets runs either the hostile brokers, which try to exhaust the client's memory, or all other misbehaving
+// brokers. The last argument limits how many cases run in parallel.
 func tryOnSockets(t *testing.T, hostile bool, atOnce int) {
 	turns := make(chan struct{}, atOnce)
 	var wg sync.WaitGroup
@@ -379,8 +379,8 @@ func countOpenFiles(t testing.TB) int {
 	return len(list)
 }
 
-// isSampled reports whether to test the hostile broker with this index. A normal run tests only every fifth index, because
-// the responses of these brokers take long to decode.
+// isSampled reports whether to test the hostile broker at this index of kafkatest.OddBrokers. Hostile brokers send huge
+// responses that take long to decode, so only every fifth index is tested, except under "make test-full-size".
 func isSampled(index int) bool { return index%testenv.Size(5, 1) == 0 }
 
 // maxHeapGrowth is how many bytes of heap the responses of a hostile broker may use.
@@ -464,7 +464,7 @@ func (c meteredConn) Read(p []byte) (int, error) {
 	return c.Conn.Read(p)
 }
 
-func TestOneUnresponsiveBrokerOfThreeKeepsP99BelowTheRequestTimeout(t *testing.T) {
+func TestP99LatencyStaysBelowTheRequestTimeoutWhenOneBrokerHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := simulation()
 		s.request = 10 * time.Second
@@ -498,7 +498,8 @@ func TestOneUnresponsiveBrokerOfThreeKeepsP99BelowTheRequestTimeout(t *testing.T
 	})
 }
 
-// Failed dials must not leak goroutines or memory (keda#6496). A full-size run makes 10,000 dials.
+// Failed dials must not leak goroutines or memory (see KEDA's issue 6496). The test makes 1,000 dials, or 10,000 under
+// "make test-full-size".
 func TestFailedDialsCostNothing(t *testing.T) {
 	perRound := testenv.Size(100, 1000)
 	for name, script := range map[string]func(*kafkatest.Stub){
@@ -519,7 +520,7 @@ func TestFailedDialsCostNothing(t *testing.T) {
 				for n := 0; n < 10; n++ {
 					for end := count() + perRound; count() < end; {
 						r.ask(kafkawire.KeyTypeGroup, []string{"orders"})
-						time.Sleep(time.Second) // a non-retriable error returns at once, so the clock would stand still
+						time.Sleep(time.Second) // advances simulated time, which a call that fails at once doesn't do
 					}
 					r.odd.Forget()
 					synctest.Wait()

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// explainWith explains the keys on a cluster with one broker, and returns the finding and the error reason of each key.
-// The function alter edits each FindCoordinator response.
+// explainWith looks up the keys with Explain set, on a cluster with one broker. For each key, it returns the finding (such
+// as SERVING) and any error reason. The function alter edits each FindCoordinator response before the broker sends it.
 func explainWith(t *testing.T, keys []string, alter func(*kafkawire.FindCoordinatorResponse)) (outcomes []string) {
 	t.Helper()
 	s, stub := serviceOver(t, kafkawire.MetadataTopic{
@@ -39,7 +39,7 @@ func explainWith(t *testing.T, keys []string, alter func(*kafkawire.FindCoordina
 	return outcomes
 }
 
-func TestExplainMatchesResponseRowsByKey(t *testing.T) {
+func TestExplainHandlesResponsesWithReorderedOrMissingKeys(t *testing.T) {
 	got := explainWith(t, []string{"lost", "b", "a", "b", "c"}, func(resp *kafkawire.FindCoordinatorResponse) {
 		slices.Reverse(resp.Coordinators)
 		resp.Coordinators = slices.DeleteFunc(resp.Coordinators, func(c kafkawire.Coordinator) bool { return c.Key == "lost" })
@@ -47,7 +47,7 @@ func TestExplainMatchesResponseRowsByKey(t *testing.T) {
 	require.Equal(t, []string{"INVALID_ANSWER NOT_IN_ANSWER", "SERVING", "SERVING", "SERVING", "SERVING"}, got)
 }
 
-func TestExplainRetriesAnInvalidResponse(t *testing.T) {
+func TestExplainRetriesAfterAnInvalidResponse(t *testing.T) {
 	var once sync.Once
 	got := explainWith(t, []string{"a"}, func(resp *kafkawire.FindCoordinatorResponse) {
 		once.Do(func() { resp.Coordinators[0].Port = -1 })
@@ -77,7 +77,7 @@ func TestExplainReportsAnInvalidResponseIfTheRetryTimesOut(t *testing.T) {
 	require.Equal(t, "INVALID_ANSWER", resp.GetResults()[0].GetExplanation().GetFinding())
 }
 
-func TestSplitKeysLimitsTheBytesAndKeysPerChunk(t *testing.T) {
+func TestKeysAreSplitIntoChunksByTotalSizeAndByCount(t *testing.T) {
 	half := strings.Repeat("k", maxBatchBytes/2)
 	require.Equal(t, [][]string{{half, half}, {"a", "b", "c"}, {"d"}}, splitKeys([]string{half, half, "a", "b", "c", "d"}, 3))
 }

@@ -46,8 +46,8 @@ func (r *rig) waitHalfALinger() {
 	synctest.Wait()
 }
 
-// warmConnections uses the given number of connections at once. The pool checks an idle connection before it lends it, but
-// skips the check if the connection was just used. So the next lookups start without delay.
+// warmConnections runs a lookup on the given number of connections, so that the next lookups start without delay. Otherwise
+// the pool would first have to open a connection, or check that an idle connection is still alive.
 func (r *rig) warmConnections(connections int) {
 	r.withResponsesHeld(func(wg *sync.WaitGroup) {
 		for i := range connections {
@@ -58,7 +58,7 @@ func (r *rig) warmConnections(connections int) {
 	r.forgetRequests()
 }
 
-func TestBatchLingersOnlyWhenMoreThan16KeysArePending(t *testing.T) {
+func TestBatchIsDelayedOnlyWhenMoreThan16KeysArePending(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		check := func() {
 			t.Helper()
@@ -82,8 +82,8 @@ func TestBatchLingersOnlyWhenMoreThan16KeysArePending(t *testing.T) {
 		check()
 		check()
 
-		// Slow responses make the Finder send batches a second time. Afterward, those batches must not count as in flight
-		// anymore.
+		// Slow responses make the Finder send the same keys twice. If it miscounted those keys, it would still consider
+		// itself busy afterward, and the last check would fail.
 		r.onLookup(kafkatest.After(2*time.Second, kafkatest.Default))
 		r.requireFound(r.find(10*time.Second, keysOf(50, "slow")...))
 		time.Sleep(10 * time.Second)
@@ -188,8 +188,9 @@ func TestLargeCallToOldBrokersDoesNotStarveSingleKeyCalls(t *testing.T) {
 	})
 }
 
-// One call has many batches, but they must not all wait for a connection at once, because the pool would reject them.
-func TestLargeCallDoesNotExceedThePoolsMaxWaiters(t *testing.T) {
+// The Finder splits a large call into many batches. They must not all wait for a connection at once, because the pool
+// rejects any waiters beyond MaxWaiters.
+func TestLargeCallSucceedsEvenIfOnlyOneCallerMayWaitForAConnection(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 2, release, service.FinderConfig{ChunkKeys: 10}, func(r *rig) {

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-func TestLookupErrorAndEarlierAttemptsDetermineWhetherToRetry(t *testing.T) {
+func TestRetryDecisionDependsOnTheErrorAndOnEarlierAttempts(t *testing.T) {
 	code := func(c kafkawire.ErrorCode) *LookupError { return &LookupError{Contract: ContractOfCode(c)} }
 	own := func(r Reason) *LookupError { return failure(r, "") }
 	doubted := code(kafkawire.ErrGroupAuthorizationFailed)
@@ -89,7 +89,7 @@ func TestRetriesTryEveryBrokerBeforeRepeatingABroker(t *testing.T) {
 				kafkatest.Fail(kafkawire.ErrCoordinatorNotAvailable)(r)
 			})
 		}
-		for i := range 20 { // the pool chooses among the remaining brokers at random
+		for i := range 20 { // repeated, because the pool's random choice could give the right order by luck
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			_, err := finder.Find(ctx, kafkawire.KeyTypeGroup, []string{fmt.Sprint("key-", i)})
 			cancel()

@@ -105,7 +105,7 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 	}{
 		{brokers: 1, callers: 1, keys: 100, roundTrips: 1.12},
 		{brokers: 3, callers: 1, keys: 100, roundTrips: 1.04},
-		{brokers: 3, callers: 1, keys: 199, roundTrips: 1.08}, // a larger call would send only a sample of its keys
+		{brokers: 3, callers: 1, keys: 199, roundTrips: 1.08}, // from 200 keys on, only a few keys per partition are sent
 		{brokers: 3, callers: 256, keys: 1, roundTrips: 1.26},
 	} {
 		t.Run(fmt.Sprintf("%d brokers, %d callers, %d keys", c.brokers, c.callers, c.keys), func(t *testing.T) {
@@ -123,8 +123,8 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 	}
 }
 
-// One of three brokers takes 100 ms per request. If the Finder spread the 100 keys evenly, each connection would get 9
-// keys, and a call would take 920 ms.
+// One of three brokers takes 100 ms per key. If the Finder spread the 100 keys evenly over the 12 connections, each would
+// get up to 9 keys, and a call would take 920 ms, including the 20 ms round trip.
 func TestSlowOldBrokerGetsFewerKeys(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// A broker may deny every key once it considers the SASL session expired. So a denial shortly before the expiry is retried
-// once on a new connection, and the second response is final.
+// A broker may deny every key once it considers the SASL session expired. So the Finder retries a denial that comes shortly
+// before the expiry. Here the retry uses a new connection with a fresh session, so its response is final.
 func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T) {
 	for name, test := range map[string]struct {
 		after  time.Duration // the time between the login and the lookup
@@ -74,9 +74,9 @@ func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T
 	}
 }
 
-// The broker has lost the sessions of all open connections, and returns ILLEGAL_SASL_STATE slowly, one key at a time. The
-// first keys must not use up their retry on another of these connections while the broker is still answering the last
-// keys.
+// The broker has lost the SASL sessions of all open connections, and slowly returns ILLEGAL_SASL_STATE for one key after
+// another. A key gets only one retry after that error. So even the first keys to fail must be retried on a new connection,
+// and not on another connection whose session is lost.
 func TestLookupSucceedsAfterAnOldBrokerLosesItsSASLSessions(t *testing.T) {
 	inSimulation(t, 1, "2.8.2", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(30*time.Millisecond, kafkatest.Default))
