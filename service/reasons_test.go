@@ -92,8 +92,8 @@ func TestCoordsvcErrorReasonsMapToGRPCAndHTTPStatusCodes(t *testing.T) {
 }
 
 // A server that doesn't offer FindCoordinator at all is a KRaft controller or a proxy. Upgrading Kafka would not help, so
-// the advice points to kafka.brokers.
-func TestServerWithoutFindCoordinatorGetsAdviceToCheckTheAddress(t *testing.T) {
+// the advice is to check the addresses in the setting kafka.brokers.
+func TestAdviceIsToCheckTheAddressIfAServerLacksTheFindCoordinatorAPI(t *testing.T) {
 	none := contractOf(&pool.Error{Kind: pool.Unsupported, Have: kafkawire.VersionRange{Min: -1, Max: -1}})
 	require.Equal(t, Reason("UNSUPPORTED_VERSION"), none.Reason)
 	require.False(t, none.Kafka)

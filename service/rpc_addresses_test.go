@@ -23,7 +23,7 @@ func alterBrokers(change func(m *kafkawire.MetadataResponse)) func(int32, kafkaw
 	}
 }
 
-func TestBootstrapAddressesOfTwoClustersGiveAnUnknownVerdict(t *testing.T) {
+func TestCallsNoticeBootstrapAddressesThatBelongToDifferentClusters(t *testing.T) {
 	t.Parallel()
 	var bootstrap []string
 	for _, id := range []string{"first", "second"} {
@@ -82,8 +82,8 @@ func TestCallsReportTwoBrokersThatAdvertiseTheSameAddress(t *testing.T) {
 	require.False(t, verdict.GetWaitingHelps())
 }
 
-// The simulated brokers don't report their ids, as if an ACL hid their configs. So the identical group lists are the only
-// sign that two addresses lead to the same broker.
+// coordsvc can learn from the broker configs which broker responds at an address, but the configs of the simulated brokers
+// have no broker id. So the identical group lists are the only sign that two addresses lead to the same broker.
 func TestListKeysIsIncompleteIfTwoBrokersReturnTheSameGroups(t *testing.T) {
 	var first []kafkawire.ListedGroup
 	listed := make(chan struct{})
@@ -102,9 +102,9 @@ func TestListKeysIsIncompleteIfTwoBrokersReturnTheSameGroups(t *testing.T) {
 	require.Contains(t, keys.GetNotSeen()[0], "groups of broker 2: it returned the same list as broker 1")
 }
 
-// serviceWithSwappedAddresses returns a service whose brokers 1 and 2 advertise each other's address, and the cluster's
-// groups team-0 to team-19. ACLs hide the broker configs, and allow OffsetFetch only for groups with the given prefix. The
-// brokers imitate a Kafka version before 4.4.
+// serviceWithSwappedAddresses returns a service whose brokers 1 and 2 advertise each other's address. It also returns the
+// cluster's groups, team-0 to team-19. ACLs hide the broker configs, and allow OffsetFetch only for groups with the given
+// prefix. The brokers imitate a Kafka version before 4.4.
 func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorService, groups []string) {
 	for n := range 20 {
 		groups = append(groups, "team-"+strconv.Itoa(n))
@@ -127,7 +127,7 @@ func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorSe
 	}}), groups
 }
 
-func TestSwappedAddressesAreDetectedFromTheGroupsThatBrokersList(t *testing.T) {
+func TestListedGroupsRevealThatTwoBrokersHaveSwappedAddresses(t *testing.T) {
 	const problem = `broker 1 advertises \S+, but this address leads to broker 2`
 
 	t.Run("keys", func(t *testing.T) {
@@ -156,7 +156,7 @@ func TestSwappedAddressesAreDetectedFromTheGroupsThatBrokersList(t *testing.T) {
 	})
 }
 
-func TestCallsNameTheACLNeededToVerifyBrokerAddresses(t *testing.T) {
+func TestResponsesSayWhichACLIsNeededToVerifyBrokerAddresses(t *testing.T) {
 	const grant = ": grant coordsvc DESCRIBE_CONFIGS on CLUSTER"
 	s, _ := serviceWithSwappedAddresses(t, "nothing")
 	keys, err := s.ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
@@ -178,7 +178,7 @@ func TestCallsNameTheACLNeededToVerifyBrokerAddresses(t *testing.T) {
 	require.Equal(t, "DESCRIBE_CONFIGS", refused.GetGaps()[0].GetMissingAcl().GetOperation())
 }
 
-func TestTwoClustersWithTheSameClusterIDGiveAnUnknownVerdict(t *testing.T) {
+func TestOkToStopNoticesTwoBootstrapClustersThatHaveTheSameClusterID(t *testing.T) {
 	var bootstrap []string
 	for _, scene := range []string{"staging", "scratch"} {
 		brokers, err := democluster.Start(democluster.Scene(scene))
@@ -192,8 +192,8 @@ func TestTwoClustersWithTheSameClusterIDGiveAnUnknownVerdict(t *testing.T) {
 	require.Equal(t, "MIXED_CLUSTERS", verdict.GetReasons()[0].GetName())
 }
 
-// If an ACL hides __consumer_offsets, coordsvc must ask the brokers to learn that the topic exists. If that fails because
-// of a wrong address, the explanation must blame the address and not the ACL.
+// If an ACL hides __consumer_offsets from Metadata, coordsvc needs other requests to find out whether the topic exists. If
+// a wrong broker address makes those requests fail, the explanation must blame the address and not the ACL.
 func TestExplainReportsAWrongAddressEvenIfAnACLHidesTheTopic(t *testing.T) {
 	layout := democluster.Scene("hidden")
 	hide, share := layout.Alter, alterBrokers(func(m *kafkawire.MetadataResponse) { m.Brokers[1].Port = m.Brokers[0].Port })

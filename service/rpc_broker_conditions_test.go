@@ -257,7 +257,7 @@ func TestIsWholeSummaryStartsWithTheCrashedBroker(t *testing.T) {
 	})
 }
 
-func TestLostQuorumFailsTheChecksEvenWithTheIgnoreQuorumOption(t *testing.T) {
+func TestIgnoreQuorumOptionDoesNotHideALostControllerQuorum(t *testing.T) {
 	type quorum = kafkawire.DescribeQuorumResponse
 	for name, c := range map[string]struct {
 		alter func(*quorum)
@@ -375,8 +375,8 @@ func TestListKeysAdvisesRestartingCoordsvcIfListTransactionsHangs(t *testing.T) 
 	})
 }
 
-// The broker refused connections only before the call began. The call's Metadata is therefore newer than the broker's
-// return, and the call can trust the ISRs.
+// Broker 2 refuses connections for a while, but is back before the last calls begin. Those calls read Metadata after the
+// broker has returned, so they must trust its ISRs and report a healthy cluster.
 func TestClusterIsHealthyAgainSoonAfterABrokerReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
@@ -384,7 +384,7 @@ func TestClusterIsHealthyAgainSoonAfterABrokerReturns(t *testing.T) {
 		l.kill(2)
 		require.False(t, askEverything(t, s, 0).whole.GetWhole())
 		l.repair()
-		time.Sleep(1500 * time.Millisecond) // the longest pause between two dials
+		time.Sleep(1500 * time.Millisecond) // longer than the backoff between two dials, which is at most 1.2 s
 		askEverything(t, s, 0).requireHealthy(t)
 	})
 }

@@ -33,7 +33,7 @@ type changingCluster struct {
 	service *CoordinatorService
 
 	mu    sync.Mutex
-	kinds map[string]int // the number of responses of each kind
+	kinds map[string]int // counts the responses by kind (see kindOfResponse)
 	delay func(node int32, kind string) time.Duration
 }
 
@@ -55,7 +55,7 @@ func newChangingCluster(t *testing.T, layout democluster.Layout, roundTrip time.
 	}
 
 	c.link = newLink(t, layout, roundTrip)
-	c.service = c.link.service(t, func(cfg *pool.Config) { cfg.AcquireTimeout = longTimeout.AsDuration() }) // like the command line
+	c.service = c.link.service(t, func(cfg *pool.Config) { cfg.AcquireTimeout = longTimeout.AsDuration() }) // the command line also waits long for a connection
 	time.Sleep(time.Second)
 	return c
 }
@@ -118,9 +118,9 @@ const (
 	changeAfter = 900 * time.Millisecond
 )
 
-// hold delays the responses of one kind for 4.5 seconds, counted from the next such response, and changes the cluster
-// during that time. The broker list is an exception: it is delayed only once per broker. The returned channel receives the
-// time of the change.
+// hold delays the responses of one kind (see kindOfResponse) until 4.5 seconds after the first of them, and changes the
+// cluster during that time. If the kind is brokerList, only one response per broker is delayed. The returned channel
+// receives the time of the change.
 func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time {
 	changedAt := make(chan time.Time, 1)
 	var until time.Time
@@ -280,7 +280,7 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					age := answeredAt.Sub(<-changedAt)
 
 					// If broker 2 was the only broker to return its broker list in time, the call has no other broker to
-					// read Metadata from. The call may then fail when broker 2 does.
+					// read Metadata from. So a fault on broker 2 may make the whole call fail.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return

@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestClusterIsSelectedByNameAndAMissingOrUnknownNameIsExplained(t *testing.T) {
+func TestRequestedNameSelectsAClusterOrGivesAHelpfulError(t *testing.T) {
 	for _, c := range []struct {
 		names, requested, want, says string
 	}{

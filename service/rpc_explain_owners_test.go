@@ -34,7 +34,7 @@ func classicGroupOf(sizes map[string]int32, change func(*kafkawire.DescribedGrou
 	return layout
 }
 
-func TestExplainWaitsForACooperativeRebalance(t *testing.T) {
+func TestExplainWaitsBrieflyForARebalanceToAssignRevokedPartitions(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		revocation, roundTrip time.Duration

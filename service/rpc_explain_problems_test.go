@@ -197,7 +197,7 @@ func TestExplainFindsOffsetsBlockedByAnOpenTransaction(t *testing.T) {
 	}
 }
 
-func TestExplainReadsNoOffsetsForOver500GroupsOrIfAFollowerIsDead(t *testing.T) {
+func TestExplainSkipsTheOffsetCheckWithOver500GroupsOrACrashedFollower(t *testing.T) {
 	t.Parallel()
 	var reads atomic.Int32
 	count := onOffsets(func(*kafkawire.FetchedOffset) { reads.Add(1) })
@@ -283,7 +283,7 @@ func TestExplainOmitsTopicsThatTheCallerMayNotSee(t *testing.T) {
 	}
 }
 
-func TestExplainSaysIfAnUnknownKeyExistsAsAnotherKeyType(t *testing.T) {
+func TestExplainNoticesAGroupIDMistakenForATransactionalIDAndViceVersa(t *testing.T) {
 	t.Parallel()
 	layout := democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"billing"}}
 	s := serviceOfLayout(t, layout)

@@ -41,7 +41,7 @@ func hideLeaders(_ int32, resp kafkawire.Response) {
 }
 
 // reportMissing returns an Alter function that reports the topic as UNKNOWN_TOPIC_OR_PARTITION in each Metadata response.
-// It also limits the version of Metadata.
+// It also makes the brokers support Metadata only up to the given version.
 func reportMissing(topic string, highest kafkawire.Version) func(int32, kafkawire.Response) {
 	return func(node int32, resp kafkawire.Response) {
 		offerMetadata(highest)(node, resp)

@@ -112,7 +112,7 @@ func TestListBrokersDoesNotMistakeAShutdownForAFailedDisk(t *testing.T) {
 	for _, state := range []offlineBroker{shutsDown, lostItsDisk} {
 		synctest.Test(t, func(t *testing.T) {
 			s := state.service(t, democluster.Layout{Brokers: 3}, 10, 0)
-			synctest.Wait() // ListBrokers doesn't wait for a first connection
+			synctest.Wait() // lets the pool connect, because ListBrokers doesn't wait for the first connection
 
 			resp, err := Call(t.Context(), s, new(coordsvcv1.ListBrokersRequest), (*CoordinatorService).ListBrokers)
 			require.NoError(t, err)

@@ -15,7 +15,7 @@ import (
 
 // A response that is already in flight when the broker hangs arrives during the next call. That response doesn't prove
 // that the broker still works, so the call must list a hang among the possible causes.
-func TestIsWholeSuspectsAHangDespiteAResponseThatWasInFlight(t *testing.T) {
+func TestIsWholeSuspectsAHungBrokerEvenIfAnEarlierRequestIsAnswered(t *testing.T) {
 	for name, c := range map[string]struct {
 		roundTrip time.Duration
 		hang      func(*link, int32)

@@ -32,7 +32,7 @@ func startHealthWatch(t *testing.T, layout democluster.Layout) *CoordinatorServi
 	t.Cleanup(func() {
 		cluster.Close(context.Background())
 		brokers.Close()
-		time.Sleep(time.Minute) // until shared reads have ended
+		time.Sleep(time.Minute) // a read from Kafka can outlive its call, so let it finish
 	})
 	s := NewCoordinatorService(nil, cluster, Limits{})
 	go s.WatchKeyPartitions(t.Context(), 30*time.Second)

@@ -31,8 +31,8 @@ type link struct {
 	mu       sync.Mutex
 	conns    []*linkConn
 	killed   map[string]bool
-	dropped  map[string]bool // dials time out
-	closing  map[string]bool // connections open, and close at once
+	dropped  map[string]bool // the addresses at which dials time out
+	closing  map[string]bool // the addresses that accept a connection and close it at once
 	lose     func(addr string, key kafkawire.APIKey) bool
 	requests int
 	pings    int // how many of the requests were ApiVersions
@@ -57,7 +57,7 @@ func newLink(t *testing.T, layout democluster.Layout, roundTrip time.Duration, w
 	l.addrs = brokers.Addrs()
 	t.Cleanup(func() {
 		brokers.Close()
-		time.Sleep(time.Minute) // until shared reads have ended
+		time.Sleep(time.Minute) // a read from Kafka can outlive its call, so let it finish
 	})
 	return l
 }

@@ -232,8 +232,8 @@ func TestListKeysFiltersBySubstringAndState(t *testing.T) {
 	require.Contains(t, pages[0].GetNotSeen(), "groups of broker 1: this broker doesn't report states, which need ListGroups v4; remove the state filter")
 }
 
-// The two clusters differ only in the keys that the caller may not see. Their responses must be identical, including the
-// page tokens.
+// Each cluster has two keys that the caller may not see, and the clusters differ only in those keys. The responses must be
+// identical, including the page tokens.
 func TestPagesDoNotRevealKeysThatTheCallerMayNotSee(t *testing.T) {
 	ctx := WithKeyFilter(withoutListCache(t.Context()), func(key string) bool { return strings.HasPrefix(key, "m") })
 	one := newGroupBroker(t, []string{"a1 Stable", "b1 Stable", "m1 Stable", "m11 Stable", "m2 Empty"})
@@ -254,7 +254,7 @@ func TestPagesDoNotRevealKeysThatTheCallerMayNotSee(t *testing.T) {
 	}
 }
 
-func TestListKeysRejectsAPageTokenThatIsDamagedOrForOtherFilters(t *testing.T) {
+func TestListKeysRejectsAPageTokenIfItIsDamagedOrTheFiltersHaveChanged(t *testing.T) {
 	b := newGroupBroker(t, []string{"orders-1", "orders-2"})
 	first, err := b.ListKeys(t.Context(), &coordsvcv1.ListKeysRequest{NodeIds: []int32{1}, PageSize: 1})
 	require.NoError(t, err)

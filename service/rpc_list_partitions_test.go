@@ -98,7 +98,7 @@ func TestListPartitionsRefusesBadInput(t *testing.T) {
 	require.Equal(t, codes.Unavailable, status.Code(err), err)
 }
 
-func TestConstantsForWhatAStopDoesToAPartitionMatchTheProtobufEnum(t *testing.T) {
+func TestPartitionOutcomeConstantsMatchTheProtobufEnum(t *testing.T) {
 	for fate, name := range map[partitions.Fate]string{
 		partitions.Stays: "STAYS", partitions.Moves: "MOVES", partitions.CommitsFail: "COMMITS_FAIL", partitions.NoCoordinator: "NO_COORDINATOR",
 	} {

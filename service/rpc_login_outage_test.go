@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-func TestTokenEndpointOutageIsRetriableAndLookupsRecoverAfterIt(t *testing.T) {
+func TestLookupsFailWithARetriableErrorUntilTheTokenEndpointIsBack(t *testing.T) {
 	var isBack atomic.Bool
 	token := func(context.Context) (string, error) {
 		if isBack.Load() {

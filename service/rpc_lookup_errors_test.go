@@ -52,7 +52,7 @@ func TestResponseWith9000ErrorsFitsTheDefaultGRPCMessageLimit(t *testing.T) {
 	require.EqualValues(t, 15, resp.GetResults()[keys-2].GetError().GetKafkaCode())
 }
 
-func TestLookupErrorWorksWithErrorsAsAndPrintsReasonAndDetail(t *testing.T) {
+func TestLookupErrorStringStartsWithTheReasonAndEndsWithTheDetail(t *testing.T) {
 	var err error = &LookupError{Contract: ContractOfCode(kafkawire.ErrCoordinatorNotAvailable), Detail: "no leader"}
 	var got *LookupError
 	require.ErrorAs(t, fmt.Errorf("orders: %w", err), &got)

@@ -57,7 +57,7 @@ func TestLookupWarnsIfTheCoordinatorBecomesUnreachable(t *testing.T) {
 				}
 
 				l.repair()
-				time.Sleep(7 * time.Second) // a dial whose request was lost must time out first
+				time.Sleep(7 * time.Second) // a handshake that began while the broker was frozen must time out first
 				require.Empty(t, lookUpKey(t, s).GetResult().GetWarning())
 			})
 		})
@@ -214,7 +214,7 @@ func TestLookupsAvoidAFencedBrokerInALargeCluster(t *testing.T) {
 		layout.Brokers = 150
 		s := newLink(t, layout, time.Millisecond).service(t)
 		sources := func() (seen []string) {
-			time.Sleep(10 * time.Second) // the limit that docs/run.md promises
+			time.Sleep(10 * time.Second) // docs/run.md promises that coordsvc notices a fenced broker within this time
 			for range 2 * layout.Brokers {
 				seen = append(seen, lookUpKey(t, s).GetResult().GetAnsweredBy())
 			}
