@@ -113,7 +113,7 @@ func TestExplainDiagnosesEachKindOfCoordinatorProblem(t *testing.T) {
 
 // KRaft can place the replicas of a new topic on stopped brokers, but lists those brokers only from Kafka 4.0 on. With an
 // older KRaft cluster, the explanation must say that its broker count may be too low.
-func TestExplainNotesThatKRaftMayHaveUnlistedStoppedBrokers(t *testing.T) {
+func TestExplainWarnsThatOlderKRaftVersionsDoNotListStoppedBrokers(t *testing.T) {
 	const apiLeaderAndIsr = 4
 	for _, zooKeeper := range []bool{false, true} {
 		simulate(t, func(t *testing.T) {
@@ -201,7 +201,7 @@ func TestExplainCountsFencedBrokersTowardTheReplicationFactor(t *testing.T) {
 	require.Equal(t, TopicMissing, all[0].Finding)
 }
 
-func TestTopicHiddenByACLsCountsAsExistingIfABrokerServesTheGroup(t *testing.T) {
+func TestHiddenOffsetsTopicIsAssumedToExistWhenABrokerServesTheGroup(t *testing.T) {
 	s := newFakeCluster(t)
 	s.topics[1] = kafkawire.MetadataTopic{Name: "__consumer_offsets", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
 	for _, stub := range s.stubs {
@@ -232,7 +232,7 @@ func TestShareKeysAreRejectedIfTheBrokersAreTooOld(t *testing.T) {
 	})
 }
 
-func TestExplainSuggestsDiscoveryIfTheCoordinatorsAddressIsUnknown(t *testing.T) {
+func TestExplainSuggestsBrokerDiscoveryForAnUnknownCoordinatorAddress(t *testing.T) {
 	s := newFakeCluster(t)
 	s.useLeadersAsCoordinators(t, s.inspector(t))
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(s.stubs[0]), Dial: s.network.DialContext})

@@ -39,11 +39,11 @@ func TestUnansweredRequestDoesNotKeepTheMetadataSnapshotInMemory(t *testing.T) {
 				topics := weak.Make(&known.topics[0])
 
 				gate := kafkatest.NewGate()
-				defer gate.Open() // the late response must be decoded without the snapshot
+				defer gate.Open() // the response then arrives after the snapshot is gone, and must still be decoded
 				s.stubs[0].On(kafkawire.APIKeyMetadata, gate.Hold(s.handleMetadata))
 				s.stubs[0].On(kafkawire.APIKeyDescribeLogDirs, gate.Hold(func(r *kafkatest.Request) { r.Reply(dirs) }))
 
-				ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second) // after this long, the snapshot is too old to be shared
+				ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second) // by then, the Inspector no longer caches the snapshot
 				defer cancel()
 				require.ErrorIs(t, read(ctx, i, known), context.DeadlineExceeded)
 

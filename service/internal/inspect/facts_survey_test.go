@@ -22,7 +22,7 @@ func survey(t testing.TB, i *Inspector, counted ...int32) (*Survey, error) {
 	return i.Survey(t.Context(), view, func(*Topic) partitions.Nodes { return counted }, view.Brokers), nil
 }
 
-func TestSurveyFindsLoadingAndDeadBrokers(t *testing.T) {
+func TestBrokerSurveyDetectsBrokersThatAreDownOrStillLoadingGroups(t *testing.T) {
 	s := newFakeCluster(t)
 	s.setGroups(s.stubs[0], kafkawire.ErrCoordinatorLoadInProgress)
 	s.setProbeErrors(s.stubs[1])
@@ -33,7 +33,8 @@ func TestSurveyFindsLoadingAndDeadBrokers(t *testing.T) {
 	require.Equal(t, partitions.Nodes{3}, view.Evidence.In(partitions.BrokerSilent))
 }
 
-// A restarted broker is up for a moment before it leads its partitions again. Until then, Kafka can't list their groups.
+// Partition 1 has no leader although its only replica, broker 2, is up, as happens just after a restart. Kafka can't list
+// the groups of a partition without a leader.
 func TestListKeysReportsALeaderlessPartitionOnlyIfItWasRequested(t *testing.T) {
 	s := newFakeCluster(t)
 	p := &s.topics[1].Partitions[1]
@@ -51,7 +52,7 @@ func TestListKeysReportsALeaderlessPartitionOnlyIfItWasRequested(t *testing.T) {
 	require.NotContains(t, gapTexts(notSeen), want)
 }
 
-func TestSurveyNamesTheMissingACLIfGroupsCannotBeListed(t *testing.T) {
+func TestMissingACLIsReportedWhenGroupsCannotBeListed(t *testing.T) {
 	s := newFakeCluster(t)
 	s.operations = 1 << 3
 	s.setGroups(s.stubs[1], kafkawire.ErrClusterAuthorizationFailed)
@@ -93,7 +94,7 @@ func BenchmarkSurveyOfManyGroups(b *testing.B) {
 	}
 }
 
-func TestSurveyCounts100000GroupsWithinAMemoryBudget(t *testing.T) {
+func TestCounting100000GroupsStaysWithinAMemoryBudget(t *testing.T) {
 	i, view, listed := withManyGroups(t)
 	peak := watchHeap(t)
 	r, err := survey(t, i, view.Brokers...)

@@ -81,7 +81,7 @@ func (s *fakeCluster) describeEach(describe func(node int, topic string) kafkawi
 	}
 }
 
-func TestMinInSyncComesFromTheTopicOrTheHighestBrokerDefault(t *testing.T) {
+func TestMinISRComesFromTheTopicConfigOrElseTheHighestBrokerDefault(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		s.topics = s.topics[1:]
@@ -151,7 +151,7 @@ func TestConcurrentCallsShareOneMetadataRequestForAllTopics(t *testing.T) {
 	}
 }
 
-func TestTopicsHiddenByACLsAreDetectedInABrokersLogDirs(t *testing.T) {
+func TestTopicsHiddenByACLsAreDetectedThroughDescribeLogDirs(t *testing.T) {
 	stored := &kafkawire.DescribeLogDirsResponse{Dirs: []kafkawire.LogDir{{Topics: []kafkawire.LogDirTopic{
 		{Name: "__consumer_offsets"}, {Name: "orders"}, {Name: "denied"}, {Name: "just-deleted"},
 	}}}}
@@ -235,7 +235,7 @@ func TestLaggingQuorumVotersAreFoundByCatchUpTimeOrElseByOffset(t *testing.T) {
 	require.Equal(t, []int32{2}, withoutTimes.Lagging)
 }
 
-func TestNodesAreFoundByHostNameAndUnknownIDsAreRejected(t *testing.T) {
+func TestNodeLookupMatchesHostNamesAndRejectsUnknownIDs(t *testing.T) {
 	f := &Facts{
 		View: &View{Brokers: []int32{1, 2, 3}, Evidence: new(partitions.Evidence), addresses: []kafkawire.MetadataBroker{
 			{NodeID: 1, Host: "kafka-1.eu.example", Port: 9092}, {NodeID: 2, Host: "10.0.0.2", Port: 9092}, {NodeID: 3, Host: "::1", Port: 9092},

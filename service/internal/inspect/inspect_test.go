@@ -174,7 +174,7 @@ func (s *fakeCluster) view(t testing.TB) (*Inspector, *View) {
 	return i, view
 }
 
-func TestViewDescribesTheBrokersAndInternalTopicsOfAHealthyCluster(t *testing.T) {
+func TestViewOfAHealthyClusterDescribesItsBrokersAndInternalTopics(t *testing.T) {
 	_, view := newFakeCluster(t).view(t)
 	require.Equal(t, partitions.Nodes{1, 2, 3}, view.Brokers)
 	require.Empty(t, view.Gaps)
@@ -186,7 +186,7 @@ func TestViewDescribesTheBrokersAndInternalTopicsOfAHealthyCluster(t *testing.T)
 }
 
 // Before Kafka 2.8 (Metadata v10), a broker creates a missing internal topic if a Metadata request names it.
-func TestViewRequestsTopicsByNameOnlyFromMetadataV10On(t *testing.T) {
+func TestTopicsAreRequestedByNameOnlyWithMetadataV10OrLater(t *testing.T) {
 	for v := kafkawire.Version(0); v <= 13; v++ {
 		s := newFakeCluster(t)
 		s.metadata = v
@@ -198,7 +198,7 @@ func TestViewRequestsTopicsByNameOnlyFromMetadataV10On(t *testing.T) {
 	}
 }
 
-func TestViewReportsWhatItCouldNotCheckAndWhy(t *testing.T) {
+func TestClusterViewReportsWhatItCouldNotCheckAndWhy(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*fakeCluster)
 		want   []string
@@ -249,7 +249,7 @@ func TestViewReportsWhatItCouldNotCheckAndWhy(t *testing.T) {
 }
 
 // A broker that has just started returns Metadata with an empty broker list.
-func TestViewAsksAnotherBrokerIfTheFirstIsStillStarting(t *testing.T) {
+func TestMetadataIsReadFromAnotherBrokerWhenTheFirstIsStillStarting(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		s.stubs[0].On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) { r.Reply(&kafkawire.MetadataResponse{ClusterID: "stub"}) })
@@ -372,7 +372,7 @@ func TestConcurrentCallsShareOneListGroupsRequest(t *testing.T) {
 
 // Each call first reads the topic configs, which takes 200 ms here. Although the ten calls may finish that step at
 // different times, they must share one ListGroups request per broker.
-func TestConcurrentSurveysSendOneListGroupsRequestPerBroker(t *testing.T) {
+func TestConcurrentBrokerSurveysShareOneListGroupsRequestPerBroker(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		const calls = 10
 		s := newFakeCluster(t)
@@ -400,7 +400,7 @@ func TestConcurrentSurveysSendOneListGroupsRequestPerBroker(t *testing.T) {
 	})
 }
 
-func TestMadeUpKeysHashToTheRequestedPartitions(t *testing.T) {
+func TestGeneratedKeysHashToTheRequestedPartitions(t *testing.T) {
 	topic := &Topic{Partitions: make([]partitions.Partition, 50)}
 	for partition := range int32(50) {
 		require.Equal(t, partition, partitions.Of(topic.KeyType, topic.madeUpKeys([]int32{partition})[0], 50))

@@ -13,7 +13,7 @@ import (
 
 // Broker 2 leads a partition, but names broker 3 as the coordinator. Either the leadership has just moved, and the
 // partition counts as not checked, or broker 2 uses a different partition count, and the partition is healthy.
-func TestLeaderNamingAnotherCoordinatorIsHealthyUnlessLeadershipMoved(t *testing.T) {
+func TestHealthCheckDistinguishesALeaderChangeFromAWrongPartitionCount(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
 			s := newFakeCluster(t)

@@ -12,7 +12,7 @@ import (
 )
 
 // On a slow network, two seconds without a response don't prove that a broker has failed.
-func TestBrokerIsNotDeclaredSilentTooEarlyOnASlowNetwork(t *testing.T) {
+func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 	const silence = 2 * time.Second
 	for name, c := range map[string]struct {
 		pace latency
@@ -45,7 +45,7 @@ func TestBrokerIsNotDeclaredSilentTooEarlyOnASlowNetwork(t *testing.T) {
 
 // While the controller quorum is down, brokers can disagree about the broker list. The pool may then drop a broker and add
 // it again during a single call.
-func TestBrokerThatThePoolDroppedAndAddedBackCountsAsDownOnlyIfItIsDead(t *testing.T) {
+func TestBrokerBrieflyDroppedFromThePoolIsReportedDownOnlyIfItIsDead(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {
 			s := newFakeCluster(t)

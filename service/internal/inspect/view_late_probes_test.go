@@ -16,7 +16,7 @@ import (
 // Two requests to a coordinator time out. They occupy the pool's only connection, so the pool can't ping, and in both
 // subtests the broker ends up silent for seconds. The coordinator is to blame only if the broker sent some response in
 // between.
-func TestCoordinatorIsBlamedForTwoTimeoutsOnlyIfItsBrokerAnsweredBetween(t *testing.T) {
+func TestTimeoutsAreBlamedOnTheCoordinatorOnlyIfTheNetworkWorks(t *testing.T) {
 	for name, linkWorks := range map[string]bool{"a response between the probes": true, "no response": false} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
