@@ -10,7 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func TestOkToStopRejectsAnEmptyListAnUnknownBrokerAndTheOnlyBroker(t *testing.T) {
+// The cases are an empty list, an unknown broker (7), and the only broker of the cluster (1).
+func TestOkToStopRejectsInvalidNodeIDs(t *testing.T) {
 	s, _ := serviceOver(t)
 	for _, nodes := range [][]int32{nil, {7}, {1}} {
 		_, err := s.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: nodes})

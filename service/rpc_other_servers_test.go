@@ -71,7 +71,7 @@ func TestAdviceDoesNotAskForAnACLThatIsAlreadyGranted(t *testing.T) {
 					r.ErrorCode = kafkawire.ErrClusterAuthorizationFailed
 				case *kafkawire.ListPartitionReassignmentsResponse:
 					r.ErrorCode = kafkawire.ErrClusterAuthorizationFailed
-				case *kafkawire.OffsetFetchResponse: // otherwise coordsvc could identify a broker by its groups
+				case *kafkawire.OffsetFetchResponse: // otherwise coordsvc could verify a broker's id by asking it about groups
 					r.ErrorCode = kafkawire.ErrGroupAuthorizationFailed
 				case *kafkawire.DescribeConfigsResponse:
 					if r.Resources[0].Type == kafkawire.ConfigResourceBroker {
@@ -94,7 +94,7 @@ func TestAdviceDoesNotAskForAnACLThatIsAlreadyGranted(t *testing.T) {
 	}
 }
 
-func TestSkippedCheckNamesTheAPIThatTheBrokerLacks(t *testing.T) {
+func TestOkToStopReportsWhichUnsupportedAPIPreventedACheck(t *testing.T) {
 	for _, api := range []kafkawire.APIKey{kafkawire.APIKeyListGroups, kafkawire.APIKeyListTransactions, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyDescribeLogDirs} {
 		s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {
 			withoutAPIs(resp, api, kafkawire.APIKeyDescribeACLs)
@@ -140,7 +140,7 @@ func TestInvalidOrThrottledResponseIsNotReportedAsNoResponse(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				defer time.Sleep(time.Minute) // until shared reads have ended
+				defer time.Sleep(time.Minute) // lets broker requests that outlive their calls finish
 				s := startTrio(t, trioState{replicas: [][]int32{{1, 2, 3}, {1, 2, 3}}}, c.api)
 				s.finder = NewFinder(s.cluster, FinderConfig{})
 				defer s.finder.Close(t.Context())

@@ -60,7 +60,7 @@ func (a answers) requireNoOutageClaim(t *testing.T) {
 	t.Helper()
 	a.partitions = proto.CloneOf(a.partitions)
 	for _, p := range a.partitions.GetPartitions() {
-		p.Fate = coordsvcv1.Fate_STAYS // Fate predicts the effect of a stop, so it claims no outage
+		p.Fate = coordsvcv1.Fate_STAYS // ignore Fate: its COMMITS_FAIL is a prediction, not a report of an outage
 	}
 	for _, answer := range []any{a.stop.GetSummary(), a.whole, a.explained, a.partitions.GetPartitions(), a.partitions.GetBrokerHealth(), a.errs} {
 		require.NotRegexp(t, outageClaim, fmt.Sprint(answer))
@@ -105,8 +105,8 @@ func TestSlowNetworkIsNotReportedAsAnOutage(t *testing.T) {
 	}
 }
 
-// The test repeats the call 150 times, because the pool assigns connections to requests at random. If coordsvc didn't wait
-// long enough for a dial, only about one call in 40 would fail.
+// The test repeats the call 150 times, because the pool assigns connections to requests at random. If coordsvc gave up too
+// early on a connection that is still logging in, only about one call in 40 would fail.
 func TestFirstOkToStopCallWaitsLongEnoughForSlowLogins(t *testing.T) {
 	t.Parallel()
 	for range 150 {
@@ -196,7 +196,7 @@ func TestBrokerThatOnlyCoordsvcCannotReachIsNotReportedAsDown(t *testing.T) {
 
 func TestFailedLoginAtTheCoordinatorIsNotReportedAsAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		defer time.Sleep(time.Minute) // until shared reads have ended
+		defer time.Sleep(time.Minute) // lets broker requests that outlive their calls finish
 		network := kafkatest.NewNetwork()
 		c := &trio{stubs: kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network}), trioState: trioState{replicas: [][]int32{{2, 1, 3}}}}
 		for n, password := range []string{"right", "changed", "right"} {

@@ -23,7 +23,7 @@ const namesQuota = `the broker at broker-\d:9092 is throttling coordsvc because 
 // silent is set.
 func withQuota(t *testing.T, api kafkawire.APIKey, test func(t *testing.T, c *trio, throttle, silent *atomic.Bool)) {
 	synctest.Test(t, func(t *testing.T) {
-		defer time.Sleep(time.Minute) // until shared reads have ended
+		defer time.Sleep(time.Minute) // lets broker requests that outlive their calls finish
 		c := startTrio(t, trioState{replicas: [][]int32{{1, 2, 3}}})
 		c.finder = NewFinder(c.cluster, FinderConfig{})
 		defer c.finder.Close(t.Context())

@@ -60,7 +60,7 @@ func TestOkToStopSaysWhatToDoIfTheBrokerIsAlreadyDown(t *testing.T) {
 func TestBrokerCutOffFromTheControllersIsNotReportedAsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLink(t, democluster.Scene("cut-off"), time.Millisecond).service(t)
-		for range 10 { // the first broker that a call asks is random
+		for range 10 { // repeat, because each call picks its first broker at random
 			a := askEverything(t, s, 0)
 			require.Contains(t, a.whole.GetSummary().GetHeadline(), "broker 1 is cut off from the controllers")
 			require.Equal(t, "CUT_OFF", a.whole.GetBrokerHealth()[0].GetState())
@@ -80,7 +80,7 @@ func TestIsWholeReportsADownBrokerThatIsOnlyAReassignmentTarget(t *testing.T) {
 	})
 }
 
-func TestOkToStopIsSafeIfAReassignmentFinishesDuringTheCall(t *testing.T) {
+func TestOkToStopReturnsSafeWhenAReassignmentFinishesDuringTheCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var ended atomic.Bool
 		moving := democluster.Topic{Name: "moving", Replicas: []int32{1, 2, 3}, Adding: []int32{3}, MinInSync: 1}
@@ -137,7 +137,7 @@ func TestIsWholeReportsADeadBrokerThatOnlySomeBrokersStillList(t *testing.T) {
 
 		broken.Store(true)
 		l.kill(1)
-		for range 40 { // the pool and the call each take their list from a random broker
+		for range 40 { // repeat, because the pool and the call each get the broker list from a random broker
 			time.Sleep(2 * time.Second)
 			whole, err := Call(t.Context(), s, new(coordsvcv1.IsWholeRequest), (*CoordinatorService).IsWhole)
 			require.NoError(t, err)
@@ -172,7 +172,7 @@ func TestIsWholeReportsAQuorumErrorEvenIfItsRetriesTimeOut(t *testing.T) {
 	})
 }
 
-func TestCallsPredictNoLeaderFailoverWithoutAControllerQuorum(t *testing.T) {
+func TestLeaderFailoverIsNotPredictedWhileTheControllerQuorumIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLink(t, democluster.Scene("no-quorum"), time.Millisecond).service(t)
 		a := askEverything(t, s, 0)

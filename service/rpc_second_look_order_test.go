@@ -48,7 +48,7 @@ func broker4HangsOnISRRead(node int32, kind string) time.Duration {
 	}
 }
 
-func TestHungBrokerMakesOnlyTheVerdictsThatDependOnItUnknown(t *testing.T) {
+func TestVerdictIsUnknownOnlyIfItDependsOnAHungBroker(t *testing.T) {
 	for name, tc := range map[string]struct {
 		delay func(int32, string) time.Duration
 		want  []string
@@ -70,7 +70,7 @@ func TestHungBrokerMakesOnlyTheVerdictsThatDependOnItUnknown(t *testing.T) {
 	}
 }
 
-func TestOkToStopIsUnknownIfAReplicaMovesToAHungBrokerDuringTheCall(t *testing.T) {
+func TestOkToStopReturnsUnknownWhenAReplicaMovesToAHungBrokerMidCall(t *testing.T) {
 	for want, follower := range map[string]int32{"SAFE": 3, "UNKNOWN": 4} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newClusterWithBystander(t, broker4Hangs)
@@ -114,7 +114,7 @@ func TestConcurrentCallsEachRereadTheISRsBeforeGivingAVerdict(t *testing.T) {
 func TestVerdictMeetsAShortDeadlineEvenIfRereadingTheISRsIsSlow(t *testing.T) {
 	const (
 		deadline  = 200 * time.Millisecond
-		firstRead = 100 * time.Millisecond // with the wait for other calls, this leaves about 40 ms
+		firstRead = 100 * time.Millisecond // leaves about 40 ms, because the call first waits 50 ms to share this read
 	)
 
 	for command, call := range verdictCalls {

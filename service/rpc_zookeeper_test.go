@@ -27,7 +27,7 @@ type zooKeeperOutage struct {
 
 func withoutZooKeeper(t *testing.T, test func(*testing.T, *zooKeeperOutage)) {
 	synctest.Test(t, func(t *testing.T) {
-		defer time.Sleep(time.Minute) // until shared reads have ended
+		defer time.Sleep(time.Minute) // lets broker requests that outlive their calls finish
 		o := &zooKeeperOutage{trio: startTrio(t, trioState{replicas: [][]int32{{1, 2, 3}}}), end: kafkatest.NewGate()}
 		hold := func(h kafkatest.Handler, r *kafkatest.Request) {
 			o.held.Add(1)
@@ -35,13 +35,13 @@ func withoutZooKeeper(t *testing.T, test func(*testing.T, *zooKeeperOutage)) {
 		}
 
 		for _, stub := range o.stubs {
-			stub.SetAPI(4, kafkawire.VersionRange{Max: 7}) // LeaderAndIsr
+			stub.SetAPI(4, kafkawire.VersionRange{Max: 7}) // API key 4 is LeaderAndIsr, which marks a ZooKeeper-based broker
 			stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
 				leader := o.stubs[0].Broker()
 				return kafkawire.Coordinator{Key: key, NodeID: leader.NodeID, Host: leader.Host, Port: leader.Port}
 			})
 			stub.On(kafkawire.APIKeyDescribeConfigs, func(r *kafkatest.Request) {
-				if r.DefaultAnswer() != nil { // broker configs don't need ZooKeeper
+				if r.DefaultAnswer() != nil { // a request for broker configs, which doesn't need ZooKeeper
 					kafkatest.Default(r)
 				} else {
 					hold(o.settings, r)
