@@ -15,12 +15,13 @@ type condition struct {
 	replies []Reply
 	listed  bool
 	quorum  Hearing
-	// The next two fields are copied to Observation.Replicates and Observation.AnswersOthers.
+	// replicates is true if the broker is in the ISR of a partition that has a leader. answersOthers is true if the broker
+	// has responded to another request during the same call.
 	replicates, answersOthers bool
 
 	state BrokerState
 	says  string // a regular expression that the cause and the advice must match
-	// harmfulAdvice matches advice that would do damage in this condition. If it is nil, the tests forbid no advice.
+	// harmfulAdvice matches advice that would do damage in this condition. It is nil if any advice is acceptable.
 	harmfulAdvice *regexp.Regexp
 }
 
@@ -109,6 +110,6 @@ func TestUnreachableBrokerCountsAsStartingUpOnlyIfItFetchesFromTheQuorum(t *test
 }
 
 // An address that has never worked may be wrong, so a refused connection doesn't prove that the broker has stopped.
-func TestRefusedConnectionToANeverReachedBrokerDoesNotMeanItIsDown(t *testing.T) {
+func TestRefusedConnectionDoesNotMarkABrokerDownIfItsAddressNeverWorked(t *testing.T) {
 	require.Equal(t, BrokerSilent, Observation{Reply: ReplyRefused, Listed: true}.Broker().State)
 }

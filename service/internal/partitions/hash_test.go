@@ -42,7 +42,7 @@ func TestSharePartitionKeysAreNormalizedBeforeHashing(t *testing.T) {
 		"orders:nT3i4OXyR0mr0my1RZx9pQ:0":         41,
 		"orders:nT3i4OXyR0mr0my1RZx9pQ:1":         42,
 		"orders:nT3i4OXyR0mr0my1RZx9pQ:001":       42,
-		"orders:nT3i4OXyR0mr0my1RZx9pR:0":         41, // the same topic id, because base64 ignores the last four bits
+		"orders:nT3i4OXyR0mr0my1RZx9pR:0":         41, // same topic id as above: base64 decoding drops the bit in which Q and R differ
 		"a:b:nT3i4OXyR0mr0my1RZx9pQ:3":            30,
 		"sg-\U0001f600:nT3i4OXyR0mr0my1RZx9pQ:7":  21,
 		"sg-\U0001f600:nT3i4OXyR0mr0my1RZx9pQ:07": 21,

@@ -26,7 +26,7 @@ func readPartition(t *testing.T, v kafkawire.Version, p kafkawire.MetadataPartit
 	return list[0]
 }
 
-func TestSimulatedBrokerStopPredictsTheNextLeaderAndCommitFailures(t *testing.T) {
+func TestNextLeaderAndCommitFailuresArePredictedForABrokerStop(t *testing.T) {
 	three := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2, 3}}
 	alone := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2}, ISR: []int32{2}}
 	behind := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{2, 1}}
@@ -99,7 +99,7 @@ func TestReplicaOnAnUnlistedBrokerIsOfflineBeforeMetadataV5(t *testing.T) {
 	require.Equal(t, []int32{2, 3}, p.Lagging())
 }
 
-func TestLeaderlessPartitionNamesTheBrokersThatMustBeStarted(t *testing.T) {
+func TestLeaderlessPartitionReportsWhichBrokersMustBeStarted(t *testing.T) {
 	p := readPartition(t, 10, kafkawire.MetadataPartition{Leader: none, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 3}, OfflineReplicas: []int32{2, 3}}, 1)
 	require.Equal(t, []int32{3}, p.ToStart())
 	p = readPartition(t, 10, kafkawire.MetadataPartition{Leader: none, Replicas: []int32{2, 3}, OfflineReplicas: []int32{2, 3}}, 1)
