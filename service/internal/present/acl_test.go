@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-func TestMissingACLAdviceOmitsTheCommandForNamesThatKafkaACLsWouldMisread(t *testing.T) {
+func TestAdviceOmitsTheACLCommandWhenTheToolWouldMisreadTheName(t *testing.T) {
 	team := Presenter{Secured: true, Server: "kafka-1:9093", Principal: "User:team"}
 	advice, command := team.grant(inspect.KeyACL(kafkawire.KeyTypeTransaction, "pay"))
 	require.Equal(t, `Grant DESCRIBE on TRANSACTIONAL_ID "pay" to User:team. In the command, admin.properties is a client config with admin permissions.`, advice)
@@ -22,14 +22,14 @@ func TestMissingACLAdviceOmitsTheCommandForNamesThatKafkaACLsWouldMisread(t *tes
 	}
 }
 
-func TestMissingACLAdviceWarnsWhatElseTheACLWouldAllow(t *testing.T) {
+func TestAdviceToGrantAnACLWarnsWhatElseItWouldAllow(t *testing.T) {
 	anonymous := Presenter{Server: "kafka-1:9092", Principal: "User:ANONYMOUS"}
 	advice, _ := anonymous.grant(inspect.KeyACL(kafkawire.KeyTypeShare, ""))
 	require.Contains(t, advice, "act as a broker")
 	require.Contains(t, advice, "every unauthenticated client")
 }
 
-func TestMissingACLAdviceNamesTheIAMActionOnAmazonMSK(t *testing.T) {
+func TestAdviceOnAmazonMSKNamesAnIAMActionInsteadOfAnACL(t *testing.T) {
 	msk := Presenter{IAM: true, Server: "b-1:9098"}
 	advice, command := msk.grant(inspect.KeyACL(kafkawire.KeyTypeGroup, "orders"))
 	require.Equal(t, `Allow coordsvc's IAM identity kafka-cluster:DescribeGroup on GROUP "orders".`, advice)

@@ -98,7 +98,7 @@ func TestAdviceForALeaderlessPartitionSaysWhichBrokersToStart(t *testing.T) {
 	p := &partitions.Partition{Replicas: []int32{4, 3, 2}, InSync: []int32{3, 2}, Offline: []int32{4, 3, 2}}
 	_, advice := healthWords(topic, p, partitions.NoLeader)
 	require.Equal(t, "Start brokers 2, 3 and 4.", advice)
-	p.InSync = nil // Kafka 4.1 and later empty the ISR, which hides that broker 4 stopped first and can't lead
+	p.InSync = nil // Kafka 4.1 and later report an empty ISR here, so coordsvc can't tell that broker 4 was out of sync
 	_, advice = healthWords(topic, p, partitions.NoLeader)
 	require.Contains(t, advice, "one broker may not be enough")
 }
