@@ -11,8 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Concurrent calls must leave an eighth of the memory free for Kafka's responses, so only seven of the ten calls get in.
-func TestConcurrentReservationsLeaveMemoryFreeForResponses(t *testing.T) {
+// Concurrent calls must leave an eighth of the memory free for Kafka's responses. Of the 80 bytes, they may reserve 70,
+// so only seven of the ten calls succeed.
+func TestConcurrentCallsCannotReserveTheLastEighthOfTheMemoryLimit(t *testing.T) {
 	m := NewMemory(80)
 	admitted := 0
 	for range 10 {
@@ -34,9 +35,9 @@ func TestSingleCallMayReserveAllMemory(t *testing.T) {
 	}
 }
 
-// A MemoryError is permanent (Need > Max) if a retry would fail too. If other calls were holding memory, a retry may
-// succeed, unless the refused reservation alone exceeds the limit.
-func TestMemoryErrorIsPermanentOnlyIfOtherCallsDidNotCauseIt(t *testing.T) {
+// A MemoryError with Need > Max is permanent, which means that a retry can't succeed. While other calls are holding memory,
+// the error is permanent only if the refused reservation alone exceeds the limit.
+func TestMemoryErrorIsPermanentUnlessOtherCallsMayHaveCausedIt(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
 		isFinal      bool
@@ -55,7 +56,7 @@ func TestMemoryErrorIsPermanentOnlyIfOtherCallsDidNotCauseIt(t *testing.T) {
 
 // For one API call, coordsvc may send the same request to two brokers, and cancel the slower request. If that request was
 // waiting for memory, the call must go on. Only a wait that times out fails the call.
-func TestAPICallSurvivesCancelingABrokerRequestThatWaitsForMemory(t *testing.T) {
+func TestCancelingABrokerRequestThatWaitsForMemoryDoesNotFailTheAPICall(t *testing.T) {
 	const timeout = time.Second
 
 	for cancelAfter, isRefused := range map[time.Duration]bool{timeout / 2: false, 2 * timeout: true} {

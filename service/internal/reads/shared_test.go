@@ -30,8 +30,8 @@ func TestSharedReadCanSkipWaitingForMoreCallersToJoin(t *testing.T) {
 	})
 }
 
-// Shared limits how many large results of reading the same thing may be in use at once. The limit is maxLargeResults, or
-// one if memory is tight. At the limit, the next read can't start until a call ends and frees its result.
+// Calls may hold at most maxLargeResults large results for the same id at once, or only one if memory is tight. At that
+// limit, the next read can't start until a call ends and frees its result.
 func TestReadIsBlockedWhileTooManyLargeResultsAreInUse(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
@@ -117,9 +117,9 @@ func TestLargeResultsHeldByListCallsDoNotBlockOtherCalls(t *testing.T) {
 	})
 }
 
-// The function passed to Get may capture what its call knows, such as which brokers are up to date. So a read must run
-// the function of a call that is waiting for it, and not the function of an earlier call.
-func TestSharedReadUsesTheCallbackOfACurrentCallerNotAnEarlierOne(t *testing.T) {
+// Each read must run the callback that one of its own callers passed to Get. The callback of an earlier read may have
+// captured stale information, such as an old list of brokers.
+func TestSharedReadDoesNotReuseTheCallbackOfAnEarlierRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewShared[int, int](Unlimited())
 		var calls sync.WaitGroup
