@@ -89,8 +89,8 @@ func TestSummaryGivesTheHeadlineCauseEffectsAndNextAction(t *testing.T) {
 	}
 }
 
-// Broker 4 is down and may be hung. That is only the second problem in this report: topic "b" has a single replica, which
-// comes first because waiting can't fix it. The advice about broker 4 must still be complete.
+// The report's main problem is that topic "b" has a single replica. Broker 4, which is down and may be hung, is only the
+// second problem, but the advice about that broker must not be cut short.
 func TestAdviceToStartABrokerAlsoSaysToRestartItIfHung(t *testing.T) {
 	j := newJudge(topic("a", "24", "2", 1), topic("b", "2", "2", 1))
 	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, Remedy: partitions.StartOrRestart})

@@ -77,7 +77,7 @@ var (
 	noACL    = inspect.Cause{Text: "grant coordsvc DESCRIBE on CLUSTER", MissingACL: inspect.ACL{Operation: "DESCRIBE"}}
 )
 
-func TestStopVerdictReflectsTheReplicasOfUserTopics(t *testing.T) {
+func TestOkToStopVerdictDependsOnTheReplicasOfUserTopics(t *testing.T) {
 	const (
 		accept     = ", or add --ignore-topic a to accept the risk."
 		waitForOne = "Wait until replicas on broker 1 are back in sync."
@@ -164,7 +164,7 @@ func TestIgnoringTheTieredStorageTopicNeedsADoubleUnderscorePattern(t *testing.T
 	})
 }
 
-func TestStopVerdictMentionsTopicsAndConfigsThatCouldNotBeRead(t *testing.T) {
+func TestOkToStopMentionsTopicsAndConfigsThatItCouldNotRead(t *testing.T) {
 	const accept = " To proceed anyway, drop --strict. If you know which topics coordsvc isn't authorized to describe, you can keep --strict and list them in --ignore-topic."
 	hidden := visibility(inspect.Visibility{Hidden: []string{"x", "y"}})
 
@@ -198,7 +198,7 @@ func TestStopVerdictMentionsTopicsAndConfigsThatCouldNotBeRead(t *testing.T) {
 	})
 }
 
-func TestStopVerdictProtectsTheControllerQuorumsMajority(t *testing.T) {
+func TestOkToStopChecksThatTheControllerQuorumWouldKeepAMajority(t *testing.T) {
 	const accept = ", or add --ignore-quorum to accept the risk."
 	const tooFew = notSafe + "only 1 of 3 voters would be left, and the controller quorum needs 2."
 
@@ -249,7 +249,7 @@ func TestAdviceSuggestsStoppingFewerBrokersInsteadOfIgnoreFlags(t *testing.T) {
 	}
 }
 
-func TestStopIsUnsafeIfTheOffsetsTopicsPartitionCountChanged(t *testing.T) {
+func TestStoppingABrokerIsUnsafeAfterTheOffsetsTopicWasResized(t *testing.T) {
 	const changed = "the number of partitions of __consumer_offsets has probably changed, so restarting a broker would make consumer groups lose their offsets."
 	const fact = "whether the number of partitions of __consumer_offsets has changed"
 	const advice = "To repair the topic, first stop the consumers and save the offsets of all groups. Then delete the groups, " +
@@ -276,7 +276,7 @@ func TestStopIsUnsafeIfTheOffsetsTopicsPartitionCountChanged(t *testing.T) {
 	})
 }
 
-func TestClusterHealthVerdictCoversBrokersReplicasAndVoters(t *testing.T) {
+func TestClusterIsUnhealthyWhenABrokerIsDownOrAReplicaOrVoterLags(t *testing.T) {
 	const notWhole = "The cluster is not healthy: "
 	whole := func(changes ...change) *Report { return newJudge(changes...).Whole(nil, nil) }
 	checkReports(t, map[string]reportCase{
@@ -320,8 +320,8 @@ func TestSuggestedIgnoreTopicFlagOmitsNamesWithSpecialCharacters(t *testing.T) {
 	}
 }
 
-// If a policy hides a topic's name from the caller, a pattern that matches the name must give the same result as a
-// pattern that doesn't. Otherwise the caller could guess the name. Only "*" may ignore the topic.
+// coordsvc's authorization policy can hide a topic's name from the caller. An --ignore-topic pattern must then give the
+// same result whether or not it matches, or the caller could guess the name. Only "*" may ignore the topic.
 func TestIgnorePatternsDoNotRevealHiddenTopicNames(t *testing.T) {
 	ask := func(pattern string) *Report {
 		return judge(broker2, topic("secret", "2", "2", 1), ignoreTopics(pattern), func(c *cluster) {
@@ -339,7 +339,7 @@ func TestIgnorePatternsDoNotRevealHiddenTopicNames(t *testing.T) {
 	require.Empty(t, ask("*").Ignored.Topics.Names)
 }
 
-func TestReportWarnsAboutTheActiveControllerRacksAndIgnoredBrokers(t *testing.T) {
+func TestRiskyOrIneffectiveOkToStopArgumentsProduceWarnings(t *testing.T) {
 	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
 	require.Equal(t, []string{
 		"Broker 1 is the active controller. Restart it last, so that the controller fails over only once.",
