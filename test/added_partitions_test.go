@@ -16,7 +16,7 @@ import (
 
 // Adding partitions to __consumer_offsets would make groups lose their offsets at the next restart. The test checks that
 // coordsvc warns of this, and that the commands in docs/repairs.md preserve the offsets.
-func TestKafkaOffsetsSurviveTheRepairAfterOffsetsTopicGainsPartitions(t *testing.T) {
+func TestKafkaRepairingAResizedOffsetsTopicPreservesCommittedOffsets(t *testing.T) {
 	t.Parallel()
 	for version, brokers := range map[string][]int32{"2.8.2": {1, 2}, "4.4.0": {1, 2, 3}} {
 		t.Run(version, func(t *testing.T) {
@@ -57,7 +57,8 @@ func TestKafkaOffsetsSurviveTheRepairAfterOffsetsTopicGainsPartitions(t *testing
 	}
 }
 
-// restartWithNewPartitionCount does a rolling restart that accepts a changed partition count.
+// restartWithNewPartitionCount does a rolling restart of all brokers. It passes --ignore-partition-count to ok-to-stop,
+// which would otherwise refuse because an internal topic has gained partitions.
 func (o operator) restartWithNewPartitionCount() {
 	o.t.Helper()
 	for _, b := range o.cluster.Brokers() {

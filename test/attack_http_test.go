@@ -33,7 +33,7 @@ func oddRequests(address string) error {
 	deep := strings.Repeat("[", 1<<20)
 
 	for _, c := range []struct{ raw, want string }{
-		{post + "Content-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nGET /v1/brokers HTTP/1.1\r\nHost: x\r\n\r\n", "400"}, // an attempt at request smuggling; the body is empty
+		{post + "Content-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nGET /v1/brokers HTTP/1.1\r\nHost: x\r\n\r\n", "400"}, // request smuggling: the chunked body is empty, hence the 400
 		{post + "Content-Length: 3\r\nContent-Length: 30\r\n\r\n{}", "400"},
 		{post + "Transfer-Encoding: chunked\r\nTransfer-Encoding: identity\r\n\r\n0\r\n\r\n", "501"},
 		{post + "Transfer-Encoding : chunked\r\n\r\n0\r\n\r\n", "400"},
@@ -75,7 +75,7 @@ func sendSlowly(address string) error {
 		return err
 	}
 	defer conn.Close()
-	for range 8 { // the server would close the connection only after 5 s
+	for range 8 { // takes 0.8 s, well within the server's 5 s timeout for headers
 		if _, err := io.WriteString(conn, "G"); err != nil {
 			return nil
 		}

@@ -36,7 +36,7 @@ func clustersFile(t *testing.T, brokers map[string][]string) string {
 }
 
 // One settings file lists a new and an old Kafka cluster. Lookups in both must work over gRPC, REST and the command line.
-func TestKafkaOneInstanceServesAnOldAndANewCluster(t *testing.T) {
+func TestKafkaClustersOfDifferentVersionsAreServedByOneInstance(t *testing.T) {
 	t.Parallel()
 	versions := map[string]int16{"4.4.0": 6, "2.8.2": 3}
 	brokers := map[string][]string{}
@@ -116,7 +116,7 @@ func TestUnresponsiveClustersDoNotBlockAHealthyCluster(t *testing.T) {
 	waiting.Wait()
 }
 
-func TestFiftyClustersConnectQuicklyAndUseLittleMemory(t *testing.T) {
+func TestServerConnectsToFiftyClustersQuicklyAndWithLittleMemory(t *testing.T) {
 	brokers := map[string][]string{}
 	for i := range 50 {
 		brokers[fmt.Sprint("cluster-", i)] = []string{kafkatest.NewStub(t, kafkatest.StubConfig{}).Addr()}
@@ -131,7 +131,7 @@ func TestFiftyClustersConnectQuicklyAndUseLittleMemory(t *testing.T) {
 		return err == nil && !slices.ContainsFunc(list.GetClusters(), func(c *coordsvcv1.Cluster) bool { return !c.GetReachable() })
 	}, 20*time.Second, 10*time.Millisecond)
 	t.Logf("all clusters are reachable after %v; %d MiB of memory", time.Since(began), service.peakRSS(t)>>20)
-	if len(buildFlags) == 0 { // skip this check under the race detector, which needs extra memory
+	if len(buildFlags) == 0 { // buildFlags is set only under the race detector, which needs too much memory for this check
 		require.Less(t, service.peakRSS(t), 100<<20)
 	}
 }

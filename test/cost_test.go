@@ -95,7 +95,8 @@ func TestCostOfRejectingACall(t *testing.T) {
 	var inside sync.WaitGroup
 	inside.Go(func() {
 		client := full.client(t)
-		// Retry until this call gets the server's only slot, which the ListBrokers calls below may hold for a moment.
+		// This server allows only one call in flight, and this call must be that one. Retry, because one of the
+		// ListBrokers calls below may be in flight for a moment.
 		refused := true
 		for refused {
 			_, err := client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "k", Timeout: durationpb.New(30 * time.Second)})

@@ -119,7 +119,7 @@ func TestPagesShowTheSameCurlAndHelmCommandsAsTheReadme(t *testing.T) {
 	}
 }
 
-func TestManualIndexLinksToEveryPage(t *testing.T) {
+func TestIndexOfTheManualLinksToEveryPage(t *testing.T) {
 	index, err := os.ReadFile("../docs/README.md")
 	require.NoError(t, err)
 	pages, err := filepath.Glob("../docs/*.md")

@@ -35,7 +35,7 @@ import (
 var program string
 
 func TestMain(m *testing.M) {
-	_ = flag.Set("test.parallel", "6") // many tests wait for the program; -parallel overrides this
+	_ = flag.Set("test.parallel", "6") // run 6 tests at once by default, because many of them mostly wait for coordsvc
 	os.Exit(func() int {
 		dir, err := os.MkdirTemp("", "coordsvc-test-")
 		if err != nil {

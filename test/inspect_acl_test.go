@@ -130,7 +130,7 @@ func controllersStop(t *testing.T, o operator) {
 	require.Contains(t, text, "controller 9 is down")
 
 	o.cluster.Controller(8).Kill()
-	quick := o.on("PLAINTEXT", "--ignore-topic", "salaries") // without --timeout 20s, so the shorter default applies
+	quick := o.on("PLAINTEXT", "--ignore-topic", "salaries") // drops the operator's usual --timeout 20s, so the shorter default applies
 	quick.expect("UNKNOWN QUORUM_SILENT", "2")
 	code, text = quick.run("ok-to-stop", "2")
 	require.Equal(t, 1, code, "ok-to-stop must fail without --strict too: %s", text)

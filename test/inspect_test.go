@@ -62,7 +62,7 @@ func TestKafkaOkToStopAndExplainHandleInternalTopicsWithOneReplica(t *testing.T)
 			t.Parallel()
 			kafkatest.RequireReal(t, version)
 			cluster := kafkatest.Start(t, kafkatest.Options{
-				Version: version, Brokers: 3, Controllers: 1, JVMArgs: []string{"-Xmx1g"}, // for 100,000 groups
+				Version: version, Brokers: 3, Controllers: 1, JVMArgs: []string{"-Xmx1g"}, // enough heap for the last subtest's 100,000 groups
 				Properties: map[string]string{
 					"offsets.topic.replication.factor": "1", "transaction.state.log.replication.factor": "1",
 					"share.coordinator.state.topic.replication.factor": "1",
@@ -76,8 +76,8 @@ func TestKafkaOkToStopAndExplainHandleInternalTopicsWithOneReplica(t *testing.T)
 	}
 }
 
-// keysAreInTheirPartitions checks that coordsvc and Kafka both put each key of hashes.tsv in the partition that the file
-// lists. If Kafka chose a partition with another leader, explain would report PARTITIONS_CHANGED instead of SERVING.
+// keysAreInTheirPartitions checks that coordsvc puts each key of hashes.tsv in the partition that the file lists. Kafka
+// must name that partition's leader as the coordinator, or explain would report PARTITIONS_CHANGED instead of SERVING.
 func keysAreInTheirPartitions(t *testing.T, cluster *kafkatest.Cluster) {
 	table, err := os.ReadFile("../service/internal/partitions/testdata/hashes.tsv")
 	require.NoError(t, err)
@@ -204,9 +204,9 @@ func storeOffsets(t *testing.T, cluster *kafkatest.Cluster, partitions []int32, 
 	require.NoError(t, client.Flush(t.Context()))
 }
 
-// The test creates __consumer_offsets by hand, with 10 partitions instead of the configured 50. A broker reads the actual
-// partition count only when it starts, so explain can report PARTITIONS_CHANGED until the broker restarts.
-func TestKafkaExplainDetectsAnUnexpectedOffsetsTopicPartitionCount(t *testing.T) {
+// The test creates __consumer_offsets by hand, with 10 partitions instead of the configured 50. Until the broker
+// restarts, it still hashes groups to 50 partitions, so explain reports PARTITIONS_CHANGED for some groups.
+func TestKafkaExplainDetectsAnOffsetsTopicWithTheWrongPartitionCount(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
 	cluster := kafkatest.Start(t, kafkatest.Options{Version: "4.4.0", Properties: map[string]string{"offsets.topic.replication.factor": "3"}})
