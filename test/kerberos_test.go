@@ -84,7 +84,8 @@ func TestKafkaKerberosLoginWorksOnBrokersTooOldForSaslAuthenticate(t *testing.T)
 	require.Zero(t, code, out)
 	require.Contains(t, out, "localhost")
 
-	k.kdc.ChangeKey("kafka/localhost") // the broker refuses the next ticket by closing the connection
+	// Make the broker's keytab outdated, so that the broker rejects the next ticket. Kafka 0.10 just closes the connection.
+	k.kdc.ChangeKey("kafka/localhost")
 	code, out = k.lookup(nil, k.flags(keytabFlag, k.kdc.Keytab("coordsvc"))...)
 	t.Log(out)
 	require.Equal(t, 3, code)
@@ -246,7 +247,7 @@ func serviceSurvivesKDCOutage(t *testing.T, k kerberized) {
 	k.kdc.Stop()
 	expired := time.After(shortTicket + kafkatest.ClockSkew + time.Second)
 	awaitStatus(t, p, http.StatusServiceUnavailable)
-	<-expired // now the KDC refuses to renew the ticket
+	<-expired // an expired ticket can't be renewed, so the service will have to log in again
 	k.kdc.Start()
 	awaitStatus(t, p, http.StatusOK)
 }

@@ -23,8 +23,8 @@ import (
 
 const (
 	probePage = "../docs/startup-probe.md"
-	// These values appear in the script in docs/startup-probe.md. The addresses have the host/port form of bash's
-	// /dev/tcp.
+	// These values appear in the script in docs/startup-probe.md: two addresses in the host/port form of bash's
+	// /dev/tcp, and how long the script waits for a healthy cluster.
 	coordsvcOnPage = "coordsvc.kafka-tools.svc/8080"
 	brokerOnPage   = "127.0.0.1/9092"
 	timerOnPage    = 600 * time.Second

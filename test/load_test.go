@@ -109,7 +109,7 @@ func inSync(addr string, replicas int) error {
 	return errors.Join(errs...)
 }
 
-// failures keeps the first few things that went wrong under load, and counts the rest.
+// A failures value counts the errors that occur under load, and keeps the messages of the first ten.
 type failures struct {
 	mu    sync.Mutex
 	count int

@@ -155,8 +155,8 @@ func TestKafkaLookups(t *testing.T) {
 		r := expectationsFor(t, version)
 		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers, Partitions: cmp.Or(r.partitions, kafkatest.FewPartitions)})
 		e := newEnvironment(t, r, cluster.Bootstrap())
-		// Skip this subtest on Kafka versions without transactions, where coordsvc can't tell whether an internal topic
-		// exists.
+		// r.transaction is empty if the Kafka version supports transactions. On older versions, coordsvc can't tell whether
+		// an internal topic exists, so this subtest doesn't apply.
 		if r.transaction == "" {
 			t.Run("read-only commands create no topic", func(t *testing.T) { inspectCold(t, cluster) })
 		}
@@ -179,9 +179,9 @@ func TestKafkaLookups(t *testing.T) {
 	})
 }
 
-// askCold looks up keys through all interfaces before the internal topics exist, concurrently except on Kafka 0.9.0. If
-// the key type is supported, the first lookup makes Kafka create its topic, and each call must wait for the topic instead
-// of failing.
+// askCold looks up keys over gRPC, REST and the command line before the internal topics exist. The first lookup of a
+// supported key type makes Kafka create that type's topic, and each call must wait for the topic instead of failing. The
+// calls are concurrent, except on Kafka 0.9.0 (see harmedByAPIVersions).
 func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 	topics, err := filepath.Glob(filepath.Join(cluster.Dir(), "broker-*", "data", "__*_*-*"))
 	require.NoError(t, err)
@@ -203,7 +203,8 @@ func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 		}
 		asked.Wait()
 
-		if e.reason(keyType.api) == "" { // e.want queries one broker, which may be the last to learn of the new topic
+		// If the lookups created a topic, wait for it here. The broker that e.want queries may not know the topic yet.
+		if e.reason(keyType.api) == "" {
 			require.NoError(t, cluster.Warm(t.Context(), keyType.number))
 		}
 		want := e.want(t, keyType.api, q.keys)
@@ -213,9 +214,9 @@ func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 	}
 }
 
-// harmedByAPIVersions reports whether ApiVersions requests can disturb a broker of this version. When a network thread of
-// Kafka 0.9.0.0 or 0.9.0.1 reads an unknown request, it drops what it has just read from other connections (KAFKA-3547).
-// That may be the controller's message about a new topic. Each run of the command line sends ApiVersions.
+// harmedByAPIVersions reports whether the ApiVersions request, which each coordsvc command sends, can disturb a broker of
+// this version. Kafka 0.9.0.0 and 0.9.0.1 don't know that request. When a network thread reads it, the thread drops what it
+// has just read from other connections (KAFKA-3547), such as the controller's message about a new topic.
 func harmedByAPIVersions(version string) bool { return strings.HasPrefix(version, "0.9.0.") }
 
 // listBrokers checks that ListBrokers returns each broker, with the FindCoordinator version that coordsvc negotiated.
@@ -237,7 +238,7 @@ func listBrokers(t *testing.T, e *environment) {
 // in docs/protocol.md.
 func observe(t *testing.T, e *environment) releaseRow {
 	t.Helper()
-	const keys = 100 // few enough that the service sends every key to Kafka, and not just a sample
+	const keys = 100 // from 200 keys on, the service would send only some of them to Kafka, and infer the other results
 	proxy := kafkatest.NewProxy(t, e.bootstrap[0])
 	service := serve(t, []string{proxy.Addr()}, append(e.flags(), "--kafka-discover-brokers=false")...)
 	service.ready(t)

@@ -342,7 +342,8 @@ func (l *lossTest) nobodyWaits(t *testing.T, how string) {
 	require.Less(t, w.slowest, lossRequestTimeout, "with a broker %s: %v", how, w.slow)
 }
 
-// eachWaitsOnce checks that a broker that stops responding delays each caller by at most one request timeout in total.
+// eachWaitsOnce checks that a broker that stops responding delays each caller by at most one request timeout in total,
+// plus lossSlack.
 func (l *lossTest) eachWaitsOnce(t *testing.T, how string) {
 	t.Helper()
 	w := l.witnesses

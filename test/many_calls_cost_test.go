@@ -70,9 +70,9 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 	return resp.StatusCode, text
 }
 
-// droppable is how many bytes the peak RSS may exceed a container's limit by. It is about a third of the binary's code,
-// which counts toward the RSS, but which the kernel evicts before it kills a container. Without this margin, a late
-// garbage collection would fail the tests.
+// droppable is the margin, in bytes, by which the peak RSS may exceed a container's limit. Without it, a late garbage
+// collection would fail the tests. The margin is safe because the RSS includes the binary's code (about three times the
+// margin), which the kernel evicts from memory before it kills a container.
 const droppable = 8 << 20
 
 // TestCostOfManyCalls checks, for several mixes of calls, that the process stays within the memory limit of its container.

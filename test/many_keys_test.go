@@ -16,9 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// manyKeysWhileBrokerStops looks up thousands of keys per call, of which the Finder sends only a sample to Kafka. The
-// results must match those of one request per key. It then repeats the calls while a broker stops, and each result must
-// be either the key's old coordinator or its new one.
+// manyKeysWhileBrokerStops checks calls with thousands of keys. For such a call, the Finder sends only a few keys of each
+// partition to Kafka, and copies their results to the partition's other keys. The results must match those of one request
+// per key. The calls are then repeated while a broker stops, and each result must be the key's old or new coordinator.
 func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *kafkatest.Broker) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()

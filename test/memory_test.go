@@ -54,7 +54,7 @@ func TestMemoryOfLargeCalls(t *testing.T) {
 	require.NoError(t, err)
 	t.Logf("%d bytes in JSON", len(body))
 	ask := func(caller int) (code codes.Code, text string) {
-		if caller%2 == 0 { // the response exceeds a gRPC client's default size limit
+		if caller%2 == 0 { // use gRPC, with a higher size limit because the response exceeds the default
 			_, err := client.FindCoordinators(context.Background(), req, grpc.MaxCallRecvMsgSize(16<<20))
 			return status.Code(err), status.Convert(err).Message()
 		}
@@ -98,7 +98,7 @@ func TestMemoryOfLargeCalls(t *testing.T) {
 	require.NotZero(t, outcomes[codes.OK])
 	require.NotZero(t, outcomes[codes.ResourceExhausted])
 	require.Len(t, outcomes, 2, "each call must either succeed or be rejected by the limit")
-	if len(buildFlags) == 0 { // skip this check under the race detector, which needs extra memory
+	if len(buildFlags) == 0 { // true only without the race detector, which needs extra memory
 		require.Less(t, peak, mostRSS)
 	}
 	require.Eventually(t, func() bool {

@@ -168,7 +168,7 @@ func (o operator) createTopic(name string, partitions int32) {
 }
 
 // commitOffset creates a group for a test by committing an offset. It retries as Kafka's clients do, because on a busy
-// machine the followers can take longer than the broker waits for them.
+// machine the commit can time out before the followers have replicated it.
 func (o operator) commitOffset(group string) {
 	o.t.Helper()
 

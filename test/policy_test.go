@@ -22,7 +22,9 @@ import (
 func TestAuthPolicyHidesForbiddenClustersAndKeys(t *testing.T) {
 	t.Parallel()
 	groups := []string{"orders-1", "secret-group", "Orders-2"}
-	for n := range 5_000 { // the service caches a suggested group id only if it had to search a long list
+	// For an unknown group id, explain suggests a similar one. The end of this test checks that the service caches the
+	// suggestion, which it does only if there are many groups.
+	for n := range 5_000 {
 		groups = append(groups, fmt.Sprint("secret-", n))
 	}
 	var lists atomic.Int32

@@ -51,8 +51,8 @@ func restartRecipes(t *testing.T) map[string]string {
 	return recipes
 }
 
-// startClusterWithID starts a healthy simulated cluster that reports the given cluster id instead of the demo's. It
-// returns the brokers' addresses.
+// startClusterWithID starts a healthy simulated cluster that reports the given cluster id, and returns the brokers'
+// addresses.
 func startClusterWithID(t *testing.T, id string) []string {
 	t.Helper()
 	layout := democluster.Scene("staging")

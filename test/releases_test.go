@@ -41,7 +41,7 @@ type release struct {
 const (
 	unsupportedType = "UNSUPPORTED_KEY_TYPE"
 	notAvailable    = "COORDINATOR_NOT_AVAILABLE"
-	refused         = "INVALID_REQUEST" // from Kafka 4.0, where share groups need unstable APIs to be enabled
+	refused         = "INVALID_REQUEST" // Kafka 4.0's error for SHARE keys, unless its unstable APIs are enabled
 )
 
 // releases lists the expected results for each Kafka version. The table in docs/protocol.md must match this list.
@@ -210,8 +210,8 @@ func TestDocumentedKafkaVersionTableMatchesWhatTheTestsExpect(t *testing.T) {
 	require.Equal(t, before+releaseTable(rows)+after, string(text), "run make test-kafka-table")
 }
 
-// expectationsFor returns the entry of releases for a Kafka version. KAFKA_VERSIONS may name any version since 0.8.2, so
-// for an unlisted version it derives the entry from the API versions that the brokers support.
+// expectationsFor returns the lookup results to expect from a Kafka version. KAFKA_VERSIONS may name any version since
+// 0.8.2. If the version is not in the list "releases", the results are derived from its number and its API versions.
 func expectationsFor(t *testing.T, version string) release {
 	t.Helper()
 	if i := slices.IndexFunc(releases, func(r release) bool { return r.version == version }); i >= 0 {
@@ -238,9 +238,9 @@ func expectationsFor(t *testing.T, version string) release {
 	return r
 }
 
-// The test empties the list of releases, so that expectationsFor has to derive each entry. The results must match the
-// list.
-func TestExpectedLookupResultsCanBeDerivedForEachKnownKafkaVersion(t *testing.T) {
+// The list "releases" has hard-coded lookup results for each Kafka version. The test empties that list, so that
+// expectationsFor has to derive the results, as it does for an unlisted version.
+func TestDerivedLookupExpectationsMatchTheHardCodedOnes(t *testing.T) {
 	written := releases
 	defer func() { releases = written }()
 	releases = nil

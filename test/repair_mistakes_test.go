@@ -34,7 +34,7 @@ func (in *incident) saveTooLittle(hosts string) {
 		require.Error(in.t, err, "the election must not run")
 	}
 
-	in.term.write("before.json", "{}") // the next attempt must overwrite the file of an earlier attempt
+	in.term.write("before.json", "{}") // simulates a leftover file, which the next run of the step must overwrite
 }
 
 // saveAfterElection checks that repeating the step that saves the leader epochs doesn't change the saved epochs once the

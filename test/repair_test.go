@@ -33,10 +33,10 @@ const (
 // TestKafkaRepairs damages a cluster, and follows the steps of docs/repairs.md while producers and consumers are running.
 // Afterward, each consumer must have read every record that is in its topic.
 //
-// One of the tested commands is not in this file but in docs/repairs.md: the shell function streams_offsets, which exports
-// the offsets of streams groups. It passes each group by name to kafka-consumer-groups.sh, because --all-groups omits
-// streams groups, and kafka-streams-groups.sh omits their repartition topics. It also passes a made-up group, because the
-// export of a single group doesn't include the group's name.
+// A note on the shell function streams_offsets in docs/repairs.md, which exports the offsets of streams groups: it uses
+// kafka-consumer-groups.sh, because kafka-streams-groups.sh omits repartition topics. It passes each group by name, because
+// --all-groups omits streams groups. It also passes a made-up group, because the export of a single group doesn't include
+// the group's name.
 func TestKafkaRepairs(t *testing.T) {
 	t.Parallel()
 	repairs := []struct {
@@ -178,7 +178,7 @@ func newIncident(t *testing.T, options kafkatest.Options) *incident {
 	in.consume("orders", "", outsideKafka)
 	in.consume("scratch", elsewhere[2], withoutEpoch)
 	in.consume("payments", elsewhere[3], withoutEpoch)
-	in.consume("orders", elsewhere[4], withoutEpoch).stop() // a reset must not move this group forward
+	in.consume("orders", elsewhere[4], withoutEpoch).stop() // this group falls behind, and the repair must not move its offset forward
 	in.lateGroup = onFirst[1]
 	in.addStoppedGroups()
 	return in
