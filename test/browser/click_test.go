@@ -92,7 +92,7 @@ func TestQueryFormIsCollapsedOnAPhone(t *testing.T) {
 	b.follow(".racks a", "NOT SAFE\nto stop 10 brokers")
 }
 
-func TestWaitingNoticeShowsUntilASlowResultArrives(t *testing.T) {
+func TestConsoleShowsALoadingMessageUntilASlowResultArrives(t *testing.T) {
 	b := signedIn(t, "/console")
 	b.site.Slow.Lock()
 	answer := sync.OnceFunc(b.site.Slow.Unlock)
@@ -135,7 +135,7 @@ func (b *tab) await(condition string) {
 }
 
 // A lookup of 500 keys is too long for a URL, but the browser's Back button must still return to its results.
-func TestBackButtonReturnsToTheResultsOf500Keys(t *testing.T) {
+func TestBackButtonReturnsToTheResultsOfALookupOf500Keys(t *testing.T) {
 	b := signedIn(t, "/console")
 	b.find500()
 	b.await(complete)

@@ -24,7 +24,7 @@ func TestLongTableIsHiddenUntilTheBrowserHasPaintedThePageOnce(t *testing.T) {
 	}
 }
 
-func TestLongTableKeepsItsScrollPositionOnReloadAndScrollsToAnchors(t *testing.T) {
+func TestLongTableScrollsToTheRightPlaceAfterAReloadOrAnAnchorLink(t *testing.T) {
 	b := signedIn(t, "/console/"+views["keys-30"])
 	b.await(tableShown)
 	eval[bool](b, "scrollTo(0, 1000); old = true")

@@ -50,7 +50,7 @@ func newTabAt(t *testing.T, site *consoletest.Site) *tab {
 	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(cmp.Or(os.Getenv("CHROMIUM"), "chromium")), chromedp.DisableGPU, chromedp.Flag("disable-component-update", true),
-		chromedp.Flag("disable-dev-shm-usage", false))...) // use /dev/shm like a desktop; Debian avoids it if it is small
+		chromedp.Flag("disable-dev-shm-usage", false))...) // make Chromium use /dev/shm, as on a desktop, even if it is small
 	t.Cleanup(cancel)
 	reports := make(chan string, 1)
 	ctx, cancel = chromedp.NewContext(ctx, chromedp.WithListener(func(event any) {
