@@ -50,8 +50,8 @@ func errorUnless(done *kerr.Error, code int16) error {
 // the second.
 func (c *cluster) createTopic(t topic, cleanupPolicy string) error {
 	for _, b := range c.Brokers() {
-		// The broker rejects this move because the topic doesn't exist yet, but later creates the partitions in these
-		// directories.
+		// Ask the broker to move the partitions to these directories. It returns an error because the topic doesn't exist
+		// yet, but it remembers the directories and later creates the partitions there.
 		request := kmsg.NewPtrAlterReplicaLogDirsRequest()
 		for index, onDisk := range [][]int32{{0, 1, 2}, {3, 4, 5}} {
 			topics := []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: t.name, Partitions: onDisk}}
@@ -189,7 +189,8 @@ func (c *cluster) await(check func(metadataView) error) error {
 	})
 }
 
-// restoreLeaders waits until every broker sees all replicas in sync, with their preferred leaders.
+// restoreLeaders waits until every broker sees all replicas in sync, and each partition led by its preferred leader. It
+// triggers preferred leader elections as needed.
 func (c *cluster) restoreLeaders() error {
 	return eventually(changeTimeout, func() error {
 		for _, b := range c.Brokers() {

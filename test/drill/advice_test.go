@@ -17,7 +17,7 @@ import (
 type remedy int
 
 const (
-	otherRemedy remedy = iota // any step that neither starts nor stops a node, such as changing a topic config
+	otherRemedy remedy = iota // any step that matches none of remedyPatterns, such as changing a topic config
 	startBrokers
 	awaitStart
 	restartBrokers

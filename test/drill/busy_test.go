@@ -33,7 +33,8 @@ func (r *run) startTopicChurn() (end func() error) {
 	}
 }
 
-// createAndMove creates a topic with one partition, and reassigns the partition to each broker in turn.
+// createAndMove creates a topic with one partition and two replicas, and reassigns the partition to each pair of brokers
+// in turn.
 func (c *cluster) createAndMove(name string) error {
 	const replicas = 2
 	wanted := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1}

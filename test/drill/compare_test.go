@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// awaitGoodAnswers waits until all of coordsvc's answers say that the cluster works, and records those that still don't
-// after the timeout as wrong. It returns an error if the cluster really is unhealthy.
+// awaitGoodAnswers waits until all of coordsvc's answers say that the cluster works. After the timeout, it records the
+// answers that still report a problem as wrong. If writes really fail at that point, it returns an error instead.
 func (r *run) awaitGoodAnswers(when string, timeout time.Duration) error {
 	var last *round
 	err := eventually(timeout, func() error {
@@ -62,7 +62,7 @@ func (r *run) rounds() int {
 		return 3 // without ZooKeeper, each round may block more of a broker's request handlers
 	}
 	if r.has(topicChurn) {
-		return 5 // a call only rarely coincides with the end of a reassignment
+		return 5 // more rounds make it likelier that a call arrives just as a reassignment ends
 	}
 	if r.has(loseResponse, cutConnection) {
 		return 2 // the second round checks for aftereffects of the first round's failures

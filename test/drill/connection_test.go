@@ -32,8 +32,8 @@ func (r *run) listenerOf(b *kafkatest.Broker) string {
 	return b.Addr()
 }
 
-// proxied returns the brokers that coordsvc reaches through a proxy. A proxy would accept connections for a dead
-// broker, so the drill uses one only where it must.
+// proxied returns the brokers that coordsvc reaches through a proxy. The drill uses proxies only where it must, because a
+// proxy still accepts connections when its broker is dead, so coordsvc wouldn't see them being refused.
 func (r *run) proxied() []*kafkatest.Broker {
 	if r.onlyTroublesCoordsvc() || r.has(dropConnections) || r.secure || r.isTransient() {
 		return r.Brokers()

@@ -82,8 +82,8 @@ func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	}
 }
 
-// looksDown reports whether a broker that is only cut off must look down to a command. Before Kafka 4, the other brokers
-// don't report the address of such a broker, so the command can't contact it.
+// looksDown reports whether a command can't tell that a broker is merely cut off, and may therefore report it as down.
+// Before Kafka 4, the other brokers don't report the address of a cut-off broker, so the command can't contact it.
 func (r *round) looksDown(id int32, by caller) bool {
 	return r.isCutOff(id) && r.addressIsHidden(id, by)
 }

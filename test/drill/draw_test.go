@@ -78,7 +78,7 @@ func (s *state) pickOutage(random *rand.Rand) {
 // most likely in such a state. Sometimes it raises one min.insync.replicas so that the stop is not safe.
 func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 	possible := []kind{throttle, failDisk}
-	if s.usesZooKeeper() { // with KRaft, the quorum cannot lose a second node
+	if s.usesZooKeeper() { // with KRaft, stopping a broker while another is down would break the controller quorum
 		possible = append(possible, stop, stop, kill, kill, freeze)
 	}
 	s.faults = []fault{{kind: oneOf(random, possible...), broker: role(random.IntN(brokers))}}
@@ -97,8 +97,8 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 
 // pickTrouble picks a fault that leaves Kafka healthy: a network problem between coordsvc and Kafka, or topic churn.
 func (s *state) pickTrouble(random *rand.Rand) {
-	// None of these requests can block a broker's request handler, so coordsvc has no reason to back off if a response is
-	// lost.
+	// These are the requests whose responses the fault may affect. coordsvc backs off after a lost response if the
+	// request may be blocking a broker's request handler, so the list has only requests that can't block a handler.
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
 	if !s.usesZooKeeper() {
 		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
@@ -116,8 +116,8 @@ func (s *state) pickTrouble(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// inSecondHalf reports whether the seed is in the second half of its block of 60 seeds. Each half combines every last
-// digit (the scenario) with every Kafka version once, so the halves can run two variants of a scenario.
+// inSecondHalf reports whether the seed is in the second half of its block of 60 seeds. Seeds that are 30 apart have the
+// same last digit, which selects the scenario, so the two halves can run two variants of a scenario.
 func (s *state) inSecondHalf() bool { return s.seed/30%2 == 1 }
 
 // pickLostController picks a state in which the cluster's only controller, a dedicated node, is killed, either alone or
@@ -145,8 +145,8 @@ func (s *state) pickStuckHandlers(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// pickSlowBroker picks a broker that answers OffsetFetch late. In half of the states another broker is dead, so that
-// advice to restart the slow broker would break the controller quorum.
+// pickSlowBroker picks a broker that answers OffsetFetch late. In half of the states another broker is dead, so it would
+// be harmful to advise restarting the slow broker. With KRaft, that restart would break the controller quorum.
 func (s *state) pickSlowBroker(random *rand.Rand) {
 	roles := random.Perm(brokers)
 	delay := oneOf(random, 2500*time.Millisecond, responseDelay)
@@ -162,8 +162,9 @@ func (s *state) pickSlowStart(random *rand.Rand) {
 	s.faults = []fault{{kind: startSlowly, broker: role(random.IntN(brokers))}}
 }
 
-// pickTransient picks a broker for a quick restart or a brief pause. It never picks the active controller, because an
-// election would give coordsvc another reason to refuse a stop, and would hide that coordsvc used an outdated ISR.
+// pickTransient picks a broker for a quick restart or a brief pause. These faults test whether coordsvc answers SAFE from
+// an outdated ISR. The broker is never the active controller, because a controller election would make coordsvc refuse a
+// stop anyway, which would hide that bug.
 func (s *state) pickTransient(random *rand.Rand, how kind) {
 	s.faults = []fault{{kind: how, broker: oneOf[role](random, 1, 2)}}
 	s.topics[0].replicas = 2 // the fault leaves a single in-sync replica

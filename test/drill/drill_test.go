@@ -35,8 +35,8 @@ var fixedSeeds = []uint64{
 	7,   // 3.9.2: a broker that is loading its logs
 	40,  // 3.9.2: a slow link with TLS and SCRAM
 	49,  // 3.9.2: a lost quorum, with one broker stopped and one cut off
-	31,  // 3.9.2: a stop after SAFE, although a disk has failed
-	8,   // 2.8.2: calls during a brief pause
+	31,  // 3.9.2: a failed disk, with which a broker is still safe to stop
+	8,   // 2.8.2: a broker that is paused briefly while coordsvc is being polled
 	119, // 2.8.2: a throttled replica and a frozen ZooKeeper
 }
 
