@@ -77,7 +77,7 @@ func TestRollout(t *testing.T) {
 	}
 
 	began := time.Now()
-	const updates = 2 // the second update starts before the gRPC clients are allowed to resolve again
+	const updates = 2 // back to back: the second update starts while the last old Pod is still stopping
 	for range updates {
 		c.update(t)
 	}

@@ -35,7 +35,7 @@ func TestCommandsInSecurityDocsWork(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
-	cmd.Dir, cmd.WaitDelay = dir, time.Second // after a failure, a service in the background holds the output open
+	cmd.Dir, cmd.WaitDelay = dir, time.Second // don't wait for a service that a failed script has left running
 	cmd.Env = []string{
 		"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"),
 		"COORDSVC_GRPC_ADDRESS=127.0.0.1:0", "COORDSVC_ADMIN_ADDRESS=" + kafkatest.ReserveAddr(t),
@@ -53,7 +53,7 @@ func TestCommandsInSecurityDocsWork(t *testing.T) {
 	require.NotContains(t, got, "level=WARN msg=\"every user")
 
 	// Python 3.13 and later verify certificates in strict mode, so the certificates from the documented steps must pass
-	// in that mode.
+	// in that mode. As a control, verification must fail with tls.crt as the CA.
 	for ca, isValid := range map[string]bool{"ca.crt": true, "tls.crt": false} {
 		verify := exec.CommandContext(ctx, "openssl", "verify", "-x509_strict", "-CAfile", ca, "tls.crt", "client.crt")
 		verify.Dir = dir

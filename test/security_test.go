@@ -372,7 +372,7 @@ func certificateReplaced(t *testing.T, s *securedCluster) {
 // reauthentication checks that no lookup fails under load while the broker makes each connection re-authenticate every
 // three seconds. It covers PLAIN, SCRAM and OAUTHBEARER.
 func reauthentication(t *testing.T, s *securedCluster) {
-	const renewals = 4 // four re-authentications outlast two token lifetimes
+	const renewals = 4 // re-authentications per connection; enough for the first token to expire
 	tokenFile := s.write(t, "fresh-token", token(5*time.Second))
 	stop := make(chan struct{})
 	var renewing sync.WaitGroup

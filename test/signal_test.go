@@ -16,7 +16,7 @@ import (
 
 // On the first signal, "coordsvc serve" starts to drain, and on a second signal it exits at once. This must also work if
 // the process started with SIGINT ignored, which is how a shell script starts its background commands.
-func TestSecondSignalEndsServeWithoutWaitingForTheDrain(t *testing.T) {
+func TestServeCommandExitsImmediatelyOnASecondSignal(t *testing.T) {
 	for name, end := range map[string]syscall.Signal{"SIGTERM": syscall.SIGTERM, "ignored SIGINT": syscall.SIGINT} {
 		t.Run(name, func(t *testing.T) { testSecondSignal(t, end) })
 	}
@@ -40,7 +40,7 @@ func testSecondSignal(t *testing.T, end syscall.Signal) {
 		case strings.Contains(text, "protocol=admin"):
 			require.NoError(t, cmd.Process.Signal(end))
 		case strings.Contains(text, "the readiness check now fails"):
-			go func() { // repeat the signal, because it is lost if the first one is still being handled
+			go func() { // keep signaling, because serve ignores a signal that comes right after the first
 				for cmd.Process.Signal(end) == nil {
 					time.Sleep(200 * time.Millisecond)
 				}

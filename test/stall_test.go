@@ -38,9 +38,9 @@ func codeOf(status int) codes.Code {
 	return codes.Unknown
 }
 
-// The test makes 5,000 concurrent calls, 80% over gRPC and 20% over REST, while Kafka doesn't respond. Calls within
-// limits.max-calls-in-flight must time out, the others must be rejected, and memory must stay bounded. Once Kafka
-// responds again, calls must succeed again.
+// The test makes 5,000 concurrent calls, 80% over gRPC and 20% over REST, while Kafka doesn't respond. That is more than
+// limits.max-calls-in-flight allows. Each call must either be rejected or time out, and memory must stay bounded. Once
+// Kafka responds again, calls must succeed.
 func TestServiceShedsLoadWhileKafkaHangsAndThenRecovers(t *testing.T) {
 	heavy(t)
 	const (
@@ -128,7 +128,7 @@ func TestServiceShedsLoadWhileKafkaHangsAndThenRecovers(t *testing.T) {
 	}
 
 	silent.Store(false)
-	recovering := time.Now() // package simulation checks in simulated time how long this may take
+	recovering := time.Now() // for the log; internal/testkit/simulation checks the exact limit on recovery time
 	require.Eventually(t, func() bool { return ask(0) == codes.OK && ask(4) == codes.OK }, 10*time.Second, 10*time.Millisecond)
 	t.Logf("the service recovered after %v", time.Since(recovering))
 }

@@ -18,8 +18,8 @@ var probeVersions = flag.String("probe-versions", "", "restart brokers of these 
 
 const (
 	probeTopic = "orders"
-	// backlogKilobytes is how much data a broker misses while it restarts. At the rate slowReplication, catching up takes
-	// longer than probePatience.
+	// backlogKilobytes is how much data a broker misses while it restarts. With the throttle slowReplication, the broker
+	// needs about 16 minutes to catch up, which is longer than the test waits for a probe (probePatience).
 	backlogKilobytes = 1000
 	// The replication throttles are in bytes per second.
 	slowReplication = 1 << 10
@@ -110,7 +110,7 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	t.Cleanup(func() { <-restarted })
 	go func() {
 		defer close(restarted)
-		// With ZooKeeper, the new process exits until the old session has expired.
+		// With ZooKeeper, a restart fails until the killed broker's session has expired, so keep trying.
 		for t.Context().Err() == nil && killed.Restart(t.Context()) != nil {
 			t.Logf("broker %d exited, so it starts again", killed.ID)
 		}
@@ -118,8 +118,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	run.requireWaitsFor(responses, saysSilent, 1)
 	require.NoError(t, inSync(survivor.Addr(), 3), "Kafka must still list the killed broker as in sync")
 
-	// The script ends by waiting for the broker's port, which could hide that coordsvc reported a healthy cluster too
-	// early. So check the leader as soon as coordsvc reports that, and not only when the probe passes.
+	// If coordsvc reported a healthy cluster too early, the probe might still pass late, because its script also waits
+	// for the broker's port. So check the leader as soon as coordsvc reports a healthy cluster.
 	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probePatience, 10*time.Millisecond, "%s", responses)
 	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
 	run.requirePasses()

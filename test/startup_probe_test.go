@@ -123,7 +123,7 @@ func TestStartupProbeWaitsUntilTheBrokerPortIsOpen(t *testing.T) {
 	probe = probe.withoutPauses(t).withTimer(t, timer)
 
 	patient := probe.start(t)
-	patient.requireWaitsFor(&patient.output, refused, 20) // 20 attempts take ten times as long as the script's timer
+	patient.requireWaitsFor(&patient.output, refused, 20) // 20 refused connections take 1 s, far beyond the 100 ms timer
 
 	// A broker that loads its logs for longer than timeoutSeconds makes the kubelet kill the script and run it again.
 	probe.timeout = 5 * timer
@@ -161,7 +161,7 @@ func TestStartupProbeIsNotFooledByTextEchoedInTheResponse(t *testing.T) {
 	service.ready(t)
 	for _, parameter := range []string{"hosts", "cluster"} {
 		addr, responses := recordResponses(t, service)
-		query := "&" + parameter + "=" + strings.ReplaceAll(url.QueryEscape(saysHealthy), "%", "%%") // for printf
+		query := "&" + parameter + "=" + strings.ReplaceAll(url.QueryEscape(saysHealthy), "%", "%%") // the script's printf needs %% for %
 		_, err := runBash(t, replaceInScript(t, wholeFunction(t, addr), "timeout=30s", "timeout=30s"+query)+"whole")
 		require.Error(t, err, "%s", responses)
 		require.Regexp(t, `\\"whole\\+":true`, responses.String(), "the response must quote %s", parameter)

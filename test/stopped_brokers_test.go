@@ -69,8 +69,8 @@ func brokerIsBehind(t *testing.T, cluster *kafkatest.Cluster) {
 	require.Contains(t, text, "replicas on broker 3 are not in sync")
 }
 
-// Two of five brokers stop together, and later two others crash together. The internal topics have two or three replicas,
-// so some partitions lose all their replicas.
+// Two of five brokers stop together, and later two others crash together. __transaction_state has only two replicas here,
+// so ok-to-stop must also predict which partitions are left without a leader.
 func TestKafkaOkToStopPredictsLeadersWhenTwoBrokersStop(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2.4.1", "3.9.2", "4.4.0"} {
@@ -79,7 +79,7 @@ func TestKafkaOkToStopPredictsLeadersWhenTwoBrokersStop(t *testing.T) {
 			kafkatest.RequireReal(t, version)
 			cluster := kafkatest.Start(t, kafkatest.Options{
 				Version: version, Brokers: 5, Controllers: 1, SessionTimeout: 6 * time.Second,
-				Partitions: 20, // five brokers make 20 pairs of a leader and its successor
+				Partitions: 20, // with five brokers, there are 5 * 4 combinations of current and next leader
 				Properties: map[string]string{"transaction.state.log.replication.factor": "2"},
 			})
 			require.NoError(t, cluster.Warm(t.Context()))
@@ -87,7 +87,8 @@ func TestKafkaOkToStopPredictsLeadersWhenTwoBrokersStop(t *testing.T) {
 			o := newOperator(t, cluster)
 			first, second := []*kafkatest.Broker{cluster.Broker(2), cluster.Broker(3)}, []*kafkatest.Broker{cluster.Broker(4), cluster.Broker(5)}
 			o.predict(func() { require.NoError(t, concurrently(first, (*kafkatest.Broker).Stop)) }, 2, 3)
-			// A restarted broker leads no partitions for some minutes, so the second round has to use two other brokers.
+			// Brokers 2 and 3 lead no partitions for some minutes after this restart, so crashing them would move no
+			// leader. The test crashes brokers 4 and 5 instead.
 			require.NoError(t, concurrently(first, func(b *kafkatest.Broker) error { return b.Restart(t.Context()) }))
 			o.predict(func() {
 				require.NoError(t, concurrently(second, func(b *kafkatest.Broker) error { b.Kill(); return nil }))

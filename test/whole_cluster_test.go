@@ -181,8 +181,8 @@ func TestKafkaExplainHandlesMinISRAboveTheReplicaCount(t *testing.T) {
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			// Require 3.7.2 instead of the versions under test, which aren't in KAFKA_VERSIONS because no other test
-			// needs them.
+			// Run this test whenever KAFKA_VERSIONS lists 3.7.2. The Makefile's list omits 3.6.2 and 3.7.0, so requiring
+			// those versions would skip the test.
 			kafkatest.RequireReal(t, "3.7.2")
 			o := newOperator(t, kafkatest.Start(t, kafkatest.Options{Version: version, Partitions: 1, Properties: map[string]string{minISRConfig: "2"}}))
 			code, text := o.run("lookup", "g1")

@@ -22,8 +22,9 @@ import (
 const zooKeeperDown = "ZooKeeper is probably down"
 
 // Kafka keeps accepting writes while ZooKeeper is down, unless requests that wait for ZooKeeper block all request handler
-// threads of a broker. So coordsvc must block only a few of them. The test also covers a version before 2.8, where
-// concurrent checks share a Metadata request, and where a lookup waits for ZooKeeper if its internal topic is missing.
+// threads of a broker. So coordsvc must block only a few threads. The test includes Kafka 2.7 because two things differ
+// before 2.8: coordsvc's concurrent checks share a Metadata request, and a lookup waits for ZooKeeper if its internal
+// topic is missing.
 func TestKafkaWritesAreNotBlockedByCoordsvcIfZooKeeperIsDown(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2.7.2", "2.8.2"} {
