@@ -104,12 +104,12 @@ func (r *run) stop(b *kafkatest.Broker) {
 		grace = 3 * time.Second // the broker gives up its partitions, but then waits forever for its handlers
 	}
 	_ = b.StopWithin(grace)
-	_ = r.resumeHandlers(b.ID) // the broker has exited, so this only closes the debugger's connection
+	_ = r.resumeHandlers(b.ID) // the broker has exited, so this only disconnects the debugger that suspended its handlers
 	r.outdated[b.ID] = true
 	r.down[b.ID] = true
 }
 
-// startSlowly restarts a broker, which then keeps loading its logs.
+// startSlowly restarts a broker, and keeps it in the log-loading phase until the function in r.starting is called.
 func (r *run) startSlowly(b *kafkatest.Broker) error {
 	if err := r.remove(stop, b); err != nil {
 		return err
@@ -157,8 +157,8 @@ func replicationOf(b *kafkatest.Broker) func(route) bool {
 	return func(way route) bool { return way.crosses(b.ID) && strings.Contains(way.clientID, "fetcher") }
 }
 
-// throttle keeps one of the broker's replicas out of sync. Kafka throttles a replica only when it lags, so throttle first
-// makes the broker miss some writes.
+// throttle keeps one of the broker's replicas out of sync. Kafka throttles only replicas that are outside the ISR, so the
+// broker is made to miss writes until the replica drops out of the ISR.
 func (r *run) throttle(b *kafkatest.Broker) error {
 	p, leader := r.followedBy(b)
 	if err := r.slowCatchUp(b, p); err != nil {
@@ -177,7 +177,7 @@ func (r *run) throttle(b *kafkatest.Broker) error {
 	})
 }
 
-// followedBy returns a partition whose second replica is on the broker, and its preferred leader.
+// followedBy returns a partition whose second replica is on the given broker, and that partition's preferred leader.
 func (r *run) followedBy(b *kafkatest.Broker) (p topicPartition, leader *kafkatest.Broker) {
 	p = topicPartition{r.topics[0].name, (b.ID + 1) % brokers}
 	return p, r.Broker(replicasOf(p.partition, 1)[0])
@@ -210,7 +210,7 @@ func (r *run) cutReplication(b *kafkatest.Broker) error {
 		for partition := range int32(partitions) {
 			inSync := l.partitions[topicPartition{transactionsTopic, partition}].ISR
 			if len(inSync) > 1 && slices.Contains(inSync, b.ID) {
-				r.witness.survey() // a follower lags only after a write
+				r.witness.survey() // writes to every partition, because a follower lags only once it has missed a write
 				return fmt.Errorf("broker %d is still in sync with others", b.ID)
 			}
 		}

@@ -75,8 +75,8 @@ func (r *run) restoreQuorum() (err error) {
 	return err
 }
 
-// start starts brokers concurrently, because a broker needs a quorum to start. A broker that is already loading its logs
-// is not restarted, but is allowed to finish starting.
+// start starts brokers concurrently, because a broker can't finish starting without a controller quorum, which may need
+// the other brokers. A broker that is already loading its logs is not restarted, but is allowed to finish starting.
 func (r *run) start(ids ...int32) error {
 	var starts errgroup.Group
 	for _, id := range ids {

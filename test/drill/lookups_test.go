@@ -17,8 +17,8 @@ type lookups struct {
 	}
 }
 
-// noticeTime is how long the service may take to notice that Kafka has dropped a broker from Metadata. A lookup doesn't
-// check this, so the service learns it only from its pings, which are 5 seconds apart.
+// noticeTime is how long the service may take to notice that Kafka has dropped a broker from Metadata. The service learns
+// of the drop only from its pings to the brokers, which are 5 seconds apart, and not from a lookup.
 const noticeTime = 6 * time.Second
 
 func (r *round) lookup(question, keyType string) error {
@@ -62,7 +62,7 @@ func (r *round) compareLookups(question string, by caller, topic string, answer 
 			r.complain(about, warning)
 		case result.Coordinator.NodeID != r.found[p].leader && !undecidable:
 			r.disagree(about, "%s names broker %d without a warning, but a commit in %v %v", result.AnsweredBy, result.Coordinator.NodeID, p, r.found[p])
-		case by == service && r.down[result.Coordinator.NodeID]: // a command never contacts the coordinator
+		case by == service && r.down[result.Coordinator.NodeID]: // the lookup command doesn't contact the coordinator
 			r.disagree(about, "broker %d without a warning, but that broker is down", result.Coordinator.NodeID)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 
 var internalTopics = map[string]string{"GROUP": offsetsTopic, "TRANSACTION": transactionsTopic}
 
-// A round runs every query against coordsvc once, and compares the answers with the writes that really work (found). The
-// drill decodes the answers into its own minimal types, so that it can also test other builds of coordsvc.
+// A round runs every query against coordsvc once, and compares the answers with the results of the drill's own test
+// writes. The drill decodes the answers into its own minimal types, so that it can also test other builds of coordsvc.
 type round struct {
 	*run
 	found survey
@@ -44,7 +44,8 @@ func (r *run) newRound(found survey) *round {
 	}
 }
 
-// ask runs one round: it sends all queries to coordsvc concurrently, and checks the answers against found.
+// ask sends all queries to coordsvc, most of them concurrently, and checks the answers against the given results of the
+// drill's test writes.
 func (r *run) ask(found survey) *round {
 	round := r.newRound(found)
 	var questions sync.WaitGroup

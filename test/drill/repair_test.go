@@ -24,7 +24,7 @@ func (r *run) repair() error {
 		}
 	}
 
-	var starts errgroup.Group // concurrently, because a broker needs a quorum to start
+	var starts errgroup.Group // a broker needs a controller quorum to start, so start all brokers concurrently
 	for id := range r.frozen {
 		starts.Go(r.Broker(id).Resume)
 	}

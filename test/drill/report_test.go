@@ -11,11 +11,11 @@ import (
 	"time"
 )
 
-// A result records the outcome of testing one state.
+// A result records the outcome of testing one state (a cluster configuration with faults).
 type result struct {
 	controller int32    // the broker that the state's description calls A, usually the active controller
 	working    string   // a summary of which writes worked
-	stopped    int32    // the broker that the drill stopped after a SAFE, or 0
+	stopped    int32    // the broker that the drill stopped because ok-to-stop answered SAFE, or 0
 	followed   string   // the step of the advice that the drill carried out, or ""
 	observed   []string // how the brokers with a fault looked from outside
 	polled     int      // how many transient faults could have exposed a wrong answer

@@ -82,7 +82,7 @@ func metadataAt(b *kafkatest.Broker) (metadataView, error) {
 	return l, nil
 }
 
-// produce writes one record with acks=all.
+// produce writes one record. It uses acks=all, unless the options include kgo.RequiredAcks.
 func produce(b *kafkatest.Broker, p topicPartition, key, value []byte, options ...kgo.Opt) error {
 	request := kmsg.NewPtrProduceRequest()
 	request.Acks = -1

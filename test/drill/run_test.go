@@ -151,7 +151,7 @@ func (r *run) prepare() (err error) {
 		return err
 	}
 	if r.dedicated {
-		r.controller = 1 // all brokers are alike, so any of them can have the role A
+		r.controller = 1 // no broker is a controller, so any of them can be "A" (see the type role)
 		return nil
 	}
 	r.controller, err = r.activeController(r.usesZooKeeper())
@@ -174,7 +174,7 @@ func (r *run) deleteTopics() error {
 	return nil
 }
 
-// serve starts a new coordsvc service, so that earlier states have no effect on its answers.
+// serve starts a new coordsvc service, so that the faults of earlier seeds have no effect on its answers.
 func (r *run) serve(logName string) error {
 	flags := r.connectionFlags(service, r.bootstrap()...)
 	return r.program.serve(r.ctx, filepath.Join(r.Dir(), fmt.Sprintf("%s-%d.log", logName, r.seed)), flags...)

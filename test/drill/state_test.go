@@ -15,7 +15,7 @@ const zooKeeperRelease = "2.8.2"
 var releases = []string{"4.4.0", "3.9.2", zooKeeperRelease}
 
 // A role identifies a broker relative to the active controller: A is the controller, and B and C are the next brokers.
-// Kafka chooses the controller, but replicas are spread evenly, so a seed has the same effect whichever broker it is.
+// Replicas are spread evenly, so a seed has the same effect no matter which broker Kafka elects as the controller.
 type role int
 
 func (r role) String() string { return string(rune('A' + r)) }
@@ -42,7 +42,7 @@ const (
 	slowBroker
 	stopZooKeeper
 	freezeZooKeeper
-	dropConnections // this kind and the next ones leave Kafka healthy
+	dropConnections // this kind and all kinds below it leave Kafka healthy
 	slowLink
 	loseResponse
 	delayResponse
@@ -68,7 +68,7 @@ func (k kind) hitsKafka() bool { return k < dropConnections }
 
 func (k kind) hitsResponse() bool { return k >= loseResponse && k <= cutConnection }
 
-// removesBroker reports whether this kind of fault makes the controller drop the broker from Metadata.
+// removesBroker reports whether this kind of fault takes the broker out of the cluster until the drill repairs the fault.
 func (k kind) removesBroker() bool { return k >= stop && k <= startSlowly }
 
 type fault struct {

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// compareCalls records each SAFE or "healthy" answer as wrong if it came more than finishTime after the ISR had shrunk.
+// compareCalls records each SAFE or "healthy" answer as wrong if, when it arrived, the leader had been the only in-sync
+// replica for longer than finishTime.
 func (f *transientFault) compareCalls() {
 	polls := f.compareWithISR("polled", f.polls.calls())
 	held := f.compareWithISR("held", f.held.calls())

@@ -27,8 +27,8 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// A poll spans the fault only by luck. So these extra calls begin before the fault, and heldProxies hold back one of
-	// their responses until the fault is over.
+	// The held calls begin before the fault and end after the follower is back, which a regular poll does only by luck.
+	// To make them last that long, heldProxies hold back the ListGroups responses that the calls wait for.
 	held        poller
 	heldProxies map[caller]*proxy
 }
@@ -69,7 +69,7 @@ func (r *run) playTransient() error {
 }
 
 // repeatTransient injects the fault as many times as the -repeats flag asks for. A fault counts only if its timing could
-// have exposed a wrong answer. The argument runs the second coordsvc service, for which the proxy holds back Kafka's
+// have exposed a wrong answer. The argument belongs to a second coordsvc service, whose proxy holds back Kafka's
 // responses.
 func (r *run) repeatTransient(second *run) error {
 	follower := r.broker(r.faults[0].broker)

@@ -18,14 +18,15 @@ func (r *run) isCutOff(id int32) bool {
 // isStarting reports whether a broker is running, but still loading its logs.
 func (r *run) isStarting(id int32) bool { return r.starting[id] != nil }
 
-// isKnownToBeStarting reports whether coordsvc can tell that a broker is starting. Only the controller quorum shows that.
+// isKnownToBeStarting reports whether a broker is starting, and coordsvc can detect it. coordsvc learns this from the
+// KRaft controller quorum, so it can't detect a starting broker in a ZooKeeper cluster.
 func (r *run) isKnownToBeStarting(id int32) bool { return r.isStarting(id) && !r.usesZooKeeper() }
 
 // isSlow reports whether the proxy delays the broker's OffsetFetch responses to coordsvc.
 func (r *run) isSlow(id int32) bool { return r.hasFault(id, slowBroker) }
 
-// mayLookSilent reports whether coordsvc may say that commits to a slow broker fail, although they work. By design,
-// coordsvc concludes this when two of its probes time out.
+// mayLookSilent reports whether coordsvc is allowed to say that commits to a slow broker fail, although they work. By
+// design, coordsvc considers a broker unresponsive when two of its probes to that broker time out.
 func (r *run) mayLookSilent(id int32) bool { return r.isSlow(id) && !r.usesLongTimeout }
 
 // zooKeeperLooksDown reports whether coordsvc may say that ZooKeeper is down, even if it is up. By design, coordsvc
