@@ -51,7 +51,7 @@ func newCallMetrics(r *prometheus.Registry) callMetrics {
 	}, []string{"method", "protocol", "code"})
 	duration := prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Namespace: namespace, Name: "call_duration_seconds",
-		Help:    "Duration of calls, without reading the request and writing the response.",
+		Help:    "Duration of calls, including the time to receive the request body, but not the time to send the response.",
 		Buckets: durationBuckets,
 	}, []string{"method", "protocol"})
 	m := callMetrics{
