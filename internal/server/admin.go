@@ -87,18 +87,22 @@ func requestedCluster(ctx context.Context, query url.Values, clusters Clusters) 
 	if clusters == nil {
 		return "", false, nil
 	}
-	for parameter, values := range query {
-		switch {
-		case parameter == "cluster" && len(values) == 1:
-			name, err = clusters.ChooseFor(ctx, values[0])
-			return name, true, err
-		case parameter == "cluster":
-			return "", true, refuse(codes.InvalidArgument, "INVALID_QUERY", "cluster is given %d times; check one cluster per request", len(values))
-		case spelling.Nearest(parameter, []string{"cluster"}) != "":
+
+	for _, parameter := range slices.Sorted(maps.Keys(query)) {
+		if parameter != "cluster" && spelling.Nearest(parameter, []string{"cluster"}) != "" {
 			return "", true, refuse(codes.InvalidArgument, "UNKNOWN_FIELD", "unknown query parameter %q: did you mean cluster?", clip(parameter))
 		}
 	}
-	return "", false, nil
+
+	switch values := query["cluster"]; len(values) {
+	case 0:
+		return "", false, nil
+	case 1:
+		name, err = clusters.ChooseFor(ctx, values[0])
+		return name, true, err
+	default:
+		return "", true, refuse(codes.InvalidArgument, "INVALID_QUERY", "cluster is given %d times; check one cluster per request", len(values))
+	}
 }
 
 // withoutBody is a ResponseWriter that sends the status and the headers, and discards the body.

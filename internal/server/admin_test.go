@@ -75,6 +75,7 @@ func TestReadyzChecksTheClusterNamedInTheQuery(t *testing.T) {
 		"/readyz?Cluster=gone": {400, "did you mean cluster?"},
 		"/readyz?cluser=gone":  {400, "did you mean cluster?"},
 
+		"/readyz?cluster=prod&cluser=gone":  {400, "did you mean cluster?"},
 		"/readyz?cluster=prod&cluster=gone": {400, "cluster is given 2 times"},
 		"/readyz?cluster=PROD":              {200, `"ready"`},
 		"/readyz?cluster=gone":              {503, "no broker of the cluster gone has answered a request recently"},
