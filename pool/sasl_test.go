@@ -253,7 +253,7 @@ func TestLoginErrorExplainsThatTheBrokerDoesNotSupportSASL(t *testing.T) {
 		requireKind(t, err, SASLFailed, "does not use SASL", "unset kafka.sasl.mechanism")
 		stub.RemoveAPI(kafkawire.APIKeySaslHandshake)
 		_, err = newCluster(t, network, kafkatest.Addrs(stub), validLogin("PLAIN")).Acquire(t.Context(), 0)
-		requireKind(t, err, SASLFailed, "doesn't support SaslHandshake", "doesn't support SaslHandshake")
+		requireKind(t, err, SASLFailed, "doesn't support SaslHandshake")
 	})
 }
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
 
@@ -52,8 +54,11 @@ func questionOf[Request, Response any](req Request, method func(*CoordinatorServ
 	return func(t *testing.T, s *CoordinatorService) string {
 		resp, err := Call(t.Context(), s, req, method)
 		if err != nil {
+			// On some clusters, an error is the right result: the only broker can't be stopped, or the topic doesn't exist yet.
+			require.Contains(t, []codes.Code{codes.InvalidArgument, codes.NotFound}, status.Code(err), "%v", err)
 			return err.Error()
 		}
+
 		switch resp := any(resp).(type) {
 		case *coordsvcv1.ListBrokersResponse:
 			resp.GrantCommand = nil

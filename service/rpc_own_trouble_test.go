@@ -251,6 +251,11 @@ func TestClusterIsHealthyDespiteThreeLostDescribeQuorumRequests(t *testing.T) {
 			lost++
 			return lost <= 3
 		})
+
 		askEverything(t, s, 0).requireHealthy(t)
+
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		require.Greater(t, lost, 3, "the three requests must have been lost, and a later one delivered")
 	})
 }

@@ -3,10 +3,12 @@
 package test
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -63,10 +65,12 @@ func oddRequests(address string) error {
 
 func largeHeaders(address string) error {
 	got, err := statusLineFor(address, "GET /readyz HTTP/1.1\r\nHost: x\r\nX-Large: "+strings.Repeat("x", 4<<20)+"\r\n\r\n")
-	if err == nil && !strings.Contains(got, "431") {
-		return fmt.Errorf("%q", got)
+
+	// The server closes the connection without reading the whole request, so a reset can arrive in place of the response.
+	if got == "HTTP/1.1 431" || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.EOF) {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("%q %w, want 431", got, err)
 }
 
 func sendSlowly(address string) error {

@@ -65,6 +65,7 @@ func TestKafkaClustersOfDifferentVersionsAreServedByOneInstance(t *testing.T) {
 
 	list, err := service.client(t).ListClusters(t.Context(), &coordsvcv1.ListClustersRequest{})
 	require.NoError(t, err)
+	require.Len(t, list.GetClusters(), len(versions))
 	for _, cluster := range list.GetClusters() {
 		require.True(t, cluster.GetReachable(), cluster.GetName())
 		require.Len(t, cluster.GetClusterId(), 22)
@@ -128,7 +129,8 @@ func TestServerConnectsToFiftyClustersQuicklyAndWithLittleMemory(t *testing.T) {
 	client := service.client(t)
 	require.Eventually(t, func() bool {
 		list, err := client.ListClusters(t.Context(), &coordsvcv1.ListClustersRequest{})
-		return err == nil && !slices.ContainsFunc(list.GetClusters(), func(c *coordsvcv1.Cluster) bool { return !c.GetReachable() })
+		allListed := err == nil && len(list.GetClusters()) == len(brokers)
+		return allListed && !slices.ContainsFunc(list.GetClusters(), func(c *coordsvcv1.Cluster) bool { return !c.GetReachable() })
 	}, 20*time.Second, 10*time.Millisecond)
 	t.Logf("all clusters are reachable after %v; %d MiB of memory", time.Since(began), service.peakRSS(t)>>20)
 	if len(buildFlags) == 0 { // buildFlags is set only under the race detector, which needs too much memory for this check

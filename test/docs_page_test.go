@@ -76,6 +76,7 @@ func TestDocsPage(t *testing.T) {
 	dom, err := cmd.Output()
 	require.NoError(t, err, "%s", log.String())
 	page := string(dom)
+	require.Contains(t, page, `data-path="/v1/coordinators"`)
 	require.Less(t, strings.Index(page, `data-path="/v1/coordinators"`), strings.Index(page, `data-path="/v1/brokers"`), "the page must list the lookups first")
 
 	_, answer, ok := strings.Cut(page, "live-responses-table")

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/coordsvc/coordsvc/internal/files/textfile"
 )
 
 const (
@@ -179,6 +181,7 @@ func FuzzTokens(f *testing.F) {
 	f.Add("ci:"+ciToken+"\n", "Bearer "+ciToken)
 	f.Add("# x\r\nci:"+ciToken2, "bearer "+ciToken2+" ")
 	f.Add("ci:"+ciToken, "Bearer a.b.c")
+	f.Add("ci : "+ciToken, "Bearer "+ciToken)
 
 	f.Fuzz(func(t *testing.T, content, header string) {
 		set, err := parseTokens([]byte(content))
@@ -197,7 +200,11 @@ func FuzzTokens(f *testing.F) {
 		_, token, _ := strings.Cut(header, " ")
 		token = strings.TrimSpace(token)
 		require.GreaterOrEqual(t, len(token), minTokenLength)
-		require.Contains(t, content, name+":"+token)
+
+		text, err := textfile.Decode([]byte(content))
+		require.NoError(t, err)
+		withoutSpaces := strings.Join(strings.Fields(text), "")
+		require.Contains(t, withoutSpaces, name+":"+token)
 	})
 }
 

@@ -398,15 +398,19 @@ func TestSettingNamesAndDefaultsInTemplatesMatchCoordsvc(t *testing.T) {
 	for s := range config.All() {
 		defaults[s.Path] = s.Default
 	}
-	files, err := filepath.Glob(chart + "/templates/*")
-	require.NoError(t, err)
+	var files []string
+	require.NoError(t, filepath.WalkDir(chart+"/templates", func(path string, entry os.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			files = append(files, path)
+		}
+		return err
+	}))
 
 	found := 0
 	for _, file := range files {
 		text, err := os.ReadFile(file)
-		if err != nil {
-			continue // templates/tests is a directory
-		}
+		require.NoError(t, err)
+
 		for _, match := range settingPath.FindAllStringSubmatch(string(text), -1) {
 			_, ok := defaults[match[1]]
 			require.True(t, ok, "%s: there is no setting %s", file, match[1])
