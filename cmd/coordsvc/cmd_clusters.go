@@ -108,9 +108,9 @@ func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.Li
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// listFromSettings returns the clusters that the local settings define. The flag --cluster selects just one of them,
-// unless --names is given. The second result is the number of selected clusters. The list can be shorter, because it omits
-// any cluster that fails with an error, such as invalid settings.
+// listFromSettings returns the clusters that the local settings define. With --cluster and without --names, it selects
+// only the named cluster. wanted is the number of selected clusters. The list may have fewer entries, because it omits a
+// cluster that fails with an error, such as invalid settings.
 func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
 	if err := t.requireServiceOrBrokers(); err != nil {
 		return nil, 0, err

@@ -68,10 +68,10 @@ func (c *configCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// showTerminal implements --terminal, which shows the settings that commands such as lookup use, instead of those of serve.
-// It prints three sets: the settings that serve doesn't have, such as the service URL; the "lookup" settings; and the
-// "kafka" settings of the selected cluster. The last two sets omit default values, and the "kafka" settings are left out if
-// the commands use a service.
+// showTerminal implements --terminal, which shows the settings of client commands such as lookup, instead of the settings
+// of serve. It first prints the settings that only client commands have, such as the service URL. Then it prints the
+// "lookup" settings and the selected cluster's "kafka" settings, but omits those that come from defaults. If the client
+// commands call a service, it prints no "kafka" settings.
 func (c *configCmd) showTerminal(inv *invocation) error {
 	c.terminal, c.listens = true, false
 	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)

@@ -87,10 +87,10 @@ func (c *demoCmd) Run(inv *invocation) error {
 	return errors.Join(err, <-stopped)
 }
 
-// demoSettings changes some defaults for the demo, but keeps any value that the user has set. The service listens only on
-// 127.0.0.1, and on a free port if the default port is in use. It logs only warnings and errors, so that the example
-// commands stay visible, and it stops without a delay after Ctrl-C. The result has a message for each default port that
-// was in use.
+// demoSettings changes some defaults for the demo, but keeps any value that the user has set. The demo's service listens
+// only on 127.0.0.1, and moves to a free port if a default port is in use. demoSettings returns one message for each such
+// move. The service logs only warnings and errors, so that the example commands stay visible. It also stops without a
+// delay after Ctrl-C.
 func demoSettings(loaded *config.Loaded) []string {
 	var moved []string
 	given := func(path string) bool { return loaded.Origin(path).Source != config.SourceDefault }

@@ -38,9 +38,9 @@ type bulkLookup struct {
 const maxFailedCalls = 3
 
 // do looks up the keys in batches, prints the results, and returns how many keys failed. If the call for the first batch
-// fails, the lookup ends with that error, and prints results only if b.printEveryKey is set. If a later call fails, the
-// lookup reports that batch's keys as failed, and continues. It makes no more calls after maxFailedCalls failures in a
-// row.
+// fails, do returns an error, and prints results only if b.printEveryKey is set. If the call for a later batch fails, do
+// reports the keys of that batch as failed, and continues. After maxFailedCalls such failures in a row, do reports the
+// remaining keys as failed without sending them.
 func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 	failed, failedCalls := 0, 0
 	var response *coordsvcv1.FindCoordinatorsResponse
@@ -117,9 +117,9 @@ func failedCallText(done, part, keys, failedCalls int, err error) string {
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is the smallest batch size at which [bulkLookup.ask] retries failed keys, even after the timeout. A large batch
-// can need more time, because brokers older than Kafka 3.0 take one key per request, and a new cluster must first create
-// its internal topic.
+// manyKeys is the size from which a batch counts as large. If keys of a large batch fail, [bulkLookup.ask] may retry them
+// even though the timeout has passed. A large batch can need that extra time: brokers older than Kafka 3.0 take one key
+// per request, and a new cluster must first create its internal topic.
 const manyKeys = 100
 
 // ask looks up one batch of keys. If the batch has at least manyKeys keys and b.strictTimeout is not set, the keys that

@@ -169,10 +169,12 @@ func (w *watcher) outOfTime(stableFor time.Duration) error {
 	}
 }
 
-// show prints a key's result if it is news: the coordinator or the error has changed, a warning has appeared or
-// disappeared, or a call has failed since the key was last printed. It returns true only for a changed coordinator or error.
+// show prints a key's result if it differs from the last one printed, in the coordinator, the error, or the presence of a
+// warning. After a failed call, show prints the key again even if nothing has changed. It returns true only if the
+// coordinator or the error has changed.
 //
-// If coordsvc timed out or could not check the key, show ignores the result, unless it is the first one for that key.
+// An error that only says that coordsvc timed out or could not check the key is not news. show prints such an error only
+// as the key's first result.
 func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]

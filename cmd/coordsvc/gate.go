@@ -116,9 +116,10 @@ func (g *gate) run(inv *invocation, settings *clientFlags, call gateCall) (gateA
 	return last, err
 }
 
-// poll runs the callback repeatedly, or once if g.limit is 0, and returns the last answer. It stops when the check has
-// kept passing for g.stableFor, when the answer says that waiting won't help (but see confirmFor), or when g.limit has
-// elapsed. Calls may fail while brokers restart, so polling continues after a retriable error. Any other error ends it.
+// poll calls ask repeatedly, and returns the last answer. If g.limit is 0, it calls ask only once. Polling ends when the
+// check has kept passing for g.stableFor, or when g.limit has elapsed. Polling also ends when an answer says that waiting
+// won't help. If that may be a false alarm, the answers must keep saying so for confirmFor. A retriable error doesn't end
+// the polling, because calls may fail while brokers restart. Any other error does.
 func (g *gate) poll(ctx context.Context, ask func() (gateAnswer, error)) (gateAnswer, error) {
 	if g.limit == 0 {
 		return ask()

@@ -44,7 +44,7 @@ func keyHints(keys []askedKey) []string {
 }
 
 // coordinatorIDs returns the distinct keys that look like a node id copied by mistake from a Kafka client's log. Clients
-// log a coordinator as 2147483647 minus the broker's id.
+// log a coordinator as 2147483647 minus the broker's id. The result has at most maxBadKeys entries.
 func coordinatorIDs(keys []askedKey) []int {
 	var ids []int
 	for _, k := range keys {
