@@ -120,8 +120,8 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// seen waits until the watch has seen the number of ready Pods drop to the given number, or lower. Only drops after all
-// Pods were first ready count. The wait is needed because events arrive with a delay.
+// seen waits until the watch has recorded that the number of ready Pods dropped to the given number, or lower. The watch
+// starts recording drops once all Pods have been ready. The wait is needed because events arrive with a delay.
 func (w *watch) seen(ctx context.Context, few int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
@@ -133,7 +133,8 @@ func (w *watch) seen(ctx context.Context, few int) error {
 	})
 }
 
-// stop ends the watch. It returns the lowest number of ready Pods, and the highest number of Pods, that the watch has seen.
+// stop ends the watch. It returns the lowest number of ready Pods since all Pods were first ready, or -1 if they never
+// were. It also returns the highest number of Pods that existed at once.
 func (w *watch) stop() (fewest, most int, err error) {
 	select {
 	case <-w.done:
