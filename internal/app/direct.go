@@ -53,10 +53,10 @@ func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZo
 // Metadata. The fourth dial timeout leaves time to report a broker that never answers.
 const dialsWithinTimeout = 4
 
-// FitTimeouts makes the other timeouts consistent with a CLI command's timeout, which is lookup.default-timeout. Call it
-// before Connect. It raises lookup.max-timeout and pool.acquire-timeout to at least that value: those limits protect
-// the other clients of a service, and a command has none. It also caps kafka.dial-timeout at a quarter of the command's
-// timeout, unless the user has set kafka.dial-timeout.
+// FitTimeouts adjusts the other timeouts to a CLI command's timeout, which is lookup.default-timeout. Call it before
+// Connect. It raises lookup.max-timeout and pool.acquire-timeout to at least the command's timeout. These two limits
+// protect a service's clients from each other, so a command doesn't need them. It also caps kafka.dial-timeout at a
+// quarter of the command's timeout, unless the user has set kafka.dial-timeout.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
 	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)

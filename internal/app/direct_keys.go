@@ -11,7 +11,7 @@ import (
 )
 
 // These constants estimate how many bytes a CLI command needs to print a list of keys. The command keeps all pages and
-// their formatted text in memory. TestCostOfHalfAMillionGroups measures the real cost.
+// their formatted text in memory. TestCostOfListingHalfAMillionGroupsStaysWithinTheMemoryLimit measures the real cost.
 const (
 	memoryPerPrintedKey  = 300
 	memoryPerPrintedByte = 3 // per byte of a key's name

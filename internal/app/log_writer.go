@@ -20,8 +20,9 @@ const (
 // A pacedWriter batches log lines, because one system call per line would be a sixth of the cost of a small API call. It
 // writes the first line immediately, and then buffers further lines for logPace, or until they reach maxBuffered bytes.
 //
-// If a write blocks for logStuckAfter, the writer drops all lines until that write returns, and then logs how many it
-// dropped. Otherwise a log collector that has stopped reading would block every call, and keep the process from exiting.
+// If a write blocks for logStuckAfter, the writer drops all lines until that write returns. It then logs how many lines it
+// dropped. Dropping lines protects against a log collector that has stopped reading, which would otherwise block every
+// call and keep the process from exiting.
 type pacedWriter struct {
 	mu       sync.Mutex
 	w        io.Writer
