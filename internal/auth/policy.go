@@ -125,8 +125,8 @@ func withoutSecret(text string) string {
 	return redact.Mark
 }
 
-// mapping reads a YAML mapping. For each entry, it calls the function that the given map holds under the entry's name.
-// Unknown and repeated names are errors.
+// mapping reads a YAML mapping. For each entry, it calls fields[name] with the entry's value. Unknown and
+// repeated names are errors.
 func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) error) error {
 	node = plainyaml.WithoutComment(node)
 	if node == nil {
