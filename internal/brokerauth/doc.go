@@ -8,8 +8,8 @@
 //
 // The package uses these terms:
 //
-//   - The properties file is the config file of a Kafka client that kafka.properties-file names. It can contain secrets
-//     and certificates, and the passwords of keystores.
+//   - The properties file is a Kafka client's config file. The setting kafka.properties-file gives its path. The file can
+//     contain secrets, certificates, and the passwords of keystores.
 //   - A grant is the way of logging in at an OAuth token endpoint: with a refresh token, as a user, or as the client
 //     itself.
 //   - The authentication style says where a request to the token endpoint carries the client's id and secret: in the

@@ -27,8 +27,9 @@ type contents struct {
 // loadReloadable reads the files, and calls the function `parse` to build a value from them. It returns a function that
 // reads the files again and returns the current value, or the last good value if the files have become unusable.
 //
-// A secret or a certificate can also be written inline in the Kafka client config (kafka.properties-file). Its
-// [reload.File] then has the path of that config, and `parse` gets only the inline value.
+// A secret or a certificate can also be written inline in the properties file (the Kafka client config that the setting
+// kafka.properties-file points to). The entry in files then has the path of the properties file. For such an entry,
+// `parse` gets only the inline value, not the whole file.
 func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
 	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
 	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })
@@ -73,7 +74,8 @@ type secretFile struct {
 	reload.File
 
 	read func(content []byte) (string, error)
-	// owner is who the secret belongs to, such as a user name, and ownerSetting is the setting that names the owner.
+	// owner is who the secret belongs to, such as a user name. ownerSetting is the setting that names the owner. If the
+	// secret is in the Kafka properties file, a reload fails once that file names a different owner.
 	ownerSetting, owner string
 }
 
@@ -94,8 +96,8 @@ func (f secretFile) secret(kafka *config.Kafka, fixedSecret string, logger *slog
 
 	inClient := f.Path == kafka.PropertiesFile
 	if !inClient {
-		// The secret has its own file, so hide the properties file from loadReloadable. Otherwise a mistake in the
-		// properties file would keep the secret from being reloaded.
+		// The secret has its own file, so pass empty settings, which keep loadReloadable from reading the properties file.
+		// Otherwise a mistake in the properties file would keep the secret from being reloaded.
 		kafka = new(config.Kafka)
 	}
 	current, err := loadReloadable(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {

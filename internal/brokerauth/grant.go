@@ -35,9 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Register g in the global refreshTokens now, and not at its first request. Another cluster may start from the same
-	// refresh token and get a replacement for it, which g must then use. If g weren't registered, that replacement
-	// would be lost once the other cluster switched to a new token from its file.
+	// Register g in the global refreshTokens now, without waiting for g's first request. Another cluster may start from the
+	// same refresh token, and the endpoint may replace that token. g must then send the replacement. Only registered grants
+	// remember a replacement, and the other cluster's grant forgets it when its file gets a new token.
 	g.sharedRefreshToken()
 	return g, nil
 }

@@ -12,17 +12,17 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens holds the refresh token that each grant used last. It is global because several grants may start from the
-// same token, and must then share its replacements. That happens because coordsvc creates a separate grant for each
-// cluster, and sometimes two grants for one cluster.
+// refreshTokens holds the refreshToken that each [grant] used last. It is global because coordsvc creates one grant for
+// each cluster, and sometimes two. Several grants may therefore start from the same refresh token. When the token endpoint
+// replaces that token, all of these grants must use the replacement.
 var refreshTokens = struct {
 	sync.Mutex
 
 	byGrant map[*grant]*refreshToken
 }{byGrant: map[*grant]*refreshToken{}}
 
-// sharedRefreshToken returns the refreshToken that tracks the token now in g's refresh token file, or nil if g has no
-// such file. Grants get the same refreshToken if they have the same endpoint and their files contain the same token.
+// sharedRefreshToken returns the refreshToken object for the token that g's refresh token file currently contains, or nil
+// if g has no such file. Two grants share one object if they use the same endpoint and their files contain the same token.
 func (g *grant) sharedRefreshToken() *refreshToken {
 	fromFile := g.refreshToken()
 	if fromFile == "" {

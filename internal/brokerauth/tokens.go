@@ -18,7 +18,8 @@ const (
 	// freshPart is the fraction of a token's lifetime after which we fetch the next token. If the fetch fails, the old
 	// token still works for the rest of its lifetime.
 	freshPart = 0.8
-	// minLifetime is how long the old token must still be valid for us to fall back on it after a failed fetch.
+	// minLifetime limits the fallback after a failed fetch: we use the old token only if it has more than this
+	// much time left.
 	minLifetime = 5 * time.Second
 )
 
