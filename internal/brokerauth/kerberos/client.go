@@ -26,8 +26,9 @@ type Client struct {
 	tickets  tickets
 	backoff  outage.Backoff
 	dns      resolver
-	// resolving records when a ticket fetch is waiting for DNS, so that the callers' timeouts can pause. All fetches
-	// share it, because several of them may be waiting for the same login and its DNS queries.
+	// resolving records when a ticket fetch is waiting for DNS, so that the timeouts of Begin's callers can
+	// pause during that wait. There is one Watch for all fetches, because several fetches may be waiting for
+	// the DNS queries of the same login.
 	resolving dns.Watch
 }
 

@@ -119,8 +119,8 @@ func (c *conf) primaryKDCs(realm string) []string {
 	return c.servers(realm, "master_kdc")
 }
 
-// servers returns host:port of each server that a realm's block in krb5.conf lists under the given name, such as "kdc".
-// It leaves out KDC proxies, because they need HTTPS.
+// servers returns host:port of the servers that a realm's block in krb5.conf lists under the given name, such as "kdc". It
+// returns at most maxKDCs servers. It leaves out KDC proxies, because they need HTTPS.
 func (c *conf) servers(realm, name string) (addrs []string) {
 	for _, value := range c.values[pathOf("realms", realm, name)] {
 		for addr := range strings.FieldsFuncSeq(withoutComment(value), func(r rune) bool { return r == ' ' || r == '\t' || r == ',' }) {

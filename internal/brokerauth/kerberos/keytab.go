@@ -160,9 +160,9 @@ var typeNames = map[int32]string{
 	etypeID.AES128_CTS_HMAC_SHA256_128: "aes128-cts-hmac-sha256-128",
 }
 
-// keyForKDC is like firstOf, but returns an error if the keytab has no key for any of keyTypes. That list holds the
-// encryption types that the KDC uses, and must not be empty. This error doesn't make coordsvc pause its logins (see
-// refusalPause), because the KDC has not counted a failed login.
+// keyForKDC returns the keytab's key for the first of keyTypes that has one. keyTypes lists the encryption types that the
+// KDC uses, and must not be empty. If no key matches, keyForKDC returns an error. That error doesn't make coordsvc pause
+// its logins (see refusalPause), because the KDC has not counted a failed login.
 func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 	key, found := k.firstOf(keyTypes)
 	if found {

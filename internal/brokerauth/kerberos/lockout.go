@@ -12,8 +12,9 @@ import (
 // locks out every other program that uses it.
 
 // refusalPause is how long coordsvc waits before it logs in again with a key that the KDC has refused. A typical KDC locks
-// the account after five failed logins, and resets that count after 30 minutes without a failure. Even if three instances of
-// coordsvc share the account, a pause of two hours leaves 30 minutes without a failure, so the count gets reset.
+// the account after five failed logins, and resets that count after 30 minutes without a failure. The pause is long enough
+// for three instances of coordsvc that share the account. Together they fail at most three logins in two hours, which
+// always leaves the KDC 30 minutes to reset the count.
 const refusalPause = 2 * time.Hour
 
 // A loginHistory records whether the KDCs have refused a key, and when.

@@ -99,8 +99,8 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 }
 
 // sign encodes a request for a new ticket, and adds an authenticator, which proves that we own the ticket-granting ticket
-// t. We build the authenticator ourselves, because it must name the client's realm, and gokrb5 names the realm that issued
-// t. The two differ once referrals reach a third realm, and the KDC would then refuse the request.
+// t. We build the authenticator ourselves, because it must name the client's realm. gokrb5 would name the realm that
+// issued t. These realms differ once referrals reach a third realm, and the KDC would then refuse the request.
 func (t *ticket) sign(request messages.TGSReq) ([]byte, error) {
 	body, err := request.ReqBody.Marshal()
 	if err != nil {

@@ -80,9 +80,9 @@ type fetch struct {
 	err    error
 }
 
-// get returns an unexpired ticket, and calls requestTicket if it needs a new one. Concurrent callers share that call, which
-// continues after ctx has ended. If the cached ticket is due for a refresh but still valid, get returns it at once, and the
-// refresh runs in the background.
+// get returns an unexpired ticket. If a new ticket is needed, get runs requestTicket in the background, and concurrent
+// callers share that one request. The request continues even after ctx has ended. get waits for the result only if no
+// valid ticket is cached, so a refresh doesn't delay the caller.
 func (t *tickets) get(ctx context.Context, id slotID, requestTicket func() (*ticket, error)) (*ticket, error) {
 	old, f := t.begin(id, requestTicket)
 	if old != nil {
