@@ -43,17 +43,17 @@ type source struct {
 	cfg    *aws.Config // nil before the first load
 }
 
-// inputs holds the region and the versions of the AWS config files. If they change at run time, [source.config] loads
-// the SDK's configuration again.
+// inputs holds what the SDK's configuration was loaded from: the default region, and the modification time and size of
+// each AWS config file. If any of these values changes, [source.config] loads the configuration again.
 type inputs struct {
 	region string
 	files  [2]fileVersion
 }
 
-// config returns the AWS SDK's configuration, which all connections share. It includes the SDK's credential cache, which
-// renews credentials that expire. Access keys from a file never expire, so the cache would keep them forever. This method
-// therefore reloads the configuration when the AWS config files change. The first non-empty region that is passed in
-// becomes the SDK's default region.
+// config returns the AWS SDK's configuration, which all connections share. The first call with a non-empty region sets the
+// SDK's default region. The configuration is reloaded when the AWS config files change. The reason is the SDK's credential
+// cache, which renews only credentials that expire. Access keys from a file never expire, so the cache would keep the old
+// keys forever.
 func (s *source) config(ctx context.Context, region string) (*aws.Config, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -127,8 +127,8 @@ func (s *source) useProxy(transport *http.Transport) {
 	}
 }
 
-// route returns a suffix for an error message, which names the proxy that the last request to AWS went through. It
-// returns "" if no proxy was used.
+// route returns text to append to an error message. The text names the proxy that was used for the last request to AWS,
+// and is empty if there was no proxy.
 func (s *source) route() string {
 	if last := s.lastURL.Load(); last != nil {
 		return envproxy.Route(last.String())
