@@ -43,9 +43,9 @@ func (b *Backoff) InOutage() bool {
 	return b.err != nil
 }
 
-// Fail records a failed attempt, and starts a pause. The argument retryAfter is the pause that the service has asked
-// for (see [RetryAfter]), or 0. If that is longer than the usual pause, Fail uses it, and adds a note about it to the
-// error. It returns the error.
+// Fail records a failed attempt, and starts a pause. retryAfter is the pause that the service has asked for (see
+// [RetryAfter]), or 0. If retryAfter is longer than the usual pause, Fail pauses for retryAfter instead, and wraps err
+// with a note that says so. Fail returns err, wrapped or not.
 func (b *Backoff) Fail(err error, retryAfter time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
