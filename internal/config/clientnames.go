@@ -17,25 +17,28 @@ type settingAt struct {
 	origin Origin
 }
 
-// sameInClient lists settings that each correspond to exactly one Kafka client config, so a message can use that config's
-// name instead. Settings that end in -file are treated the same way without being listed. kafka.tls.enabled and
-// kafka.sasl.mechanism are left out, because they also depend on security.protocol.
+// sameInClient lists settings that each correspond to exactly one Kafka client config. If such a setting comes from a
+// Kafka client file, messages call it by the name that the user wrote there. Messages also do that for every setting that
+// ends in -file, so those settings need no entry here. kafka.tls.enabled and kafka.sasl.mechanism are left out, because
+// they also depend on security.protocol.
 var sameInClient = []string{
 	brokersSetting, "kafka.tls.version", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify",
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,
 }
 
-// noteClientName records the name under which the user wrote a setting in a Kafka client file, if the setting ends in -file
-// or is in sameInClient. The last argument, such as "the JAAS file", is what messages call the client file.
+// noteClientName records the name that the user wrote for a setting in a Kafka client file, so that messages can use that
+// name. It does so only for settings that end in -file or are listed in sameInClient. file describes the client file in
+// messages, for example "the JAAS file".
 func (l *Loaded) noteClientName(s clientfile.Setting, origin Origin, file string) {
 	if strings.HasSuffix(s.Path, "-file") || slices.Contains(sameInClient, s.Path) {
 		l.clientNames[settingAt{s.Path, origin}] = cmp.Or(s.Variable, file+"'s "+s.Key)
 	}
 }
 
-// WrittenNames rewrites the setting paths in text to the names that the user wrote. For example, if
-// kafka.tls.cert-file comes from a Kafka client's properties file, it becomes "the properties file's ssl.keystore.location".
-// Only some settings are translated like this (see sameInClient). Other paths are rewritten as by OwnNames.
+// WrittenNames rewrites the setting paths in text to the names that the user wrote. For example, if kafka.tls.cert-file
+// comes from a Kafka client's properties file, it becomes "the properties file's ssl.keystore.location". Only some
+// settings get the name of a Kafka client config (see sameInClient). The other paths stay as they are, except that kafka.X
+// becomes clusters.NAME.X for a named cluster.
 func (l *Loaded) WrittenNames(text string) string {
 	return renamePaths(text, func(path string) string {
 		isWholeLogin := path == "kafka.sasl.*" || path == "kafka.sasl.oauth.*"

@@ -15,8 +15,9 @@ import (
 )
 
 // This file reads the clusters section of the settings file, which defines additional, named Kafka clusters. A named
-// cluster accepts the same settings as the kafka section. It inherits the values that it doesn't set itself, except for
-// kafka.brokers and any settings that its own values invalidate (see [replaces]).
+// cluster accepts the same settings as the kafka section, and inherits from that section the values that it doesn't set.
+// It never inherits kafka.brokers. Setting one value can also keep related values from being inherited. For example, a
+// cluster with its own user name doesn't inherit the password (see [replaces]).
 
 const (
 	clustersSection = "clusters"
@@ -120,8 +121,8 @@ func renamePaths(text string, rename func(path string) string) string {
 	return named.String() + text[done:]
 }
 
-// restOfAddress recognizes an address that begins like a setting path, by matching the text after the apparent path. For
-// example, kafka.proxy.example:9092 begins like the setting kafka.proxy, but continues with ".example".
+// restOfAddress matches the text after an apparent setting path, if that path is really the start of a host name or an
+// address. For example, in kafka.proxy.example:9092, the text ".example" shows that kafka.proxy is not the setting.
 var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
 
 // OwnNames rewrites the setting paths in text for this cluster: kafka.tls.ca-file becomes clusters.NAME.tls.ca-file.
@@ -187,9 +188,9 @@ func tlsAndSASL() []string {
 	return paths
 }
 
-// withCluster returns the settings of a named cluster: a copy of l in which the cluster's values override the kafka
-// section. Flags override both. The exceptions are --kafka-brokers and --kafka-properties-file,
-// which apply to the kafka section only.
+// withCluster returns the settings of a named cluster. They are a copy of l, in which the cluster's values override the
+// kafka section. Flags in turn override the cluster's values, except for --kafka-brokers and --kafka-properties-file.
+// These two flags apply only to the kafka section.
 func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error) {
 	cluster := *l
 	cluster.Cluster, cluster.Warnings, cluster.named, cluster.parent = c.name, nil, nil, l
@@ -270,8 +271,8 @@ func (l *Loaded) Select(name string) (*Loaded, error) {
 	}
 }
 
-// Check returns a named cluster's mistakes, if [Load] left them unreported because Sources.OneCluster was set. The error
-// joins one *Error for each mistake.
+// Check returns the mistakes in the settings of a named cluster, as an error that joins one *Error for each mistake. It is
+// needed only with Sources.OneCluster. Without that option, [Load] reports these mistakes itself.
 func (l *Loaded) Check() error {
 	if l.mistakes == nil && l.checkDeferred {
 		l.checkDeferred = false // checkKafka must run only once, because it strips the protocol from the brokers

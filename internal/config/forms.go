@@ -24,7 +24,8 @@ func forms() object {
 var durationForm = `0|\+?(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+` +
 	`|([Pp][Tt])?([0-9]+(\.[0-9]*)? *(` + anyCase("ms", "msec", "milli", "millisecond", "s", "sec", "second", "m", "min", "minute", "h", "hr", "hour", "d", "day") + `)[Ss]? *)+`
 
-// These patterns match numbers that are written as strings. The schema checks the range only for real JSON numbers.
+// These patterns match numbers that are written as strings. They check only the syntax, because a JSON schema's minimum
+// and maximum don't apply to strings.
 const (
 	integerForm = `[0-9][0-9_]*([eE]\+?[0-9]+)?`
 	numberForm  = `([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][-+]?[0-9]+)? *%?`

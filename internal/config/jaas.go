@@ -46,7 +46,8 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 
 	overridden := overriddenIn(file, valuesByPath)
 	// If the properties file sets security.protocol, that config decides whether to use SASL, so the JAAS file must not turn
-	// on GSSAPI. We detect security.protocol by kafka.tls.enabled, which package clientfile derives from it.
+	// on GSSAPI. Package clientfile sets kafka.tls.enabled for every valid security.protocol, so a value there shows that
+	// the file has that config.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

@@ -23,9 +23,9 @@ func PackagedFile() string {
 	return b.String()
 }
 
-// OpenGroups writes the parent keys, such as "kafka:" and "tls:", that a YAML file needs before its next setting. It
-// takes the parent keys of the previous setting and then those of the next one, and skips the keys that they share. It
-// returns the second list, to be passed as the first list next time.
+// OpenGroups writes the parent keys, such as "kafka:" and "tls:", that a YAML file needs before its next setting. open
+// holds the parent keys of the previous setting, and wanted holds those of the next setting. The leading keys that both
+// lists share are not written again. OpenGroups returns wanted, which the caller passes as open in the next call.
 func OpenGroups(b *strings.Builder, open, wanted []string) []string {
 	same := 0
 	for same < min(len(open), len(wanted)) && open[same] == wanted[same] {

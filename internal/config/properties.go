@@ -17,8 +17,9 @@ const propertiesFile = "kafka.properties-file"
 const maxProperties = 1 << 20
 
 // relatedSettings lists groups of settings that must come from the same source, because a user name from one source
-// doesn't fit the password from another. A row applies if the properties file has the row's first setting. The file's
-// values for the whole row are then ignored if a flag, a variable or the settings file sets any setting in the row.
+// doesn't fit the password from another. Each row is one group. coordsvc ignores the properties file's values for a whole
+// row if two conditions hold. First, the properties file has the row's first setting. Second, a flag, an environment
+// variable or coordsvc's settings file sets any setting in the row.
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
@@ -31,9 +32,10 @@ var relatedSettings = [][]string{
 	{"kafka.tls.key-file", "kafka.tls.cert-file"},
 }
 
-// addProperties reads the properties file and the JAAS file, and adds their settings with the lowest precedence.
-// valuesByPath holds the values found so far, and receives the new ones. The named clusters are passed because their
-// settings may complete an OAuth login that they inherit from the properties file (see variablesFor).
+// addProperties reads the properties file and the JAAS file, and adds their settings to valuesByPath with the lowest
+// precedence. valuesByPath already holds the values from the other sources. The argument clusters is needed for OAuth: a
+// named cluster may inherit an incomplete login from the properties file, and supply the missing settings itself (see
+// variablesFor).
 func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []namedCluster) []error {
 	named := valuesByPath[propertiesFile]
 	if named == nil {
@@ -96,8 +98,9 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 	return mistakes
 }
 
-// overriddenIn returns the paths of the settings to ignore in a Kafka client file, because a source with higher
-// precedence sets a related setting. valuesByPath holds the values from the sources with higher precedence.
+// overriddenIn returns the paths of the settings whose values in a Kafka client file must be ignored. A value is ignored
+// if a source with higher precedence, such as a flag, sets a related setting. For example, a user name from a flag doesn't
+// fit the file's password. valuesByPath holds the values from the sources with higher precedence.
 func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
@@ -107,8 +110,9 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 			}
 		}
 	}
-	// A keytab or a ticket cache from another source replaces the file's Kerberos login. A principal from another source
-	// deliberately doesn't: the file's keytab must still apply, or the login would use the default ticket cache.
+	// If a stronger source, such as a flag, sets a keytab or a ticket cache, ignore the file's Kerberos login. The principal
+	// is deliberately missing from this list. If a stronger source sets only the principal, the file's keytab must still
+	// apply. Without that keytab, the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -117,9 +121,10 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 	return overridden
 }
 
-// variablesFor returns the environment variables of Strimzi's OAuth client that should override the properties file. It
-// returns them only if the OAuth settings are incomplete without them. Otherwise it warns that they are ignored, because
-// a variable must not change a login that already works.
+// variablesFor returns the environment variables that should override the properties file. These are the variables that
+// Strimzi's OAuth client reads. They apply only if the OAuth settings would otherwise be incomplete, because a variable
+// must not change a login that already works. If the settings are complete, variablesFor returns nil, and warns that each
+// variable is ignored.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {
@@ -148,9 +153,9 @@ func isRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// inlineSecret handles a secret in a properties file that is a pipe, and so can't be read again later. It replaces a
-// setting such as kafka.sasl.password-file with kafka.sasl.password, whose value is the secret itself. If there is no
-// such counterpart, it returns the setting unchanged.
+// inlineSecret turns a setting that refers to a secret in the properties file into a setting that holds the secret itself.
+// For example, kafka.sasl.password-file becomes kafka.sasl.password. This is needed if the properties file is a pipe,
+// because a pipe can't be read again later. A setting that has no such counterpart is returned unchanged.
 func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)

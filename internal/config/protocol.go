@@ -24,8 +24,9 @@ func splitProtocol(address string) (protocol, rest string) {
 	return protocol, rest
 }
 
-// useProtocol removes a prefix such as SASL_SSL:// from kafka.brokers, and checks it against the TLS and SASL settings.
-// The prefix decides whether to use TLS, unless this cluster sets kafka.tls.enabled itself.
+// useProtocol removes a protocol prefix such as SASL_SSL:// from the addresses in kafka.brokers. The protocol decides
+// whether to use TLS, unless this cluster sets kafka.tls.enabled itself. useProtocol reports a mistake if the protocol
+// contradicts the TLS or SASL settings.
 func (l *Loaded) useProtocol(broken brokenRule) {
 	const brokers = "kafka.brokers"
 	listener := ""

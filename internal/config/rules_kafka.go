@@ -154,7 +154,7 @@ func (l *Loaded) checkTokenEndpoint(broken brokenRule, unused func([]string, str
 	}
 }
 
-// needs reports a mistake if the setting at path is set, but the other setting is not.
+// needs reports a mistake if the setting at path differs from its default, but the other setting doesn't.
 func (l *Loaded) needs(broken brokenRule, path, other string) {
 	if l.isNonDefault(path) && !l.isNonDefault(other) {
 		broken(path, "it needs %s", other)

@@ -16,8 +16,8 @@ import (
 func JSONSchema() string { return jsonSchema(table) }
 
 // FileSchema returns the text of docs/coordsvc.schema.json. It is JSONSchema plus the settings that only the command-line
-// client uses, such as server and token-file. The Helm chart uses JSONSchema instead, so that it rejects an
-// auth.token-file that lost its indentation and became the top-level token-file.
+// client uses, such as server and token-file. The Helm chart uses JSONSchema instead, to catch an indentation mistake: if
+// a user forgets to indent token-file under auth, FileSchema accepts the line as the client's setting.
 func FileSchema() string { return jsonSchema(table, terminalTable...) }
 
 func jsonSchema(table []*Setting, terminal ...*Setting) string {
@@ -157,8 +157,9 @@ func (s *Setting) schema() object {
 	return o
 }
 
-// choices adds the allowed values in l.OneOf to the schema o, both as an enum that editors can suggest and as a pattern
-// for their other spellings. It returns the JSON types that a value may have.
+// choices adds the allowed values in l.OneOf to the schema o. It adds an enum, from which editors can suggest values. It
+// also adds a pattern that accepts the values and the alternative words in l.words, in any letter case. It returns the
+// JSON types that a value may have.
 func (l Limit) choices(o object, types []string) []string {
 	values := make([]any, 0, len(l.OneOf)+1)
 	for _, v := range l.OneOf {

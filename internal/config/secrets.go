@@ -50,8 +50,8 @@ var plainName = regexp.MustCompile(`^[\pL\d_. -]*$`)
 // secret can become a key by accident: YAML reads password=SECRET as a single key, and it reads RET in {password:
 // SEC,RET} as a key without a value.
 //
-// To be shown, a key with a value must look like a name or be close to a known key. A key without a value must meet both
-// conditions.
+// There are two signs that a key is harmless: it looks like a name, and it is close to a known key. A key with a value
+// needs one of these signs to be shown. A key without a value needs both.
 func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	if len(key) > 64 || !plainName.MatchString(key) || redact.Needed(key) {
 		return true
@@ -98,8 +98,9 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // hideSecret keeps a misplaced secret out of the output. It is called after the raw value v has been assigned to the
 // setting s, and handles two cases.
 //
-// If s names a file, hideSecret redacts the stored path itself. That is safe because redact.Path only changes paths that
-// don't exist: opening the redacted path fails in the same way, and the error doesn't show the secret.
+// If the value of s is a file path, hideSecret redacts the path that is stored in the settings. No working path is lost,
+// because redact.Path changes only paths that don't exist. Opening the redacted path fails just as the original would, but
+// the error doesn't show the secret.
 //
 // If s is a text setting and v is unquoted YAML that spans several lines, hideSecret makes [Loaded.Entries] show only the
 // first line, because the later lines may be a wrongly indented secret.

@@ -28,8 +28,8 @@ type Setting struct {
 	Secret bool
 	// Limit describes and checks the allowed values.
 	Limit Limit
-	// Formerly is the path that the setting had before it was renamed, or "". As long as it is set, the old key, flag
-	// and variable still work, with a warning.
+	// Formerly is the path that the setting had before it was renamed, or "". As long as Formerly is not empty, the old YAML
+	// key, flag and environment variable still work, with a warning.
 	Formerly string
 
 	// field returns a pointer to this setting's field in Settings: a *string, *bool, *int, *float64, *Size,
@@ -37,8 +37,8 @@ type Setting struct {
 	field func(*Settings) any
 }
 
-// Sections lists the groups of settings in the order of the documentation. The first part
-// of a path is the name of its section.
+// Sections lists the groups of settings, in the same order as the documentation. A setting's path begins with the name of
+// its section. For example, kafka.brokers is in the section kafka.
 var Sections = []Section{
 	{"kafka", "Kafka cluster"},
 	{"pool", "Connections to brokers"},

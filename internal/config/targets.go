@@ -7,14 +7,14 @@ import (
 
 // A Target is something that the settings tell a command to connect to: a coordsvc service, or a list of brokers.
 type Target struct {
-	// Brokers has addresses as host:port. It is empty for a service.
+	// Brokers has addresses as host:port. It is empty if the target is a coordsvc service.
 	Brokers []string
 	Origin  Origin
 }
 
-// OverriddenTargets returns the brokers and coordsvc services that the settings name but the command doesn't use. It
-// assumes that the command uses t.Server if that is set, and otherwise kafka.brokers. So the result always includes the
-// brokers of all named clusters.
+// OverriddenTargets returns the brokers and coordsvc services that appear in the settings, but that the command doesn't
+// use. It assumes that the command uses t.Server, or the top-level kafka.brokers if t.Server is not set. The brokers of
+// named clusters therefore always count as unused.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings

@@ -141,9 +141,10 @@ func strongest(values []located) *Terminal {
 	return t
 }
 
-// chooseServerOrBrokers decides between a service and a direct connection to Kafka. If the brokers come from a source
-// with higher precedence than t.Server, it clears t.Server. If no server is left, it clears the token and the TLS files,
-// and also t.Cluster if the brokers take precedence over it.
+// chooseServerOrBrokers decides whether a command queries a coordsvc service or connects to Kafka directly. It clears
+// t.Server if the brokers come from a source with higher precedence, such as a flag over a file. If there is then no
+// server, it clears the token and the TLS files in t. In that case it also clears t.Cluster, if the brokers take
+// precedence over it.
 func (l *Loaded) chooseServerOrBrokers(t *Terminal) error {
 	brokers := l.Origin(brokersSetting)
 	if file := l.Origin(propertiesFile); brokers.Source == SourceProperties || file.Source == SourceFlag && brokers.Source != SourceFlag {

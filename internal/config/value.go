@@ -15,8 +15,9 @@ import (
 type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
-	// firstLine is the first line of an unquoted YAML value that spans several lines, and otherwise "". The later lines
-	// may be a wrongly indented secret; see hideSecret and withoutSecret.
+	// firstLine is set only for an unquoted YAML value that spans several lines, and holds the first of them. The other
+	// lines may be a secret that was indented too far, so YAML took it for part of this value. hideSecret and withoutSecret
+	// use firstLine to keep such a secret out of the output.
 	firstLine string
 }
 
