@@ -3,13 +3,14 @@
 // Kafka's tools take as --command-config, and those of librdkafka and kcat. ReadJAAS reads the
 // Kerberos login in a JAAS file.
 //
-// It ignores configs that a lookup doesn't need, but a login that coordsvc doesn't support is an error. Other unused TLS
-// and login configs get a warning unless they are harmless (unused.go). So does a value that looks like a mistake
-// (doubts.go).
+// The package ignores configs that a lookup doesn't need. A kind of login that coordsvc doesn't support is an error. Any
+// other unused TLS or login config causes a warning, unless it is known to be harmless (unused.go). A value that looks
+// like a mistake also causes a warning (doubts.go).
 //
-// Secrets and certificates that are written in the file itself are not copied into the settings. For a password, Read
-// sets kafka.sasl.password-file to the path of the properties file. The code that opens that path later gets the
-// password from File.Text, so a changed password needs no restart.
+// Secrets and certificates that are written in the file itself are not copied into the settings. For a password, Read sets
+// kafka.sasl.password-file to the path of the properties file. The code that uses this setting reads the properties file
+// again, and gets the password from File.Text. So a changed password needs no restart, as long as the properties file is a
+// regular file and not a pipe.
 //
 // # Terms
 //

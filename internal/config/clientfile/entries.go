@@ -92,8 +92,8 @@ func (t *translator) setValue(path string, names ...string) bool {
 }
 
 // setInline is like setValue, but for a secret or a certificate that is written in the properties file itself. path is a
-// setting that names a file, such as kafka.sasl.password-file. setInline sets it to the name of the properties file, and
-// keeps the entry's value for File.Text.
+// setting that normally names a separate file, such as kafka.sasl.password-file. setInline makes that setting name the
+// properties file, and stores the secret or certificate for File.Text to return.
 func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {
@@ -113,8 +113,8 @@ func (t *translator) setLocation(path string, names ...string) bool {
 	return ok
 }
 
-// absolute returns the absolute path, so that errors show where the file was expected. It leaves a value that may be a
-// misplaced secret unchanged (see redact.Join).
+// absolute makes a path absolute, so that errors show where the file was expected. If the file doesn't exist and the path
+// may be a misplaced secret, absolute returns the path unchanged (see redact.Join).
 func absolute(path string) string {
 	if dir, err := os.Getwd(); err == nil && !filepath.IsAbs(path) {
 		return redact.Join(dir, path)

@@ -10,8 +10,9 @@ import (
 // For example, the library looks for oauth.client.id first in the variable OAUTH_CLIENT_ID, then in a variable named
 // oauth.client.id, and only then in the file.
 
-// strimziOptions lists the options of Strimzi's OAuth library that decide who logs in, or which server is trusted. The
-// options for SASL extensions are not listed, because their names vary. They begin with strimziExtension.
+// strimziOptions lists the options of Strimzi's OAuth library that affect the client's identity or the servers that the
+// client trusts. The options for SASL extensions are not listed, because their names vary. Those names begin with
+// strimziExtension.
 var strimziOptions = []string{
 	"oauth.token.endpoint.uri", "oauth.client.id", "oauth.client.secret", "oauth.scope", "oauth.audience",
 	"oauth.access.token", "oauth.access.token.location", "oauth.refresh.token", "oauth.refresh.token.location",
@@ -55,9 +56,9 @@ func (f *File) Variables(environ []string) []Variable {
 	return found
 }
 
-// useVariables replaces options of the login module with the values of the environment variables in t.variables. Before
-// that, it saves the file's own values for File.Variables. It does nothing unless the file uses Strimzi's callback
-// handler.
+// useVariables overrides options of the login module with the environment variables in t.variables. It first saves the
+// values that the file gives these options, because File.Variables compares the environment with the file's values.
+// useVariables does nothing unless the file uses Strimzi's callback handler.
 func (t *translator) useVariables() {
 	if !t.isStrimzi() {
 		return

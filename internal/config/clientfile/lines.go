@@ -31,9 +31,9 @@ var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // parse returns the entries of a properties file by name. If a name is repeated, the last entry wins.
 //
-// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. parse follows
-// librdkafka if the whole file is for librdkafka, or if the line's config is specific to librdkafka. Otherwise it follows
-// Java.
+// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. parse reads a line as
+// librdkafka does if only librdkafka knows the name on that line, or if the whole file is for librdkafka (see
+// isLibrdkafka). It reads all other lines as Java does.
 func parse(content []byte) (map[string]entry, error) {
 	text, err := decode(content)
 	if err != nil {
@@ -86,8 +86,8 @@ func decode(content []byte) (string, error) {
 	return textfile.Decode([]byte(latin.String()))
 }
 
-// isLibrdkafka reports whether the file has names that only librdkafka knows, and none that only
-// Java knows.
+// isLibrdkafka reports whether the lines come from a librdkafka config file. Such a file has at least one config that only
+// librdkafka knows, and no config that only the Java client knows.
 func isLibrdkafka(lines []string) bool {
 	found := false
 	for _, line := range lines {

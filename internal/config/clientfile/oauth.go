@@ -80,9 +80,9 @@ func (t *translator) orderedNames(strimziOption string, others ...string) []stri
 	return append(others, option(strimziOption))
 }
 
-// secret fills the setting at path from one of Strimzi's token options, and reports whether it found a token.
-// Strimzi has two forms: the option NAME holds the token itself, and NAME.location names a file with the token. The file
-// wins if it is readable.
+// secret fills the setting at path from one of Strimzi's token options, and reports whether it found a token. The option
+// with the given name holds the token itself. The same name with the suffix ".location" names a file that holds the token.
+// If that file is readable, it takes precedence.
 func (t *translator) secret(path, name string) bool {
 	if e, ok := t.find(option(name + ".location")); ok {
 		if _, ok := t.readOptionalFile(e); ok {

@@ -18,7 +18,8 @@ var reference = regexp.MustCompile(`\$\{([^}:]+):(?:([^}]*?):)?([^}]*?)\}`)
 
 const providerPackage = "org.apache.kafka.common.config.provider."
 
-// providers implements Kafka's config providers. The key is the class name without providerPackage.
+// providers maps the class name of each supported Kafka config provider, without providerPackage, to a function that does
+// the provider's work.
 var providers = map[string]func(files *referredFiles, path, key string) (string, error){
 	"FileConfigProvider": (*referredFiles).setting,
 	"DirectoryConfigProvider": func(files *referredFiles, path, key string) (string, error) {

@@ -32,7 +32,8 @@ type File struct {
 	OAuthTruststorePassword string
 
 	texts map[string]string // inline secrets and certificates, by setting path; see Text
-	// overridable maps each option that Strimzi's client also reads from the environment to its value in the file.
+	// overridable holds the login module options that an environment variable can override in Strimzi's client. It maps each
+	// option's name to the value in the file, or to "" if the file doesn't set the option.
 	overridable map[string]string
 }
 
@@ -104,8 +105,8 @@ type translator struct {
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// activePrefixes holds the prefixes of the configs that apply to the file's security protocol and SASL mechanism,
-	// such as "ssl." if it uses TLS. warnAboutEntries ignores unused configs without one of these prefixes.
+	// activePrefixes holds the prefixes of the configs that warnAboutEntries may warn about. Normally these are the configs
+	// that apply to the file's security protocol and SASL mechanism. For example, it includes "ssl." if the file uses TLS.
 	activePrefixes []string
 }
 

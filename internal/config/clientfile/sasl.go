@@ -71,10 +71,10 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame takes the Java name and the librdkafka name of one credential, and returns the names to pass to
-// [translator.find]. It includes the librdkafka name only if both entries have the same value, so that the duplicate gets
-// no warning about an unused config. The librdkafka entry is never a fallback, because coordsvc could then mix one
-// client's user name with the other's password.
+// orSame returns the config names under which [translator.find] should look for one credential. first is the name in
+// Java's client, and second is the name in librdkafka. second is included only if both entries have the same value. find
+// then marks both as used, so the duplicate causes no warning about an unused config. second is never a fallback for a
+// missing first, because coordsvc could then combine one client's user name with the other client's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
 		return []string{first, second}

@@ -30,8 +30,9 @@ const runsIntoSecretReason = "the value runs into another setting that has a sec
 
 var word = regexp.MustCompile(`^[\w-]{1,20}$`)
 
-// shown returns a rejected value for use in a message such as "the class X is not supported". Only a single word or a
-// class name is safe to show. Anything else may be a secret, so it is replaced by the words "in the file".
+// shown returns a rejected value for use in a message such as "the class X is not supported". It shows only a single word
+// or a class name, and only if the value doesn't look like a generated password. Any other value may be a secret, so shown
+// returns the words "in the file" instead.
 func shown(value string) string {
 	if (word.MatchString(value) || className.MatchString(value)) && !redact.IsRandom(value) {
 		return value
@@ -56,8 +57,9 @@ func shownName(name string) string {
 	return redact.Mark
 }
 
-// shownVariable is like shownName, for an environment variable. It also hides a single word with lower-case letters,
-// which is more likely a password than a variable.
+// shownVariable returns the name of an environment variable for use in a message, or redact.Mark if the name may be a
+// secret. It is stricter than shownName: it also hides a name that has lower-case letters but no underscore or dot. Such a
+// word is more likely a password than the name of a variable.
 func shownVariable(name string) string {
 	if name != strings.ToUpper(name) && !strings.ContainsAny(name, "_.") {
 		return redact.Mark

@@ -83,7 +83,8 @@ func (t *translator) warnAboutUnused() {
 	t.warnAboutSlips()
 }
 
-// warnAboutEntries warns about each unused entry that may affect the login or TLS. reason is the text of the warning.
+// warnAboutEntries warns about the unused entries that may affect the login or TLS, up to the limit of maxMessages
+// warnings. reason is the text of each warning.
 func (t *translator) warnAboutEntries(reason string) {
 	var unused []entry
 	for e := range maps.Values(t.entries) {
