@@ -224,7 +224,8 @@ func groupFacts(d *coordsvcv1.KeyDescription) (facts []fact) {
 		facts = append(facts, fact{"Assignor", link{Text: shortName(d.GetAssignor()).String()}})
 	}
 
-	// A transaction has no group type. It needs no row for its topics, because its summary already lists them.
+	// An empty group type means that the key is a transactional id. It needs no row for its topics, because either its
+	// summary or the text of its problem already lists them.
 	if d.GetType() == "" || len(d.GetTopics()) == 0 {
 		return facts
 	}

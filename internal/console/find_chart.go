@@ -17,8 +17,9 @@ type chartBar struct {
 	Node   string // the broker's id; empty in the bar that counts the keys without a known coordinator
 	Anchor string
 	Keys   int
-	// Width is the size of this piece of the horizontal bar. It is only relative, because the stylesheet shrinks all
-	// pieces to fit. Height is used instead if the chart has columns.
+	// Width applies if the chart is one horizontal bar, and is the size of this piece of the bar. It is only a relative
+	// size, because the stylesheet shrinks all pieces to fit. Height applies if the chart has columns, and is the size of
+	// this column.
 	Width, Height int
 }
 

@@ -59,8 +59,8 @@ func findingIndex(name string) int {
 	return max(0, slices.IndexFunc(findings, func(f finding) bool { return f.name == name }))
 }
 
-// findingOf returns the wording for the status of a result's key. If the API reports SERVING, but the key doesn't exist,
-// has a problem or has a warning, findingOf returns that more specific status.
+// findingOf returns the finding to show for a result. It replaces SERVING with a more specific finding if the key doesn't
+// exist, or has a problem or a warning.
 func findingOf(r *result) finding {
 	name, d := r.GetExplanation().GetFinding(), r.GetExplanation().GetDescription()
 	switch {

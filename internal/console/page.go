@@ -26,7 +26,7 @@ type page struct {
 	Caller  string
 	Cluster *coordsvcv1.Cluster // nil if the caller or the cluster is not known
 	// Form holds the values that the form's template shows, or nil if there is no form. Summary describes the user's input
-	// in one line, which phones show instead of the form. If Summary is empty, they normally show the form.
+	// in one line. On a phone, the page collapses the form to that line. If Summary is empty, the form normally stays open.
 	Form    any
 	Summary string
 	// Long is set if the user has submitted a form whose contents are too long to fit into a URL.
@@ -167,8 +167,8 @@ func (p *page) write(a *answer) {
 	p.render("answer", a)
 }
 
-// render writes one half of the page: "top" is the top bar and the form, and "answer" is the result. The *answer is nil if
-// the top is sent before the result is ready.
+// render writes one half of the page. The half "top" is the top bar and the form, and the half "answer" is the result. The
+// argument a is nil if the top is sent before the result is ready.
 func (p *page) render(half string, a *answer) {
 	data := struct {
 		Page   *page

@@ -71,10 +71,10 @@ func (p *page) fill(req request, ownParams ...string) error {
 	return nil
 }
 
-// withExtraSecond returns a context that ends one second after ctx. Before the service reports "safe to stop" or
-// "healthy", it checks the cluster a second time. The extra time is for that check, in case the first check took the whole
-// timeout. The caller must set the request's timeout to verdictTimeout, or the first check could use up the extra time
-// too.
+// withExtraSecond returns a context whose deadline is one second after that of ctx. The service checks the cluster twice
+// before it reports "safe to stop" or "healthy". The first check may take the whole timeout, so the extra second is for
+// the repeated check. The caller must set the request's timeout with verdictTimeout. Otherwise the first check could use
+// up the extra second too.
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))

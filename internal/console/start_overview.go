@@ -17,8 +17,8 @@ type overview struct {
 	// the Others field instead, and shown as a collapsed list.
 	Brokers, Others []brokerTile
 	Partitions      *partitionChart
-	// Rebalancing is a sentence that says how many groups are rebalancing, and Groups lists the first few of them. If none
-	// is rebalancing, Groups may hold a few other groups as examples, and IsSample is then set.
+	// Rebalancing is a sentence that says how many groups are rebalancing. Groups lists the first few of these groups. If no
+	// group is rebalancing, Groups may list a few example groups instead. IsSample is true if Groups holds such examples.
 	Rebalancing string
 	Groups      []keyRow
 	IsSample    bool

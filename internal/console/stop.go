@@ -66,8 +66,8 @@ type keyAtRisk struct {
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
-		// The form disables the checkbox of a broker that has left the cluster. But if coordsvc can't reach any broker,
-		// that broker may have returned unnoticed, so its checkbox stays enabled.
+		// The form disables the checkbox of a broker that has left the cluster. The exception is when the whole cluster is
+		// unreachable, because the broker may then have returned without coordsvc noticing.
 		hasLeft := withNode(p.brokers.GetDeparted(), node) != nil && !p.isUnreachable()
 		neverSeen := b != nil && b.GetHost() == ""
 		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || hasLeft})

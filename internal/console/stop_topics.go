@@ -41,9 +41,9 @@ func newAffectedTopics(topics *coordsvcv1.UserTopics, stopping []int32) *affecte
 	return table
 }
 
-// exampleOf describes the topic's example partition from the API, as in "Partition 3 would have 1 of 3 replicas in sync".
-// The in-sync count excludes the stopping brokers. If the topic already has the problem, the sentence gives the current
-// count instead.
+// exampleOf returns a sentence about the partition that the API has picked as an example for the topic, such as "Partition
+// 3 would have 1 of 3 replicas in sync". The sentence normally counts the replicas that would be in sync after the brokers
+// stop. If the topic is already failing or lagging, it counts the replicas that are in sync now.
 func exampleOf(t *coordsvcv1.AffectedTopic, stopping []int32) string {
 	verb := "has"
 	inSync := t.GetInSync()

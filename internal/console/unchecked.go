@@ -74,9 +74,10 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	return u
 }
 
-// needsAttention reports whether a check that coordsvc could not make deserves a warning icon. The SERVING and
-// PARTITION_COUNT checks are impossible on many healthy clusters, so they get the icon only if an ACL is missing. If a
-// real problem prevents those checks, the page reports that problem separately.
+// needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon. Two checks are
+// impossible on many healthy clusters: whether a coordinator serves its keys (SERVING), and whether an internal topic's
+// partition count has changed (PARTITION_COUNT). These two get the icon only if an ACL is missing. If a real problem
+// prevents them, the page reports that problem separately.
 func needsAttention(gap *coordsvcv1.Gap) bool {
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil

@@ -53,7 +53,8 @@ func verdictFlags(req verdictRequest) []string {
 	return exceptionFlags(req)
 }
 
-// verdictQuery returns an OkToStop or IsWhole request as query parameters for the REST API.
+// verdictQuery returns an OkToStop or IsWhole request as query parameters for the REST API, without the timeout. For
+// OkToStop, the caller must add the racks.
 func (p *page) verdictQuery(req verdictRequest) url.Values {
 	params := p.query("nodeIds", req.GetNodeIds(), "ignoreBrokers", req.GetIgnoreBrokers())
 	params["hosts"] = req.GetHosts()
