@@ -10,7 +10,8 @@ import (
 
 // This file has the responses about groups and transactional ids.
 
-// placeKeys assigns each group and each transactional id to its coordinator. Each coordinator's lists are sorted by id.
+// placeKeys assigns the groups and transactional ids to their coordinators, and sorts each coordinator's lists by id. It
+// leaves out the keys in damaged partitions (see Layout.Damaged).
 func (c *Cluster) placeKeys() {
 	c.groups, c.transactions = map[int32][]kafkawire.ListedGroup{}, map[int32][]kafkawire.ListedTransaction{}
 

@@ -143,9 +143,9 @@ func addObserver(node int32, current bool) func(int32, kafkawire.Response) {
 	}
 }
 
-// playMigration simulates brokers in ZooKeeper mode that answer ListPartitionReassignments with the given error code.
-// During a migration to KRaft, brokers forward that request to the controller quorum, so coordsvc uses the code to tell
-// whether there is a quorum, and whether it works.
+// playMigration simulates brokers in ZooKeeper mode, which may be migrating to KRaft. They answer
+// ListPartitionReassignments with the given error code. During a migration, brokers forward that request to the controller
+// quorum. So the error code tells coordsvc whether there is a quorum, and whether the quorum works.
 func playMigration(ofQuorum kafkawire.ErrorCode) func(int32, kafkawire.Response) {
 	const leaderAndIsr = 4
 	return func(_ int32, resp kafkawire.Response) {
