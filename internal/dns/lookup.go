@@ -1,9 +1,9 @@
 // Package dns resolves host names, and keeps the wait for DNS from counting against other timeouts.
 //
 // If a name server is down, the resolver asks the next one only after about five seconds. A timeout that is meant for a
-// broker or another server would cancel the query before that, and then blame the wrong server. So queries report to
-// the [Watch] in their context, and the clock of [WithTimeout] stops while they run. Go's resolver still decides which
-// name servers to ask, and when.
+// broker or another server would cancel the query before that, and the error would blame the wrong server. So the clock of
+// [WithTimeout] stops while a DNS query is running. To make that work, each query tells the [Watch] in its context when it
+// starts and ends. Go's resolver still decides which name servers to ask, and when.
 package dns
 
 import (

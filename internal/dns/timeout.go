@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// WithTimeout is like [context.WithTimeout], but its clock stops while a DNS query that uses the returned context is
-// running. The parent's deadline still applies. The context's Deadline method reports only that deadline, not the
-// timeout.
+// WithTimeout is like [context.WithTimeout], but time spent waiting for DNS doesn't count. The timeout is paused while a
+// DNS query uses the returned context. The parent's deadline still applies, and is the only deadline that the returned
+// context's Deadline method reports.
 func WithTimeout(parent context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	watch := new(Watch)
 	ctx := &timeoutContext{Context: watch.Attach(parent), done: make(chan struct{})}
@@ -37,8 +37,8 @@ func WithTimeout(parent context.Context, timeout time.Duration) (context.Context
 	}
 }
 
-// A timeoutContext is a context whose timeout can be paused. A standard context won't do, because it can only end with
-// [context.DeadlineExceeded] at a time that is fixed in advance.
+// A timeoutContext is a context whose timeout can be paused. It needs its own type, because a standard context returns
+// [context.DeadlineExceeded] only for a deadline that was fixed when the context was created.
 type timeoutContext struct {
 	context.Context
 

@@ -34,9 +34,9 @@ func watchOf(ctx context.Context) *Watch {
 	return new(Watch)
 }
 
-// ShareWith makes the DNS queries that w records count for the Watch in ctx too, until stop is called. For example, if
-// several callers wait for one token fetch, each calls ShareWith on the fetch's Watch, so that its own timeout pauses
-// during the fetch's queries. The Watch in ctx must not be w itself.
+// ShareWith makes w report its DNS queries to the Watch in ctx too, until stop is called. The Watch in ctx must not be w
+// itself. For example, several callers may wait for one token fetch. Each caller calls ShareWith on the fetch's Watch, so
+// that the caller's timeout pauses while the fetch waits for DNS.
 func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	follower := watchOf(ctx)
 
