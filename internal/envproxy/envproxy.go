@@ -1,7 +1,7 @@
 // Package envproxy chooses the HTTP proxy from the environment, and names it in errors.
 //
-// Otherwise, a failure of the proxy would look like a failure of the server, and the user would change the wrong
-// setting.
+// Errors name the proxy so that a failure of the proxy doesn't look like a failure of the server. That mistake would make
+// the user change the wrong setting.
 package envproxy
 
 import (
@@ -101,9 +101,9 @@ func Route(target string) string {
 	return ""
 }
 
-// Exposure checks whether others can read requests to the URL target. They can if it uses plain HTTP, and the requests go
-// to another machine or through a proxy. In that case Exposure returns the host followed by its [Route], for use in a
-// warning. Otherwise it returns "".
+// Exposure checks whether others can read the requests to target, which is a URL. Requests are exposed if they use plain
+// HTTP, and either go to another machine or pass through a proxy. For exposed requests, Exposure returns the host followed
+// by its [Route], for use in a warning. Otherwise it returns "".
 func Exposure(target string) string {
 	u, err := url.Parse(target)
 	if err != nil || u.Scheme != "http" {
@@ -169,9 +169,9 @@ func Fault(err error) *Error {
 	return p.fault(untrusted, "cannot be used (%s); check the proxy, or correct %s", connect.Err, p.variable)
 }
 
-// Doubt returns advice for an error message about an unexpected HTTP status from the URL target, if the proxy may have
-// sent that status instead of the server. Otherwise it returns "". Only http:// targets get advice, because a proxy can't
-// alter a TLS connection.
+// Doubt returns advice to add to an error about an unexpected HTTP status. target is the URL that was requested, and code
+// is the status. The advice points to the proxy, which may have sent the status instead of the server. Doubt returns "" if
+// target has no proxy. It also returns "" unless target is an http:// URL, because a proxy can't alter a TLS connection.
 func Doubt(target string, code int) string {
 	p := chooseFor(target)
 	switch {
