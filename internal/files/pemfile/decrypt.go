@@ -10,8 +10,8 @@ import (
 	"github.com/youmark/pkcs8"
 )
 
-// Decrypt returns the private key of a file in PEM format, without its encryption. If the file
-// has no encrypted key, Decrypt returns the content unchanged.
+// Decrypt decrypts the first encrypted private key in a file's content, and returns only that key, encoded as PEM. If the
+// file has no encrypted key, Decrypt returns the content unchanged.
 func Decrypt(content []byte, password string) ([]byte, error) {
 	blocks, _ := parse(content) // KeyPair reports a parse error later
 	i := slices.IndexFunc(blocks, func(b block) bool { return b.isKey() && (b.encrypted || b.label == labelEncrypted) })

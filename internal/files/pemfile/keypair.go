@@ -96,8 +96,9 @@ func parseKey(der []byte) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// certificateOf returns the certificate that matches the key, or nil if there is none. It fails if it can't parse
-// the first certificate in chain. It skips later certificates that it can't parse, because they are only sent to the peer.
+// certificateOf returns the certificate in chain that matches the key, or nil if there is none. It fails if
+// it can't parse the first certificate. It skips a later certificate that it can't parse, because coordsvc
+// only needs to send that one to the peer.
 func certificateOf(key crypto.Signer, chain []block) (*x509.Certificate, error) {
 	for i, b := range chain {
 		certificate, err := x509.ParseCertificate(b.der)
