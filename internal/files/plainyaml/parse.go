@@ -162,7 +162,7 @@ func rejoinAtColon(n *ast.MappingNode) (string, bool) {
 	return key.Value + ":" + text, ok
 }
 
-// KeyText returns the Text of a key.
+// KeyText is like [Text], but for the key of a mapping. It also accepts YAML's explicit form, `? key`.
 func KeyText(key ast.MapKeyNode) (string, bool) {
 	if explicit, ok := key.(*ast.MappingKeyNode); ok {
 		return Text(explicit.Value)
