@@ -102,8 +102,9 @@ func (v *Value[T]) Check() (changed bool, err error) {
 	return true, v.status.Err
 }
 
-// replace parses contents and makes the result the current value. Its arguments are the results of readAll, and if err is
-// not nil, it only returns err. The caller holds mu.
+// replace parses the contents of the files and makes the result the current value. Its arguments are the three results of
+// readAll, so seen is the digest of the contents. If readAll has failed, replace changes nothing and returns err. The
+// caller holds mu.
 func (v *Value[T]) replace(contents [][]byte, seen digest, err error) error {
 	if err != nil || seen == v.inUse { // in the second case, the files are back to the version in use
 		return err
@@ -139,7 +140,8 @@ func readAll(files []File) ([][]byte, digest, error) {
 	return contents, digest(hash.Sum(nil)), nil
 }
 
-// ReadableByAll reports whether every user of the machine may read the file.
+// ReadableByAll reports whether the file's mode grants read permission to all users. It doesn't check the permissions of
+// the directories above the file.
 func ReadableByAll(path string) bool {
 	const othersRead = 0o004
 	info, err := os.Stat(path)
