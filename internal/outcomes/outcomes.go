@@ -8,9 +8,10 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// Shown returns the outcomes to show. If the stop is safe and keeps the controller quorum, that is all of them. Otherwise
-// it is only the outcomes in which keys lose their coordinator or can't commit. The other outcomes, such as "broker 3
-// takes over", might then not come true, because that broker may be down, or Kafka may be unable to elect it.
+// Shown selects the outcomes of a broker stop that the user should see. If the stop is safe and keeps the controller
+// quorum, Shown returns all outcomes. Otherwise it returns only the outcomes in which keys lose their coordinator or can't
+// commit. An outcome such as "broker 3 takes over" would be unreliable in that case: broker 3 may be down, or Kafka may be
+// unable to elect it.
 func Shown(resp *coordsvcv1.OkToStopResponse) []*coordsvcv1.StopOutcome {
 	if resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE && !resp.GetBreaksQuorum() {
 		return resp.GetOutcomes()
