@@ -180,8 +180,9 @@ func detail[T proto.Message](s *status.Status) (found T) {
 
 const tooOld = "the service at %s is too old for this %s; upgrade it, or connect to Kafka directly"
 
-// serviceError converts an error status from the service. It rewords authentication failures, unknown fields and unknown
-// paths, whose messages are meant for API programmers, and returns any other status unchanged.
+// serviceError turns an error status from the service into an error for the user. The service's messages for a failed
+// authentication, an unknown field and an unknown path are written for API programmers, so serviceError rewords them. It
+// returns any other status unchanged.
 func (c *Client) serviceError(ctx context.Context, path string, req proto.Message, s *status.Status) error {
 	info := detail[*errdetails.ErrorInfo](s)
 	switch info.GetReason() {
