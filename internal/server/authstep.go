@@ -151,9 +151,9 @@ const maxDeniedKeys = 50
 // issuerRetry is how long a client should wait before it retries, if the OIDC issuer does not respond.
 const issuerRetry = time.Second
 
-// refusalStatus converts an *auth.RefusalError to a gRPC status. The status identifies up to maxDeniedKeys denied keys by
-// their positions in the request, such as keys[3], because the keys themselves might not fit into a gRPC trailer.
-// formatIndex turns a key's index into that text.
+// refusalStatus converts an *auth.RefusalError to a gRPC status. The status lists up to maxDeniedKeys denied keys. It
+// gives only their positions in the request, because the keys themselves might not fit into a gRPC trailer. formatIndex
+// formats a position, for example 3 as keys[3].
 func refusalStatus(err error, formatIndex func(i int) string) error {
 	var refused *auth.RefusalError
 	if !errors.As(err, &refused) {

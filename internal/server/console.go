@@ -39,9 +39,9 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pageFactor is how many times more memory a console page reserves per byte of its request than an API call does. A page
-// needs more, because its HTML contains several escaped copies of each key. The size limit for the request's body is
-// divided by the same factor.
+// pageFactor is the factor by which a console page reserves more memory than an API call, per byte of the request. A page
+// needs more because its HTML contains several escaped copies of each key. The size limit for a page's request body is the
+// API's limit divided by pageFactor.
 const pageFactor = 4
 
 // reservePage reserves the memory for one of the API calls that a console page makes.

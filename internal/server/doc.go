@@ -41,9 +41,9 @@
 //  7. service/rpc_limits.go: give each repeated field a limit. If the response can be long, count it in memoryOf
 //     (memory.go). If the RPC returns a list, add it to service.IsList.
 //
-// The compiler fails if you skip 3 or 4, and a test fails if the access rule or a limit is missing. REST reads the
-// fields of a request from the query or JSON body according to their types in the .proto. It can't read nested messages,
-// except Duration.
+// If you skip step 3 or step 4, the code doesn't compile. A test fails if the access rule (step 5) or a limit (step 7) is
+// missing. REST reads the fields of a request from the URL query or the JSON body, according to their types in the .proto
+// file. REST can't read nested messages, except Duration.
 //
 // If you add a field to the result of a lookup, also add it to internal/apicodec, which encodes those results by hand.
 //

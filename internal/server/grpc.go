@@ -42,7 +42,8 @@ func newHealth() *health.Server {
 	return h
 }
 
-// readinessInterval is how often gRPC health polls for readiness, so it may lag this far behind /readyz.
+// readinessInterval is how often the gRPC health status is updated from the server's readiness. That status may lag behind
+// /readyz by this much.
 const readinessInterval = 100 * time.Millisecond
 
 // followReadiness polls the readiness function and updates the gRPC health status to match, until ctx is done.

@@ -338,8 +338,9 @@ func endOnDrain(draining context.Context) step {
 // endingStream is a server stream whose RecvMsg stops waiting for the client's next message when the context ends.
 type endingStream struct{ streamWithContext }
 
-// RecvMsg waits for the client's next message, or fails when the context ends. In that case, the goroutine that it has
-// started stays blocked in the underlying RecvMsg. That is no leak, because the stream is closed when the handler returns.
+// RecvMsg waits for the client's next message, or fails if the context ends first. It calls the underlying RecvMsg in a
+// goroutine, which stays blocked if the context ends. That goroutine doesn't leak, because the stream is closed when the
+// handler returns.
 func (s endingStream) RecvMsg(m any) error {
 	received := make(chan error, 1)
 	go func() { received <- s.ServerStream.RecvMsg(m) }()

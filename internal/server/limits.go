@@ -66,7 +66,7 @@ const (
 	adminIdleTimeout = 2 * time.Minute
 
 	// minKeepaliveInterval is the shortest allowed interval between a client's pings. grpc-go disconnects a client that
-	// pings more often (too_many_pings). With grpc-go's default of five minutes, that would happen to ordinary clients.
+	// pings more often (too_many_pings). grpc-go's default minimum is five minutes, which would disconnect ordinary clients.
 	minKeepaliveInterval = 10 * time.Second
 
 	// The server pings a gRPC client that has been silent for pingAfter, and closes the connection if no response comes
@@ -81,11 +81,12 @@ const (
 // grpcLimits returns the limits that grpc-go enforces. The limit on message size applies only to health and reflection
 // streams, because the server reads unary requests itself (receive.go).
 //
-// The flow control windows are static, because dynamic windows would let a client send up to 16 MiB per stream before we
-// read it. Static windows don't slow down long messages, because reading a message opens the window.
+// The flow control windows have a fixed size. With dynamic windows, a client could send up to 16 MiB per stream before the
+// server reads any of it. A fixed size doesn't slow down long messages, because grpc-go enlarges the window for a message
+// that the server has begun to read.
 //
 // Connections have a maximum age, so that clients behind a load balancer find new instances. When a connection reaches
-// that age, its calls get more than MaxTimeout to finish, so none is lost.
+// that age, its calls get more than MaxTimeout to finish, so no unary call is lost.
 func grpcLimits(cfg Config) []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxRecvMsgSize(maxOtherMessageBytes),
@@ -141,8 +142,8 @@ func newLimiter(cfg Config) *limiter {
 type permit struct {
 	limits *limiter
 	memory reservation
-	// leaveShare gives back what the call has taken from the separate limits for its cluster and its kind of call
-	// (shares.go). It is nil if the call has taken nothing from those limits.
+	// leaveShare releases what the call holds under the per-cluster limits and the limits for expensive calls (see
+	// shares.go). It is nil if the call holds nothing under those limits.
 	leaveShare func()
 }
 
@@ -196,7 +197,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// The API calls of a console page reuse one permit, which may still hold the previous call's share of the limits.
+			// A console page makes several API calls with one permit. So give back what the previous call took from the separate
+			// limits for its cluster and its kind of call (shares.go).
 			permit.endShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit

@@ -17,7 +17,8 @@ func checkList(field protoreflect.FieldDescriptor, entries int) error {
 	return nil
 }
 
-// checkEncodedLists refuses a protobuf message in which a repeated field has too many entries, without decoding it.
+// checkEncodedLists refuses a protobuf message in which a repeated field has too many entries, without decoding the
+// message. It checks only the fields that have a fixed limit (see [service.MaxEntries]).
 func checkEncodedLists(message []byte, of protoreflect.MessageDescriptor) error {
 	fields := of.Fields()
 	for i := range fields.Len() {

@@ -22,7 +22,7 @@ const (
 // These constants estimate the additional memory, in bytes, of an inspection: a list, a check such as OkToStop, or a
 // lookup with explanations. An explained key needs memory for its explanation and that explanation's JSON. The explanation
 // quotes the key, so each byte of the key counts several times. A key in a page of ListKeys needs memory for its row and
-// that row's JSON. TestCostOfListsAndExplanations checks the estimate.
+// that row's JSON. TestCostOfListingAndExplainingGroupsStaysUnder200MiB checks the estimate.
 const (
 	memoryPerInspection    = 2 << 20
 	memoryPerExplainedKey  = 2560
@@ -48,8 +48,8 @@ func memoryOf(req any) int64 {
 // quarter of the memory limit, so that a few huge calls can't block lookups of a single key.
 const smallCall = 256 << 10
 
-// defaultMemory limits the memory of all calls if the process has no memory limit. It is enough for more than a hundred
-// concurrent calls with 10,000 keys each.
+// defaultMemory is the default memory limit for all calls together, in bytes. It applies if the process has no memory
+// limit of its own. It is enough for more than a hundred concurrent calls with 10,000 keys each.
 const defaultMemory = 1 << 30
 
 // Memory returns the memory limit for all calls together, in bytes. That is MaxMemory, unless it is 0. In that case, Memory
@@ -109,8 +109,9 @@ func (r *reservation) take(n int64) error {
 	return nil
 }
 
-// full returns the OVERLOADED error for a call that doesn't fit into the memory limit, or into a part of that limit. The
-// error message starts with the given problem, which says which memory is used up.
+// full returns the OVERLOADED error for a call that doesn't fit into the memory limit, or into a share of that limit.
+// cause is a code such as CALL_MEMORY for the error's details. problem is the start of the error message, and says which
+// memory is used up.
 func (r *reservation) full(cause, problem string) error {
 	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
 		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", problem, r.of.max, LimitMemory, r.orFewerKeys()))

@@ -232,8 +232,8 @@ func (h *restHandler) hideQueryAndBody(next runtime.HandlerFunc) runtime.Handler
 type routeProbeKey struct{}
 
 // allowedMethods returns the HTTP methods that a path supports, or nil if there is no such path. The gateway can't list
-// its routes, so allowedMethods sends it a dummy GET and a dummy POST. If one matches a route, hideQueryAndBody records
-// that, and doesn't call the service.
+// its routes, so allowedMethods sends the gateway a dummy GET and a dummy POST. A dummy request that matches a route never
+// reaches the service. The middleware hideQueryAndBody stops the request, and records the match.
 func (h *restHandler) allowedMethods(u *url.URL) []string {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodPost} {

@@ -53,9 +53,10 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	return c.permit, err
 }
 
-// releasePermitEarly stops counting a refused call as in flight, and frees its memory. Normally that happens only after
-// the call is logged and its response is written. With that delay, clients that keep repeating a refused call would crowd
-// out other calls. releasePermitEarly does nothing for a console page, whose later API calls need the same permit.
+// releasePermitEarly stops counting a refused call as in flight, and frees its memory. Other calls keep
+// their permit until they are logged and their response is written. If refused calls did so too, clients
+// that keep repeating a refused call would crowd out other calls. releasePermitEarly does nothing for a
+// console page, whose later API calls need the same permit.
 func (c *restCall) releasePermitEarly() {
 	if !c.isConsolePage {
 		c.permit.release()

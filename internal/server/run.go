@@ -67,7 +67,8 @@ func (s *Server) serveREST(l net.Listener) error {
 //  3. Drain gRPC and REST concurrently. We accept no new calls, and those in flight finish.
 //     End the health and reflection streams, which would otherwise stay open.
 //  4. After DrainTimeout, cancel the remaining calls.
-//  5. Wait until they have returned, so that the caller of Run may close the service.
+//  5. Wait for the canceled calls to return, so that the caller of Run may close the service.
+//     This wait lasts at most canceledCallTimeout.
 //  6. Close the admin port last, so that probes get responses until the end.
 func (s *Server) stop() {
 	s.logger.Info("stopping: the readiness check now fails", "drain_delay", s.cfg.DrainDelay.String())

@@ -13,7 +13,8 @@ import (
 // There is a limit because each open stream takes memory, and anybody can open a health stream without authentication.
 const streamsPerConnection = 16
 
-// checksPerConnection limits how many health checks on one connection may be waiting for the rest of their request.
+// checksPerConnection limits how many health check requests the server reads from one connection at the same time. Anybody
+// can begin such a request without authentication, and then send it slowly.
 const checksPerConnection = 32
 
 // openStreams counts the streams of each connection, by the client's address.

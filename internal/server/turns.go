@@ -15,9 +15,9 @@ import (
 // maxRunning is the maximum number of calls from one queue that run at the same time.
 const maxRunning = 16
 
-// A queue limits the total memory of running inspections, which are lists, checks such as OkToStop, and lookups with
-// explanations. An inspection that doesn't fit waits until others have finished. Each cluster has one queue for lists, and
-// one for the other inspections.
+// A queue limits the total memory of the inspections that are running. An inspection is a call that lists keys or
+// partitions, a check such as OkToStop, or a lookup with explanations. An inspection that doesn't fit waits until others
+// have finished. Each cluster has one queue for list calls (see [service.IsList]), and one for the other inspections.
 type queue struct {
 	turns   *semaphore.Weighted // each running call holds a weight that is based on its memory
 	size    int64               // the capacity of the semaphore, in bytes
@@ -28,9 +28,9 @@ func newQueue(size int64, running *quota) *queue {
 	return &queue{turns: semaphore.NewWeighted(size), size: size, running: running}
 }
 
-// An inspection is a list, a check such as OkToStop, or a lookup with explanations. The struct records what such a call
-// has taken from the limits on concurrent calls and on memory. [inspection.release] gives that back, and must be called
-// even if [inspection.admit] fails.
+// An inspection records what one call has taken from the limits on concurrent calls and on memory. See [queue] for which
+// calls are inspections. [inspection.release] gives back what the call has taken, and must be called even if
+// [inspection.admit] fails.
 type inspection struct {
 	shares *shares
 	memory *reservation // the memory reserved for the call, which belongs to its permit
