@@ -25,9 +25,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
-// OpenTelemetry reports its errors through two global hooks. Its messages can contain the credential for the collector,
-// because it quotes environment variables that it can't parse, and because a collector may echo a header in its response.
-// This file therefore logs only text that is known to be safe.
+// OpenTelemetry reports its errors through two global hooks. These error messages can contain the credential for the
+// collector in two ways. OpenTelemetry quotes environment variables that it can't parse, and a collector may echo a
+// request header in its response. This file therefore logs only text that is known to be safe.
 
 // logOpenTelemetry sends the messages of OpenTelemetry to logger.
 func logOpenTelemetry(logger *slog.Logger) {
@@ -35,12 +35,13 @@ func logOpenTelemetry(logger *slog.Logger) {
 	otel.SetErrorHandler(&deliveryErrors{logger: logger})
 }
 
-// otelLog logs OpenTelemetry's messages. Their attributes can quote environment variables, so it drops all attributes
-// except errors about a file.
+// otelLog is the slog handler for OpenTelemetry's own messages. The attributes of a message can quote environment
+// variables, so otelLog drops all attributes except errors about a file.
 type otelLog struct{ slog.Handler }
 
-// level maps OpenTelemetry's log levels to coordsvc's. OpenTelemetry logs warnings at V(1), and details at V(4) and V(8),
-// which logr turns into the slog levels -1, -4 and -8.
+// level maps OpenTelemetry's log levels to coordsvc's. OpenTelemetry logs through the logr library, where a
+// warning has verbosity 1, and details have verbosity 4 or 8. logr negates the verbosity to get the slog
+// level, so l is -1 for a warning.
 func (otelLog) level(l slog.Level) slog.Level {
 	if l >= -1 {
 		return slog.LevelWarn
