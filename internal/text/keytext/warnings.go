@@ -53,8 +53,8 @@ var oddities = []oddity{
 	{isQuoted, "has quotes", asIs + "remove the quotes unless they are part of the key"},
 }
 
-// listOddities applies to keys that were read one per line. The check for a comment comes first, because a comment may
-// contain commas or quotes too.
+// listOddities lists the signs of a mistake in keys that were read one per line. The check for a comment comes first,
+// because only the first match counts, and a comment may contain commas or quotes too.
 var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", ListAdvice}}, oddities)
 
 // jsonOddities applies to keys from a JSON array, whose strings may still contain the line breaks of the file they came
