@@ -17,7 +17,7 @@ import (
 // one word and executes nothing in it, but keeps the dollar sign and the escapes. All other results mean the same in
 // every POSIX shell.
 //
-// An argument can't contain a zero byte, so don't print a command for such a text. [Line] checks for this.
+// A command's argument can't contain a zero byte. If text has one, don't print the command. [Line] checks for zero bytes.
 func Quote(text string) string {
 	special := func(r rune) bool {
 		return r >= utf8.RuneSelf || !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_./:=@%+,", r)
