@@ -6,8 +6,8 @@ import "fmt"
 // whose elements can't fit in the remaining bytes, so a hostile peer can't cause a huge allocation with a made-up
 // length.
 
-// length encodes or decodes the length of an array. A decoder returns the length that it read, and an encoder writes and
-// returns n.
+// length encodes or decodes the length of an array. An encoder writes n and returns it. A decoder returns
+// the length that it read.
 func (c *codec) length(field string, size, n int) int {
 	if c.decoding {
 		return c.r.array(field, size)

@@ -44,9 +44,9 @@ type DescribedConfigs struct {
 type ConfigSetting struct {
 	Name  string
 	Value string // "" if the value is null, as it is for a secret
-	// Inherited reports that the value is not set on the topic itself, but comes from the responding broker's config, a
-	// cluster-wide default or Kafka's built-in default. If a broker runs Kafka 1.1 or later but responds in v0,
-	// Inherited is true only for built-in defaults.
+	// Inherited reports that the value is not set on the topic itself. It comes from the responding broker's config, a
+	// cluster-wide default or Kafka's built-in default. DescribeConfigs v0 has only the flag IsDefault, which Kafka 1.1 and
+	// later set only for built-in defaults. So in v0, Inherited can be false for an inherited value.
 	Inherited bool
 }
 
@@ -56,8 +56,9 @@ const (
 	minConfigSetting    = 2 + 2 + 1 + 1 + 1
 )
 
-// These are values of the wire field ConfigSource. The values 2 to 5 are the sources that a topic inherits from: the
-// broker's dynamic config, the cluster-wide default, the broker's static config and Kafka's built-in default.
+// These are values of the wire field ConfigSource. A topic's config is inherited if its source is in the range from
+// configSourceBroker to configSourceDefault: the broker's dynamic config (2), the cluster-wide default (3), the broker's
+// static config (4) or Kafka's built-in default (5).
 const (
 	configSourceUnknown = -1
 	configSourceBroker  = 2

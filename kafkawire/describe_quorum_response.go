@@ -109,7 +109,8 @@ func (m *DescribeQuorumResponse) fields(c *codec) {
 			m.Partition.fields(c)
 		})
 	})
-	// Nodes is on the wire only from v2 on, but an encoder validates the lengths of its strings in every version.
+	// The Nodes field was added in v2. In older versions, the encoder doesn't write the field, but still checks the lengths
+	// of the strings in it.
 	if c.version >= 2 || c.checking() {
 		structs(c, "Nodes", minQuorumNode, &m.Nodes, func(n *QuorumNode) { n.fields(c) })
 	}

@@ -11,8 +11,9 @@ type DescribedGroup struct {
 	// ProtocolType is "consumer", "connect" or the like, as in [ListedGroup]. Only DescribeGroups reports it.
 	ProtocolType string
 	Members      []GroupMember
-	// Assignment is nil if the group has no members. For a classic group, it is also nil unless the members
-	// are consumers and the group is stable.
+	// Assignment summarizes the members' subscriptions and assignments. It is nil if the group has no members, or if a
+	// member's subscription or assignment could not be decoded. For a classic group, it is set only if the members are
+	// consumers and the group is stable.
 	Assignment *GroupAssignment
 	// Assignor is the name of the assignor in use, such as "range". Kafka reports it for a classic group only while the
 	// group is stable, and for a streams group only from v1 of StreamsGroupDescribe on.
@@ -55,8 +56,8 @@ func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*D
 	})
 }
 
-// members encodes or decodes the array Members of a group. It runs the callback once for each member, and s.member holds
-// that member's epoch and partition counts during the call.
+// members encodes or decodes the array Members of a group. It calls the function fields once for each member. While that
+// function runs, s.member holds the member's epoch and partition counts.
 func (s *assignmentSums) members(c *codec, g *DescribedGroup, fields func(*GroupMember)) {
 	i := 0
 	sharedStructs(c, "Members", minGroupMember, &g.Members, &s.memberLists, func(member *GroupMember) {

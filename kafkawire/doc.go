@@ -25,10 +25,10 @@
 // if the buffer has enough room. Decoding a FindCoordinator response allocates only a few times, no matter how many keys
 // it has, and other large responses store their many short lists in shared allocations.
 //
-// Decoders don't trust their input. They never read past the end of the slice, and reject a length
-// that the remaining bytes can't hold. A [DecodeError] names the invalid field and its offset.
-// Encoders validate a message and leave the caller's buffer unchanged on error, because a broker
-// that can't parse one request closes the connection, which fails all other requests in flight.
+// Decoders don't trust their input. They never read past the end of the slice, and reject a length that the remaining
+// bytes can't hold. A [DecodeError] names the invalid field and its offset. Encoders validate each message, and leave the
+// caller's buffer unchanged on error. That matters because a broker closes the connection if it can't parse a request,
+// which fails all other requests in flight.
 //
 // The messages are not generated. Each message lists its fields once, in an unexported method that both Encode and
 // Decode call, so the two directions cannot disagree. The exception is FindCoordinator, which is faster with separate
@@ -46,9 +46,10 @@ package kafkawire
 
 // How a message is laid out
 //
-// Request headers and response headers each come in two versions. The newer one ends in tagged fields, and is used with
+// Request headers and response headers each come in two versions. The newer header ends in tagged fields, and is used with
 // the flexible versions of a message. The exception is the ApiVersions response, which always has the older header (see
-// header.go). In the body of a flexible version, a length n is the uvarint n+1, and every struct ends in tagged fields.
+// header.go). In the body of a flexible version, every struct ends in tagged fields, and the length of a string or an
+// array is encoded as a uvarint with the value length+1.
 //
 // A message lists its body in a method named fields, with one call of the codec for each field (see codec.go and the
 // other codec_*.go files). Only the headers and FindCoordinator have separate code for each direction, because every

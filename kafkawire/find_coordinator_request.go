@@ -2,8 +2,8 @@ package kafkawire
 
 import "fmt"
 
-// MaxKeyLength is the longest key, in bytes, that Kafka accepts in any version. A broker closes the connection if it
-// gets a longer key.
+// MaxKeyLength is the maximum length of a key, in bytes. The limit is the same in all versions of FindCoordinator. A
+// broker closes the connection if it gets a longer key.
 const MaxKeyLength = maxStringLength
 
 // FirstBatched is the first version of FindCoordinator with many keys in a request (KIP-699, Kafka 3.0).

@@ -20,15 +20,15 @@ type GroupAssignment struct {
 	// Pattern is the regular expression of the first member that subscribes by pattern, or "". Only
 	// ConsumerGroupDescribe reports it.
 	Pattern string
-	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics. If it is
-	// set, Encode subscribes the first member to the first topic, and the other members to the remaining topics.
+	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics. If it is set,
+	// Encode subscribes the first member to the first topic, and the other members to the remaining topics.
 	SubscriptionsDiffer bool
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
 	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
 	Stray *StrayAssignment
-	// Owned maps each subscribed topic of a classic group to the partitions that are assigned to the topic's
-	// subscribers. It covers only the topics in Topics. Each list is sorted and has no duplicates. Encode ignores Owned,
-	// and assigns consecutive partitions instead.
+	// Owned says which partitions of each topic are assigned in a classic group. It has an entry for each topic in Topics
+	// that a member subscribes to. A partition counts only if its owner subscribes to the topic. Each list is sorted and has
+	// no duplicates. Encode ignores Owned, and assigns consecutive partitions instead.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
 	// that the group has more than that.
@@ -69,9 +69,10 @@ type GroupTopic struct {
 
 const maxGroupTopics = 100
 
-// An assignmentSums converts between the members' subscriptions and assignments on the wire and their summary, the
-// GroupAssignment. While decoding, its methods add each member to the summary. While encoding, they generate lists that
-// match the summary. It handles one group at a time, and is reused for the next.
+// An assignmentSums converts between a GroupAssignment and the wire format. The wire format lists each member's
+// subscription and assignment, and a GroupAssignment only summarizes these lists. While decoding, the methods add each
+// member to the summary. While encoding, they generate lists that match the summary. An assignmentSums handles one group
+// at a time, and is reused for the next.
 type assignmentSums struct {
 	GroupAssignment
 
@@ -99,8 +100,8 @@ func (s *assignmentSums) start(a *GroupAssignment) {
 	clear(s.positions)
 }
 
-// startMember prepares s for the group's member at index i. When encoding, s.Members may have no entry for that member.
-// The member and all later ones are then written without a subscription or partitions.
+// startMember prepares s for the group's member at index i. During encoding, s.Members may be too short to have that
+// index. In that case, this member and all later members are written without a subscription or partitions.
 func (s *assignmentSums) startMember(i int) {
 	s.index = i
 	s.subscribed = topicSet{}

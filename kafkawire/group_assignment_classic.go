@@ -63,8 +63,9 @@ func (c *codec) embedded(field string) codec {
 }
 
 // consumerMessage encodes or decodes a subscription or an assignment in the consumer protocol. The argument "inner" is the
-// codec that c.embedded returned. The message starts with a version number and the fields that the callback handles. A
-// decoder stops there, because the rest differs between versions. An encoder writes v0, which ends with null user data.
+// codec that c.embedded returned. Both kinds of message start with a version number. The callback handles the fields that
+// follow the version number. A decoder ignores the rest of the message, which differs between versions. An encoder writes
+// v0, which ends with null user data.
 func (s *assignmentSums) consumerMessage(c, inner *codec, fields func()) {
 	switch {
 	case c.decoding && !s.unreadable && inner.r.left() > 0:
