@@ -93,7 +93,8 @@ func (a *activity) Took(d time.Duration) {
 	}
 }
 
-// Throttled notes that a client quota throttles us for d. silentFor doesn't count that time against the broker.
+// Throttled notes that the broker throttles us for the duration d, because of a client quota. [activity.silentFor] doesn't
+// count that time as a failure to respond.
 func (a *activity) Throttled(d time.Duration) { a.throttledUntil.Store(a.clock.now() + int64(d)) }
 
 // Sent adds to the number of requests sent, which is counted per API and version.
@@ -128,7 +129,8 @@ func (a *activity) unansweredDial() int64 {
 	return 0
 }
 
-// silentFor returns how long the broker has kept requests waiting without responding on any connection.
+// silentFor returns how long the broker has kept requests waiting without responding on any connection. If the broker has
+// throttled coordsvc, the silence counts only from the end of the throttling.
 func (a *activity) silentFor(now int64) time.Duration {
 	if a.inFlight.Load() == 0 {
 		return 0

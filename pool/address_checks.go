@@ -36,12 +36,13 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach runs f concurrently for each of the brokers, and returns when all calls have finished. If they take too long
-// (see checkTimeout), it ends the check k early so that nobody keeps waiting for k, but lets the calls run on.
+// forEach runs f concurrently for each of the brokers, and returns when all calls of f have finished. k is the background
+// check that these calls belong to. If the calls take too long (see checkTimeout), forEach calls k.end to release the
+// goroutines that wait for k. The calls of f keep running.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
-		// If an ACL denies reading a broker's id from its configs, the pool may fall back on identifyBy. That needs more
-		// time, because it may probe the broker twice, with settlePause in between.
+		// Wait longer if an ACL keeps the pool from reading a broker's id from its configs. The pool may then infer the id
+		// from the keys that the broker coordinates (see identifyBy). That can take two probes, with settlePause in between.
 		if c.IDsDenied() {
 			time.AfterFunc(settlePause+checkTimeout, k.end)
 		} else {
@@ -127,8 +128,9 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
 // cluster id. [identity.verify] calls it.
 //
-// A response from another cluster is recorded only if it is the first response of a bootstrap address. If an address moves
-// to another cluster later, [identity.verify] rejects its connections, and visits.go reports the move.
+// sawCluster ignores a response from another cluster, unless addr is a bootstrap address whose cluster id has not been
+// checked yet. If an address starts to lead to another cluster after that check, [identity.verify] rejects its
+// connections. The regular checks of the bootstrap addresses (visits.go) then report the change.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -149,7 +151,8 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	}
 }
 
-// noteCluster records the cluster id and the list of brokers that an address has returned. The caller holds c.mu.
+// noteCluster records the list of brokers that an address has returned. For a bootstrap address, it also records the
+// cluster id. The caller holds c.mu.
 func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 	c.noteList(b, list)
 	if !b.bootstrap {
@@ -163,8 +166,9 @@ func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 }
 
 // recheckBootstrap makes the pool ask the bootstrap addresses for their cluster ids again, because the cluster may have
-// been recreated. The old ids are cleared, unless they show that the addresses lead to different clusters. That problem
-// must stay reported, because the pool may now pick another of those clusters. The caller holds c.mu.
+// been recreated. It normally clears the old ids. But if the old ids show that the addresses lead to different clusters,
+// it keeps them so that this problem is still reported. That matters because the pool may now switch to another of these
+// clusters. The caller holds c.mu.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {

@@ -23,8 +23,9 @@ import (
 // is not allowed to read.
 
 const (
-	// compareAgainAfter is how soon the pool compares the bootstrap addresses' clusters again, if the last comparison
-	// failed or showed different clusters. If it showed one cluster, the longer askAgainAfter normally applies.
+	// compareAgainAfter is the pause before the pool checks again whether the bootstrap addresses lead to the same cluster.
+	// It applies after a comparison that failed or found different clusters. After a comparison that found just one cluster,
+	// the pool normally waits longer (askAgainAfter).
 	compareAgainAfter = 10 * time.Second
 	compareTimeout    = 5 * time.Second
 	// comparePause is the pause between two reads of the topics, which gives a new topic time to reach all brokers.
@@ -50,9 +51,10 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists looks for bootstrap addresses that return broker lists with no address in common, and checks whether
-// they lead to different clusters. It waits for the first result, which [Cluster.AddressProblems] then shows. If there is
-// nothing to check, it returns immediately. [Cluster.CheckBootstrap] calls it as its last step.
+// CheckBrokerLists checks whether the bootstrap addresses lead to different clusters. The check is needed only if two
+// bootstrap addresses have returned broker lists that don't overlap. Otherwise CheckBrokerLists returns immediately. The
+// pool may repeat the check, but CheckBrokerLists waits only for the first run. [Cluster.AddressProblems] then shows the
+// result. [Cluster.CheckBootstrap] calls CheckBrokerLists as its last step.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -60,8 +62,10 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists starts comparing the clusters behind the bootstrap addresses, if their broker lists suggest several
-// clusters and a comparison is due. It returns the check that callers should wait for, or nil. The caller holds c.mu.
+// checkBrokerLists starts a background check of whether the bootstrap addresses lead to different clusters. It does so
+// only if some addresses return broker lists that don't overlap. For the same addresses, it repeats the check only after
+// comparison.due. It returns the first check of these addresses, which callers should wait for, or nil if there is none.
+// The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -129,8 +133,8 @@ func (c *Cluster) compare(suspects []*broker) {
 
 	m.problem = problem
 	if problem == nil && c.IDsPaused() {
-		// While IDsPaused is true, the pool doesn't read listener configs, so the comparison may have missed a difference.
-		// Repeat it when that pause ends.
+		// The pool has paused its requests for broker ids, and reads no listener configs during that pause. So the addresses
+		// may lead to different clusters although no difference was found. Compare them again when the pause ends.
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
@@ -272,20 +276,22 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises looks up the address of broker p.node in the given list, and reports whether p.listeners contains it.
+// advertises reports whether the broker p.node advertises the address that the given list has for its node id. If so, the
+// list may come from another listener of the same cluster.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether the two profiles use the node id p.node for different brokers. They do if the other profile
-// lists this id at an address that is not in p.listeners. If p itself lists the id at such an address, a proxy is probably
-// rewriting addresses, so the result is false.
+// contradicts reports whether the two profiles use the node id p.node for different brokers. They do if other.brokers has
+// that id at an address that is not in p.listeners. The result is false if p's own broker list doesn't match p.listeners
+// either, because a proxy is then probably rewriting addresses.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
 
-// differences returns the signs that the profiles come from two clusters, such as a topic that only one profile has. Each
-// sign is a hash, so that the caller can check whether the same sign appears in a second reading.
+// differences returns the set of differences that suggest that the two profiles come from different clusters. An example
+// is a topic that only one profile has. Each difference is identified by a hash, so that the caller can read the profiles
+// again and see whether the same difference is still there.
 func (p *profile) differences(other *profile) map[uint64]bool {
 	if !p.isDisjointFrom(other) || overlap(p.topicIDs, other.topicIDs) { // topic ids are random, so a shared id proves that it is one cluster
 		return nil
@@ -299,10 +305,10 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// The broker lists have no address in common, which two listeners of one cluster could explain. But such listeners
-	// would report the same node ids. And a Kafka version without cluster ids has only one listener that we can use,
-	// because it allows only one per security protocol. So if the lists share no node id, or a cluster id is missing,
-	// that is a sign of two clusters.
+	// The two broker lists have no address in common. They could still come from two listeners of one cluster, but then they
+	// would have the same node ids. So having no node id in common is a sign of two clusters. A missing cluster id is such a
+	// sign too. Kafka versions without cluster ids allow only one listener per security protocol, so we can't have reached
+	// two listeners of such a cluster.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -111,8 +111,8 @@ func (p *AddressProblem) continues(old AddressProblem) bool {
 	return p.Kind == old.Kind && slices.Equal(p.Nodes, old.Nodes) && !hasOtherCause
 }
 
-// movedToOtherCluster returns one problem if a bootstrap address now leads to another cluster and none leads to ours.
-// Otherwise it returns nil. The caller holds c.mu.
+// movedToOtherCluster checks whether the bootstrap addresses have moved: at least one now leads to another cluster, and
+// none leads to ours. If so, it returns a slice with a single AddressProblem, and otherwise nil. The caller holds c.mu.
 //
 // The pool deliberately keeps using the old cluster. If it switched, a rolling restart script could stop a broker of the
 // old cluster because the new cluster looks healthy.
@@ -227,9 +227,9 @@ func (c *Cluster) wrongBroker(cn *conn, node, found int32) AddressProblem {
 // running. By default, a crashed broker stays listed for only 9 seconds with KRaft, and 18 seconds with ZooKeeper.
 const listedWhileDown = time.Minute
 
-// advertisedUnreachable returns a single problem for the brokers whose advertised address coordsvc has never reached, or
-// nil. A broker may simply have crashed, so it is included only if something shows that it is running, or that the
-// network is at fault. The caller holds c.mu.
+// advertisedUnreachable reports the brokers whose advertised address coordsvc has never reached. It returns one problem
+// for all of them, or nil if there are none. An unreachable broker may simply have crashed. So a broker counts only if
+// there is a sign that it is running, or that the network is at fault. The caller holds c.mu.
 func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	var failing, aliases []*broker
 	tunneled := false // at least one broker is reachable through the address map
@@ -296,8 +296,9 @@ func (b *broker) isAlias() bool {
 	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
 }
 
-// aliasOf returns the alias that leads to the broker b, or nil. An alias is a working bootstrap address that no broker
-// advertises, such as a port-forward. The caller holds c.mu.
+// aliasOf returns the alias at which broker b can be reached, or nil if none is known. An alias is a working bootstrap
+// address that no broker advertises, such as a port-forward. If Metadata lists only one broker, aliasOf assumes that any
+// alias reaches that broker. The caller holds c.mu.
 func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
 	for _, e := range aliases {
 		if c.discovered == 1 || c.leadsTo(e) == b.node.Load() {
@@ -337,9 +338,10 @@ func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	return advice
 }
 
-// discoveryOffProblem returns a problem that advises turning on broker discovery, if that is why the pool can't reach the
-// given node. This is the case if discovery is off, Metadata lists the node, and the pool is connected through a bootstrap
-// address that no broker advertises. Otherwise it returns nil. The caller holds c.mu.
+// discoveryOffProblem checks whether the pool can't reach the given node because broker discovery is off. If
+// so, it returns a problem that advises turning discovery on, and otherwise nil. Three conditions must hold:
+// discovery is off, Metadata lists the node, and the pool is connected through a bootstrap address that no
+// broker advertises. The caller holds c.mu.
 func (c *Cluster) discoveryOffProblem(resp *kafkawire.MetadataResponse, node int32) *AddressProblem {
 	m := slices.IndexFunc(resp.Brokers, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node && dialable(&m) })
 	e := slices.IndexFunc(c.brokers, func(b *broker) bool { return b.isAlias() && b.node.Load() == kafkawire.NoNode && b.sharedBy == nil })

@@ -15,15 +15,16 @@ import (
 // Kafka response names its sender, so the pool has three indirect methods. It uses the second and third only if an ACL
 // denies the first.
 //
-//  1. A broker returns only its own broker configs, and names its id when it refuses to return another broker's. This
-//     works from Kafka 0.11 on, and needs DESCRIBE_CONFIGS on the cluster.
+//  1. A broker returns only its own broker configs. If it is asked for another broker's configs, it refuses, and the error
+//     message contains its own id. This works from Kafka 0.11 on, and needs DESCRIBE_CONFIGS on the cluster.
 //  2. From Kafka 4.4 on, a broker refuses an ApiVersions request that carries another broker's id (KIP-1242). This needs
 //     no ACL.
-//  3. A broker answers only for the groups that it coordinates, and FindCoordinator gives the id of their coordinator. See
-//     address_whois_keys.go.
+//  3. A broker serves only the groups that it coordinates. So the pool finds a group that the broker serves, and gets the
+//     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
 // askAgainAfter is how long the pool waits before it asks for a broker's id again, after Kafka has refused such a request.
-// It is long because Kafka logs each denial.
+// It is long because Kafka logs each denial. The pool also uses this interval after a comparison has shown that the
+// bootstrap addresses lead to one cluster (see compareAgainAfter).
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool stops asking for broker ids after a failure that may be temporary.
@@ -33,8 +34,8 @@ const checkAgainAfter = 30 * time.Second
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
 // identify returns the id of the broker on a lease's connection, or NoNode if it cannot find out. It remembers the result
-// for the connection. Pass the most likely id as expectedID: identify starts by requesting that broker's configs, and any
-// other broker has to reject the request.
+// for the connection. Pass the most likely id as expectedID, because identify first requests the configs of that broker. A
+// wrong guess makes the broker on the connection reject the request.
 func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil
@@ -59,8 +60,9 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int
 	return c.noteID(l, node), nil
 }
 
-// noteID records the id of the broker that responds on the lease's connection, and returns that id. Given NoNode, it
-// returns the id found on another open connection to the same address, if there is one.
+// noteID records node as the id of the broker that responds on the lease's connection, and returns node. node is NoNode if
+// the id could not be determined. In that case, if an open connection to the same address has found the id, noteID returns
+// that id instead.
 func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()
@@ -72,7 +74,8 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	changed := b.identified != cn || cn.leadsTo != node
 	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
 	cn.identified, cn.leadsTo = true, node
-	// If b.identified is another connection that leads to the wrong broker, keep it, so that the problem stays reported.
+	// Don't replace b.identified if it is another connection, and that connection leads to the wrong broker. Otherwise the
+	// problem would no longer be reported.
 	if changed && (b.identified == cn || !c.leadsToWrongBroker(b)) {
 		b.identified = cn
 		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right
@@ -115,8 +118,8 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 	return nodes
 }
 
-// describeBroker reads the named configs of a broker. It returns nil and sends nothing if the broker does not offer
-// DescribeConfigs, or if the pool has stopped asking for broker ids after a recent failure or denial.
+// describeBroker reads the named configs of a broker. It sends nothing and returns nil if the broker does not offer
+// DescribeConfigs. It does the same for a while after an attempt to find out a broker's id has failed or been denied.
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {
@@ -135,8 +138,9 @@ func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, sett
 	return &resp.Resources[0], nil
 }
 
-// askByConfigs identifies a broker by requesting the configs of the expected broker. Any other broker refuses, and names
-// its own id in the error. It returns NoNode if the response doesn't show the id.
+// askByConfigs returns the id of the broker at the other end of l, or NoNode if the response doesn't show
+// the id. It requests the configs of the expected broker. Any other broker refuses that request, and names
+// its own id in the error message.
 func (c *Cluster) askByConfigs(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	r, err := c.describeBroker(ctx, l, expected, "broker.id", "node.id")
 	if r == nil {
@@ -146,7 +150,8 @@ func (c *Cluster) askByConfigs(ctx context.Context, l *Lease, expected int32) (i
 	c.idsDenied.Store(r.ErrorCode == kafkawire.ErrClusterAuthorizationFailed)
 	switch r.ErrorCode {
 	case kafkawire.ErrNone:
-		// Check the id in the response, because a proxy may return configs for any id.
+		// Success alone doesn't prove that this is the expected broker, because a proxy may return configs for any broker id.
+		// So check the value of broker.id or node.id.
 		if slices.ContainsFunc(r.Settings, func(s kafkawire.ConfigSetting) bool { return s.Value == strconv.Itoa(int(expected)) }) {
 			return expected, nil
 		}
@@ -204,7 +209,7 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 // acquireIdentified acquires a connection, and also returns the id of the broker at its other end, or NoNode.
 //
 // Some servers close the connection when they are asked for their id. So after two failed attempts, the pool stops asking
-// for a while (see [Cluster.IDsPaused]), and the third attempt only acquires a connection.
+// for a while (see [Cluster.IDsPaused]). The third attempt then acquires a connection without asking for the id.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {
 	for attempt := 1; ; attempt++ {
 		lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)

@@ -14,21 +14,23 @@ import (
 // come from one connection, so this works even if the broker's metadata is stale.
 
 const (
-	// settlePause is how long identifyBy waits before it double-checks a broker that seems to have the wrong id. Right
-	// after a partition has moved, its old leader may still serve it while already naming the new leader, and so be
-	// mistaken for the new leader. The pause outlasts that moment.
+	// settlePause is how long identifyBy waits before it double-checks a broker that seems to have the wrong id. Right after
+	// a partition has moved, the old leader may still serve the partition, but already name the new leader as the
+	// coordinator. identifyBy would then mistake the old leader for the new one. The pause gives the move time to finish.
 	settlePause = 500 * time.Millisecond
-	// inferredFor limits the remaining lifetime of a connection that, judging by the keys it serves, leads to the wrong
-	// broker. That conclusion may be mistaken, and the pool checks again on the next connection.
+	// inferredFor is how much longer the pool may keep a connection that seems to lead to the wrong broker. The pool infers
+	// the broker's id from the keys that the broker serves, and that inference can be mistaken. Replacing the connection
+	// makes the pool check again.
 	inferredFor = time.Minute
 )
 
 // madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default.
 //
-// Kafka picks a group's partition by the name's Java hash code, modulo 50. The 25 names with one prefix have consecutive
-// hash codes, so they cover 25 partitions. The two prefixes end in 'a' and 'z', which are 25 apart, and Java's hash
-// multiplies that character by 31. So the second prefix adds 25 × 31 = 775 to the hash codes. That is 25 modulo 50, so
-// its names cover the other 25 partitions.
+// Kafka picks a group's partition by the name's Java hash code, modulo 50. Each name is one of two prefixes plus a letter
+// from 'a' to 'y'. The 25 names with the same prefix have consecutive hash codes, so they cover 25 partitions. The
+// prefixes differ only in their last character: 'a' and 'z', which are 25 apart. Java's hash multiplies a name's
+// second-to-last character by 31, so the second prefix adds 25 × 31 = 775 to each hash code. 775 modulo 50 is 25, so the
+// names with the second prefix cover the other 25 partitions.
 var madeUpGroups = func() (keys []string) {
 	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
@@ -38,10 +40,10 @@ var madeUpGroups = func() (keys []string) {
 	return keys
 }()
 
-// Identify checks that the connection leads to the broker [Lease.Node], by asking the broker about keys that it
-// coordinates. Pass a few groups or transactional ids that this broker has listed. If they show that it is another
-// broker, the error wraps a *[AddressProblem]. If they are inconclusive, Identify returns nil. There is no need to call
-// it if [Cluster.Identified] is true.
+// Identify checks that the connection really leads to the broker [Lease.Node]. Pass a few groups or transactional ids that
+// the broker has listed. Identify asks the broker to name the coordinator of these keys, and expects the broker's own id.
+// If the response shows that the connection leads to another broker, the error wraps a *[AddressProblem]. If the response
+// is inconclusive, Identify returns nil. There is no need to call Identify if [Cluster.Identified] is true.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
 	seen, err := l.identifyBy(ctx, l.node, t, keys)
 	if err != nil || seen.node == kafkawire.NoNode {
@@ -60,8 +62,8 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	if seen.denied {
 		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
-	// Trust an unexpected id only if the broker has refused at least one group. With some vendors, every node serves every
-	// group, so serving a group says nothing about the node's id.
+	// Trust an unexpected id only if the broker has returned NOT_COORDINATOR for at least one group. On some
+	// Kafka-compatible servers, every node serves every group. Serving a group then says nothing about the node's id.
 	if seen.node != expected && !seen.refuses {
 		return kafkawire.NoNode, err
 	}
@@ -75,9 +77,9 @@ type keyEvidence struct {
 	denied  bool  // an ACL denied a probe
 }
 
-// identifyBy finds out a broker's id from the keys that it coordinates. An unexpected id may just mean that a partition
-// has recently moved. So identifyBy then checks again after settlePause, and returns an unexpected id only if both checks
-// agree.
+// identifyBy finds out a broker's id from the keys that the broker coordinates. If a partition has just moved, this can
+// give the wrong id. So if the id differs from the expected one, identifyBy waits for settlePause and checks again. It
+// returns an unexpected id only if both checks find that same id.
 func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	first, err := l.probeKeys(ctx, expected, t, keys)
 	if err != nil || first.node == expected || first.node == kafkawire.NoNode {
@@ -97,8 +99,9 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	return second, err
 }
 
-// probeKeys finds out which of the keys the broker serves, and then asks the broker who coordinates them. The answer
-// should be the broker's own id.
+// probeKeys tries to find out the id of the broker at the other end of the connection. It first probes which of the keys
+// the broker serves as coordinator. Then it sends FindCoordinator for the served keys to the same broker, which should
+// return its own id.
 //
 // It tries 1 key, then 2, then 4 and so on, and stops once the answer is the expected id, or if a probe returns an error
 // code other than NOT_COORDINATOR. Starting small saves requests if the address is right. It also means that an ACL that
@@ -125,8 +128,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 			case kafkawire.ErrNotCoordinator:
 				seen.refuses = true
 			default:
-				// Give up without an id. The broker may be loading a partition, for example. While it does, it may still serve
-				// partitions that it lost minutes ago, and would be mistaken for their new leader.
+				// Give up without identifying the broker. One possible cause of this error is that the broker is loading a
+				// partition. A loading broker may still serve partitions that it lost minutes ago, so we could mistake it for
+				// their new leader.
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}

@@ -48,10 +48,10 @@ func (l *Lease) needsPing(kind requestKind) bool {
 // broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
-// ping checks that the broker responds on the connection. It normally sends Metadata, because cutoff.go compares the
-// brokers' lists to find a broker that has lost contact with the controllers. In a large cluster, fetching the list from
-// every broker would cause quadratic traffic. So in a large cluster, a ping is normally ApiVersions, and cutoff.go relies
-// on the periodic Metadata refresh.
+// ping checks that the broker responds on the connection. It normally sends Metadata, which returns the broker's list of
+// all brokers. cutoff.go compares these lists to find a broker that has lost contact with the controllers. But the traffic
+// for fetching the list from every broker grows with the square of the number of brokers. So in a large cluster, ping
+// sends ApiVersions where it can (see mayPingWithoutList), and cutoff.go relies on the periodic Metadata refresh.
 func (l *Lease) ping(ctx context.Context) error {
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
@@ -61,9 +61,10 @@ func (l *Lease) ping(ctx context.Context) error {
 	return err
 }
 
-// mayPingWithoutList reports whether a ping may use ApiVersions instead of fetching the broker list. The cluster must be
-// large, and the other brokers must list this broker. The broker must also support ApiVersions, and have accepted our
-// login or another request on this connection.
+// mayPingWithoutList reports whether a ping may send ApiVersions instead of fetching the broker list with Metadata. The
+// cluster must be large (see manyBrokers). The broker must be a discovered broker that supports ApiVersions and is not cut
+// off (missing from another broker's list). The broker must also have accepted this connection, because a listener that
+// requires SASL answers ApiVersions even without a login.
 func (l *Lease) mayPingWithoutList() bool {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
@@ -126,9 +127,10 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew repeats a request on a new connection, because the old connection has not responded. If the broker responds,
-// tryOnNew waits oldConnGrace, and then returns the new connection. It returns nil if the request fails or ctx ends
-// first. The caller cancels ctx when the old connection responds after all.
+// tryOnNew repeats a request on a new connection, because the old connection has not responded. It returns the new
+// connection if only that connection gets a response, and nil otherwise. After the response, it gives the old connection a
+// little more time (oldConnGrace). The caller cancels ctx if the old connection responds after all, and tryOnNew then
+// returns nil.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {
@@ -146,8 +148,8 @@ func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	return nil
 }
 
-// discarded is a Response that decodes nothing. tryOnNew uses it in place of the caller's response, because the old
-// connection may be decoding into the caller's response at the same time.
+// discarded is a Response that decodes nothing. tryOnNew uses it when it repeats a request on a new connection. The
+// caller's Response can't be used there, because the old connection may be decoding into it at the same time.
 type discarded struct{ kafkawire.Response }
 
 func (discarded) Decode([]byte, kafkawire.Version) error { return nil }
@@ -184,8 +186,9 @@ func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	return cn, err
 }
 
-// replace moves the socket of a new, working connection into cn, which has gone silent. The lease on cn stays valid. The
-// method also closes the silent socket, and discards the pool's other connections to b.
+// replace repairs the connection cn, which has gone silent, so that the lease on cn stays valid. It closes the socket of
+// cn, and gives cn the socket of fresh, a new connection that works. It also discards the pool's other connections to b
+// that may have gone silent too (see [Cluster.reset]).
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()

@@ -24,8 +24,9 @@ const (
 	minMaintainPause = 20 * time.Millisecond
 )
 
-// Start begins the background work: the pool connects to a broker, discovers the other brokers, and keeps a ready
-// connection to each. Start returns immediately, even if Kafka is down. Further calls do nothing.
+// Start begins the background work: the pool connects to a broker. If [Config.DiscoverBrokers] is set, the pool then
+// discovers the other brokers, and keeps a ready connection to each. Start returns immediately, even if Kafka is down.
+// Further calls do nothing.
 func (c *Cluster) Start() {
 	c.start.Do(func() {
 		c.mu.Lock()
@@ -135,8 +136,9 @@ func (c *Cluster) startDueWork() int64 {
 	return next
 }
 
-// dialIfUnconnected dials one broker if the pool has no open connection at all. It returns the time at which to call it
-// again. The caller holds c.mu.
+// dialIfUnconnected dials one broker if the pool has no open connection at all. It doesn't dial while
+// another dial is in progress, unless that dial is slow. The result is the time at which dialIfUnconnected
+// should run again. The caller holds c.mu.
 func (c *Cluster) dialIfUnconnected(now int64) int64 {
 	next := now + int64(pingInterval)
 	for _, b := range c.brokers {
@@ -255,9 +257,9 @@ func (c *Cluster) sweepBroker(b *broker) {
 	}
 }
 
-// renewalsDue reports whether a SASL session must be renewed now. If so, it clears c.renewalAt, and the caller must run
-// [Cluster.sweep], which starts the renewals and sets c.renewalAt again. If not, it also returns the time of the next
-// renewal, or 0.
+// renewalsDue reports whether a SASL session must be renewed now. If due is true, renewalsDue has cleared c.renewalAt. The
+// caller must then run [Cluster.sweep], which starts the renewals and sets c.renewalAt again. If due is false, next is the
+// time of the next renewal, or 0 if none is scheduled.
 func (c *Cluster) renewalsDue(now int64) (due bool, next int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -129,8 +129,8 @@ func (c *Cluster) forLog(b *broker, err error) error {
 	return errors.New(cause)
 }
 
-// released is called when cn comes back to the pool. If the broker has accepted our login or a request other than
-// ApiVersions on cn, the method records that in the broker's health.
+// released is called when cn comes back to the pool. It updates the broker's health if cn has shown that the broker serves
+// us. A successful login shows that, and so does a response to any request other than ApiVersions.
 func (b *broker) released(cn *conn) {
 	if cn.Accepted() {
 		b.health.accept()
@@ -196,9 +196,9 @@ func (b *broker) whyUnconnected() error {
 	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)):
-		// The last dial failed in TLS or SASL, say, but the dial that is running now might succeed. So say that the error
-		// is from the previous attempt. Unreachable and Timeout errors need no such note, because they stay true until
-		// the broker responds.
+		// The last dial failed for a reason such as a TLS or SASL error, but the dial that is running now might succeed. So
+		// the message says that the error is from the previous attempt. Unreachable and Timeout errors need no such note,
+		// because they stay true until the broker responds.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
 		return b.lastError.err

@@ -6,7 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A brokerList maps the lower-case address of each broker in a Metadata response to its node id. It is never modified.
+// A brokerList maps the lower-case addresses of the brokers in a Metadata response to their node ids. It has at most
+// maxBrokers entries, and omits brokers with an invalid address or node id. It is never modified.
 type brokerList map[string]int32
 
 func newBrokerList(resp *kafkawire.MetadataResponse) brokerList {

@@ -8,7 +8,7 @@ import (
 )
 
 // An open connection keeps working after the broker's certificate has expired, although new clients and restarted brokers
-// can no longer connect. So this file checks the certificate on a new connection.
+// can no longer connect. So the code in this file opens a new connection to check a broker's certificate.
 
 // warnOfCertificateEvery is the minimum time between two warnings about the certificate of a connected broker.
 const warnOfCertificateEvery = 10 * time.Minute
@@ -21,9 +21,10 @@ type handshake struct {
 	err error // guarded by Cluster.mu
 }
 
-// CheckCertificates makes one new connection to each connected broker whose certificate has expired, or failed
-// verification in the last handshake. It returns the verification errors of these connections, by node id. Dials that
-// fail in another way or don't finish in time are left out, because they say nothing about the certificate.
+// CheckCertificates rechecks doubtful broker certificates. A certificate is doubtful if it failed verification in the last
+// handshake, or has expired since then. CheckCertificates makes one new connection to each connected broker with such a
+// certificate, and returns the verification errors by node id. It leaves out dials that fail in another way or don't
+// finish in time, because they say nothing about the certificate.
 func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
 	handshakes := c.beginHandshakes()
 	for _, h := range handshakes {

@@ -96,8 +96,8 @@ func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err 
 }
 
 // Shun makes the pool avoid the brokers at addrs for five seconds. Call it when these brokers failed to find coordinators
-// that another broker then found. A broker that has returned any coordinator within the last second is exempt. Such a
-// broker works, so the coordinators that it missed probably just weren't available yet.
+// that another broker then found. Shun skips a broker that has returned any coordinator within the last second. That
+// broker works, and probably failed only because the coordinators weren't available yet.
 func (c *Cluster) Shun(addrs []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

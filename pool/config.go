@@ -107,10 +107,10 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler keeps the pool from blocking more than one of the brokers' request handler threads while ZooKeeper is
-	// down. A request that waits for ZooKeeper blocks its thread even after its connection is lost. After such a loss, a
-	// pool with OneHandler refuses requests that need ZooKeeper for as long as the lost request may be blocking a thread.
-	// A pool without OneHandler tries again after a pause.
+	// OneHandler makes the pool block at most one request handler thread in the whole cluster while ZooKeeper is down. A
+	// request that waits for ZooKeeper keeps blocking its thread even if its connection is lost, so a retry would block a
+	// second thread. With OneHandler, the pool refuses all requests that need ZooKeeper while the lost request may still be
+	// blocking a thread. Without OneHandler, the pool tries again after a pause.
 	OneHandler bool
 
 	// SettingNames rewrites error texts, so that a program can replace the names of coordsvc's settings, such as

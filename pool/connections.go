@@ -17,13 +17,13 @@ import (
 // This file makes connections, takes them back from callers, and closes them. It and queue.go call each other: a new or
 // returned connection goes to a waiting caller, and a waiting caller can start a dial.
 
-// connectSteps limits the total time of a dial to connectSteps * DialTimeout. DialTimeout itself applies to each step,
-// such as the TLS handshake or one SASL request. A dial has fewer than connectSteps steps.
+// connectSteps is an upper bound on the number of steps in a dial. A step is, for example, the TLS handshake or one SASL
+// request. Each step may take DialTimeout, and the whole dial may take connectSteps * DialTimeout.
 const connectSteps = 20
 
-// hedgeAfter is how long a dial may take before the pool also dials another broker for the waiting callers. Otherwise, a
-// host that drops packets would delay them for a whole dial timeout. A late ping is repeated on a new connection after
-// about the same time (see alive.go).
+// hedgeAfter is how long a dial may take before the pool also dials another broker for the waiting callers. Without the
+// second dial, a host that drops packets would delay the callers for a whole dial timeout. Pings use hedgeAfter too: if a
+// ping takes about this long, the pool repeats it on a new connection (see alive.go).
 const hedgeAfter = 250 * time.Millisecond
 
 // dial starts connecting to b in the background. The new connection goes to the first waiter that can use it. The caller
@@ -224,8 +224,8 @@ func (c *Cluster) mustClose(b *broker, cn *conn, now int64) closeReason {
 	}
 }
 
-// closeInUse closes a connection that is in use, instead of returning it to b's idle connections. That makes room for a
-// new connection to b.
+// closeInUse removes a connection that is in use from the pool, which makes room for a new connection to b. It also closes
+// the socket, unless [Cluster.awaitResponse] still needs the socket to wait for a late response.
 func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeReason) {
 	cn := res.Value()
 	if !cn.awaitsResponse {
@@ -269,9 +269,9 @@ func (c *Cluster) whyRemoved() closeReason {
 	return closedRemoved
 }
 
-// lookupFailed updates b's health after a caller's request has failed, whether or not it was FindCoordinator. In addition
-// to what exchangeFailed does, it counts the failures for which the broker is to blame. Several in a row make the pool
-// avoid the broker for a while.
+// lookupFailed updates b's health after a caller's request has failed. Despite its name, it is not only for
+// FindCoordinator requests. It calls exchangeFailed, and also counts the failure if the broker is to blame. After several
+// such failures in a row, the pool avoids the broker for a while.
 func (c *Cluster) lookupFailed(b *broker, cn *conn, err error) {
 	if !c.exchangeFailed(b, cn, err) {
 		return

@@ -22,15 +22,16 @@ type Contact struct {
 	// Connecting is how long the pool has been trying to connect to the broker. It goes back to 0 when a dial succeeds,
 	// or when the broker responds on an established connection.
 	Connecting time.Duration
-	// Stalled is how long the broker has accepted new connections without answering any request after the login, while
-	// other brokers responded.
+	// Stalled is how long the broker has been in a stall: it accepts new connections, but answers no request on them once
+	// they are established. A stall counts only if other brokers respond in the meantime.
 	Stalled time.Duration
 	// LastServed is when the broker last answered a request after the login. It is zero if it never has.
 	LastServed time.Time
 	// LastRefused is when a dial last found nothing listening at the broker's address. It is zero if that has never
 	// happened.
 	LastRefused time.Time
-	// DialError is set if the last dial failed. It is the broker's latest error, from that dial or from a later request.
+	// DialError is the broker's latest error, but is set only if the last dial failed. The error usually comes from that
+	// dial. It may also come from a request that failed after the dial.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
@@ -72,8 +73,8 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 // DialTime returns how long the last successful dial took, including TLS and the login.
 func (c *Cluster) DialTime() time.Duration { return time.Duration(c.dialTook.Load()) }
 
-// lostAfter is how long dials must go unanswered before [Cluster.Lost] reports a broker. Twice [Cluster.DialTime] is
-// added, to allow for a slow link.
+// lostAfter is how long a dial may stay pending without a response before [Cluster.Lost] reports the broker. Lost adds
+// twice [Cluster.DialTime], to allow for a slow link. Once a dial has failed without a response, Lost doesn't wait at all.
 const lostAfter = 2 * time.Second
 
 // A LostBroker is a broker that the pool has reached before, and cannot reach now.
@@ -121,8 +122,8 @@ func (c *Cluster) whyLost(b *broker, now int64) string {
 	}
 }
 
-// LastAddr returns the last known address of a broker, or "". It is meant for a broker that Metadata no longer lists,
-// but it also returns the address of a discovered broker that is still listed.
+// LastAddr returns the last known address of a broker that Metadata no longer lists, or "" if the pool knows none. It also
+// works for a discovered broker that the pool still believes to be listed.
 func (c *Cluster) LastAddr(node int32) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

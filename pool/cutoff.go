@@ -11,9 +11,9 @@ import (
 // that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
 // [Cluster.rank]).
 //
-// A bootstrap address can look cut off by mistake, if we fetched its list just before some broker left the cluster. To
-// clear that up, the pool keeps pinging the address until the lists agree again, or until a dial fails (see
-// [Cluster.keepsWarm]).
+// A bootstrap address can look cut off by mistake. Suppose that the pool fetches the broker list from that address, and
+// then a broker leaves the cluster. The fetched list now looks stale next to the other brokers' lists. So the pool keeps
+// pinging the address until the lists agree again, or until a dial fails (see [Cluster.keepsWarm]).
 
 // A peerList is the broker list that one broker returned in its Metadata. For each broker b, the pool keeps a list from
 // some other broker, to see whether the rest of the cluster still lists b.
@@ -75,8 +75,8 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 // isOmittedFrom reports whether b is missing from otherList, which came from another broker. It is false if otherList has
 // nothing in common with b's own list, because the two lists then describe different listeners or clusters.
 //
-// A bootstrap address that no broker advertises could lead to any of the brokers that it has listed. So it counts as
-// missing if otherList lacks even one of those brokers.
+// If b is a bootstrap address that no broker advertises, b could lead to any broker in its own list (b.listed). So b
+// counts as missing if otherList lacks even one broker from b.listed.
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	if !overlap(b.listed, otherList) {
 		return false

@@ -238,8 +238,9 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr str
 	c.noteProblems()
 }
 
-// keepOmitted finds the healthy brokers that the sender's Metadata omits, and adds them to the given set so that the pool
-// keeps them. The sender's metadata may be stale, so a healthy broker is dropped only once a second broker omits it too.
+// keepOmitted keeps the pool from dropping a healthy broker just because one Metadata response omits it. The response may
+// be stale, so such a broker is dropped only once a second broker omits it too. sender is the address of the broker that
+// sent the response. listed is the set of brokers that the pool will keep, and keepOmitted adds to it.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted

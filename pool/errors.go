@@ -80,8 +80,8 @@ func KindOf(err error) ErrorKind { return kafkaconn.KindOf(err) }
 // causes are that the broker has stopped, or that a proxy blocks this API.
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) { return kafkaconn.ClosedOn(err) }
 
-// mayBeBlocked reports whether err could come from a proxy that forbids the request's API, so that the broker itself may
-// be fine. That is the case if the peer closed the connection at a request that lookups don't need.
+// mayBeBlocked reports whether err could come from a proxy that forbids the request's API. The broker itself may then be
+// fine. The result is true if the peer closed the connection, and the API is not one that every Kafka client needs.
 func mayBeBlocked(err error) bool {
 	api, closed := ClosedOn(err)
 	return closed && !kafkaconn.IsEssential(api)

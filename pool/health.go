@@ -7,9 +7,8 @@ import (
 )
 
 // This file decides when the pool avoids a broker, and for how long. A caller gets an avoided broker only if no better
-// broker that suits the caller has an open connection. In the table, "it" is the broker. "No dial" means that the pool
-// opens no new connection to the broker, but keeps using the open ones. An indented row is a special case of the row
-// above.
+// broker is connected and suits the caller. In the table, "it" is the broker. "No dial" means that the pool opens no new
+// connection to the broker, but keeps using the open ones. An indented row is a special case of the row above.
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
@@ -34,12 +33,13 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// "Lookups" in the table includes any other exchange on a caller's lease. But a closed connection doesn't count as a
-// failed lookup if the request was for an API that lookups don't need, because a proxy may be blocking that API. If a
-// request may be slow even on a healthy broker (see kinds.go), its failure counts only if the connection was lost.
+// In the table, a "lookup" is any exchange on a caller's lease, with two exceptions. First, a closed connection doesn't
+// count as a failed lookup if the request was for an API that isn't needed to find coordinators. A proxy may be blocking
+// that API. Second, some requests may be slow even on a healthy broker (see kinds.go). Such a request counts as failed
+// only if its connection was lost.
 //
-// A series of times in the table is the backoff after the first, second and further consecutive failures, with up to 20%
-// jitter. If the request timeout is below one second, half of that timeout replaces the 0.5 s.
+// A series of times in the table gives the backoff after the first, second and further consecutive failures, with up to
+// 20% jitter. The row "a response has been due for 0.5 s" uses half of the request timeout instead, if that is shorter.
 
 // These are the backoffs from the table above.
 var (
@@ -50,7 +50,8 @@ var (
 )
 
 const (
-	// lateAfter is how long a broker may keep requests waiting, without any response, before the pool avoids it.
+	// lateAfter is how long a broker may keep requests waiting, without any response, before the pool avoids it. If half of
+	// the request timeout is shorter, the pool avoids the broker after that time instead.
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second

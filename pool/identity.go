@@ -29,10 +29,10 @@ type identity struct {
 // the cluster. It takes no lock.
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
-// MaySwitch reports whether the pool may be about to switch to another cluster, so that a retried request could get its
-// response from there. It is true while the pool is starting over from the bootstrap addresses, which the pool does after
-// 15 seconds without a response from any broker. As an early warning, it is already true after half of that time, if the
-// pool knows the cluster id. MaySwitch takes no lock.
+// MaySwitch reports whether the pool may be about to switch to another cluster. A retried request could then reach that
+// other cluster. MaySwitch is true while the pool is starting over from the bootstrap addresses. The pool starts over
+// after 15 seconds without a response from any broker, or when a broker asks it to. If the pool knows the cluster id,
+// MaySwitch already becomes true after 7.5 seconds without a response. MaySwitch takes no lock.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2
@@ -43,8 +43,9 @@ func (c *Cluster) MaySwitch() bool {
 // withClusterID is the first Metadata version that has the cluster id.
 const withClusterID kafkawire.Version = 2
 
-// learn stores the cluster id from a response, unless an id is already known. Kafka reports the id since 0.10.1. The
-// result is true if the pool has just started over from the bootstrap addresses, and found a different id than before.
+// learn stores the cluster id from a Metadata response, unless an id is already known. Kafka reports the id since 0.10.1.
+// hasSwitched is true if the pool has just started over from the bootstrap addresses, and the response's id differs from
+// the id that the pool had before.
 func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
 	if resp.ClusterID != "" && i.id.Load() == nil {
 		id := strings.Clone(resp.ClusterID) // a copy, so that the id does not keep the whole response in memory

@@ -7,9 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// MadeUpKey is the prefix of the group ids and transactional ids that coordsvc invents to probe a coordinator
-// partition. No such group or transaction exists, so the broker can answer a request for one without waiting for a
-// commit in progress.
+// MadeUpKey is the prefix of the group ids and transactional ids that coordsvc invents to ask a broker whether it serves a
+// partition of an internal topic. A request about a real group or transaction may block a broker thread while that group
+// or transaction commits. An invented id has no commits to wait for.
 const MadeUpKey = "coordsvc-probe"
 
 // A wait says what may delay a request inside a broker. Higher values do more harm to the broker.
@@ -69,8 +69,9 @@ var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyReadShareGroupStateSummary, waits: inQueue, slow: true},
 }
 
-// kindOf looks up each request in requestKinds, and returns the row that can do the most harm to the broker. If an API
-// has no row, kindOf assumes that its requests can block a broker thread.
+// kindOf says how the pool must treat a group of requests. It looks up each request in requestKinds, and picks the row
+// whose kind of waiting is worst for the broker. If an API has no row, kindOf assumes that its requests can block a broker
+// thread. What the caller has told the lease, such as [Lease.ExpectZooKeeper], overrides the row.
 func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	for n, req := range reqs {
 		api := req.APIKey()
@@ -135,16 +136,17 @@ func (l *Lease) UsesZooKeeper() bool {
 	return l.Offers(leaderAndIsr) || l.conn.Versions().Common(kafkawire.APIKeyMetadata) < firstOfKRaft
 }
 
-// ExpectZooKeeper tells the pool that, until Release, any request on this lease may block on ZooKeeper. If
-// [Lease.UsesZooKeeper] is true, call it before a FindCoordinator request that may make Kafka create an internal topic.
+// ExpectZooKeeper tells the pool that any request on this lease may block on ZooKeeper, until the lease is released. Call
+// ExpectZooKeeper before a FindCoordinator request that may make Kafka create an internal topic. That is necessary only if
+// [Lease.UsesZooKeeper] is true.
 func (l *Lease) ExpectZooKeeper() {
 	l.mustBeHeld("ExpectZooKeeper")
 	l.expectsZooKeeper = true
 	l.expectsSlow = true
 }
 
-// ExpectSlow allows responses of up to 32 MiB until Release, and keeps the pool from avoiding the broker because of a
-// late response.
+// ExpectSlow tells the pool to expect large and slow responses on this lease, until Release. The size limit for a response
+// is then normally 32 MiB, and a late response doesn't make the pool avoid the broker.
 //
 // Deprecated: the pool knows which requests can be slow. For Metadata of all topics, use a context from [Yielding].
 func (l *Lease) ExpectSlow() {

@@ -38,9 +38,9 @@ func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
 	return ln
 }
 
-// newZooKeeperLane returns the lane for requests that need ZooKeeper, which all brokers share. isCommand is true if
-// coordsvc runs as a one-off command. The lane's errors then give no advice, because running the command again would
-// block another broker thread while ZooKeeper is down.
+// newZooKeeperLane returns the lane for requests that need ZooKeeper. All brokers share this lane. isCommand is true if
+// coordsvc runs as a one-off command. The lane's errors then don't advise running the command again, because each run
+// would block another broker thread while ZooKeeper is down.
 func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
@@ -57,8 +57,9 @@ func hasConfigs(resp kafkawire.Response) bool {
 	return ok && slices.ContainsFunc(r.Resources, func(d kafkawire.DescribedConfigs) bool { return d.ErrorCode == kafkawire.ErrNone })
 }
 
-// expectedWork returns the extra time that a healthy broker may need for a large request. With ZooKeeper, a broker reads
-// topic configs one topic at a time, and that delay must not look like an outage.
+// expectedWork returns the extra time that a healthy broker may need for a large request, so that the delay
+// doesn't look like an outage. Only DescribeConfigs gets extra time, because a broker that uses ZooKeeper
+// reads the configs one topic at a time.
 func expectedWork(req kafkawire.Request) time.Duration {
 	const perTopic = 2 * time.Millisecond
 	if r, ok := req.(*kafkawire.DescribeConfigsRequest); ok {
@@ -69,12 +70,13 @@ func expectedWork(req kafkawire.Request) time.Duration {
 
 type oneHandlerKey struct{}
 
-// OneHandler returns a context whose requests behave as if [Config.OneHandler] were set. It is for background work, which
-// must not block more than one broker thread while ZooKeeper is down.
+// OneHandler returns a context whose requests block at most one of the brokers' request handler threads while ZooKeeper is
+// down. It is for background work. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// If any request loses its connection while waiting for ZooKeeper, it may still be blocking a thread. The pool then
-// refuses this context's requests that need ZooKeeper, until another caller's request shows that ZooKeeper works, or the
-// broker that got the lost request leaves the cluster.
+// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. After such a loss, by
+// any caller, the pool refuses this context's requests that need ZooKeeper. The refusal lasts for firstPause, or has no
+// time limit if the lost request was already slow. In both cases, it ends once another caller's request shows that
+// ZooKeeper works, or the broker that got the lost request leaves the cluster.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

@@ -139,9 +139,9 @@ func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l
 // Latency returns the broker's average response time, or 0 if the pool has not measured it yet.
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
-// IsSlower reports whether the broker's latency is more than 20% above that of another connected broker. It compares only
-// with brokers that the pool ranks at least as high as this one. That leaves out a hung broker, for example, whose
-// recorded latency is out of date.
+// IsSlower reports whether the broker's latency is more than 20% above that of another connected broker. The comparison
+// skips brokers that the pool is less willing to use than this one (see [Cluster.rank]). For example, it skips a hung
+// broker, whose recorded latency is out of date.
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 
@@ -178,8 +178,8 @@ func (l *Lease) SessionWaning() bool {
 	return l.conn.session.Load().expiring(l.cluster.clock.now())
 }
 
-// Found tells the pool that the broker has answered FindCoordinator with a coordinator. That shows that the broker works,
-// so for the next second, [Cluster.Shun] can't make the pool avoid this broker.
+// Found tells the pool that the broker has answered FindCoordinator with a coordinator, which shows that the broker works.
+// For one second afterward, [Cluster.Shun] has no effect on this broker.
 func (l *Lease) Found() { l.broker.health.resolved(l.cluster.clock.now()) }
 
 // Retire makes Release close the connection, even though it is not broken.

@@ -21,9 +21,9 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns the FindCoordinator request that is holding back other requests, or nil. If a request that was
-// sent after [Lease.ExpectZooKeeper] gets no response, it may be blocking a broker thread. The pool then holds back all
-// other requests that need ZooKeeper.
+// UnansweredLookup returns the unanswered FindCoordinator request that may be blocking a broker thread while it waits for
+// ZooKeeper, or nil. While there is such a request, the pool holds back all other requests that need ZooKeeper. A request
+// counts only if its sender marked it with [Lease.ExpectZooKeeper].
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -54,9 +54,8 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the lane may be refusing requests because a FindCoordinator request lost its
-// connection. It is false once repeated losses have raised the lane's backoff beyond firstPause.
-// The caller holds ln.mu.
+// pausesForLookup reports whether the lane may be refusing requests because a FindCoordinator request lost its connection.
+// It returns false once repeated losses have raised the lane's pause beyond firstPause. The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

@@ -24,11 +24,12 @@ import (
 // All other requests simply end with their caller's deadline or RequestTimeout, and can be repeated at once.
 
 const (
-	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker.
+	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker. A large
+	// request gets extra time (see [lane.isSlow]).
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter is how long a request may go unanswered before it is overdue, which fails the callers waiting behind
-	// it. A request that doesn't need ZooKeeper may simply be large, so it becomes overdue only once its own caller has
-	// also given up.
+	// overdueAfter is how long a request may go unanswered before it counts as overdue. The callers that wait behind an
+	// overdue request in its lane get an error. A request that doesn't need ZooKeeper may be slow only because it is large.
+	// So such a request is not overdue until its own caller has also given up.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
 	// multiplies the pause by pauseFactor, until a response shows that the cause is gone. The pause grows this fast
@@ -38,15 +39,15 @@ const (
 	pauseFactor = 4
 )
 
-// An OverdueError means that a broker has not responded to an earlier request, so the pool holds back other requests of
-// the same kind. The [Error] that wraps it has the kind [Timeout].
+// An OverdueError means that the pool held back a request, because a broker has not responded to a similar, earlier
+// request. It is wrapped in an [Error] whose Kind is [Timeout].
 type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take.
 	ZooKeeper bool
-	// Final is true if retrying later will not help, because the earlier request lost its connection and may still be
-	// blocking a broker thread. It is set only if the pool may block at most one thread: see [Config.OneHandler], or the
-	// function [OneHandler] for a single context.
+	// Final is true if retrying later will not help. The earlier request has lost its connection, and may still be blocking
+	// a broker thread, so the pool won't risk blocking a second thread. Final is set only with [Config.OneHandler], or for a
+	// context from the function [OneHandler].
 	Final bool
 
 	text string
@@ -74,7 +75,8 @@ type lane struct {
 	timer     *time.Timer     // closes ln.overdue when the time is up
 	abandon   func()          // stops waiting for the response; nil unless the request's caller has given up
 
-	// These fields describe the connections that were lost during a request. [lane.clearLosses] ends their effect.
+	// These fields describe the connections that were lost during a request. After such a loss, the lane may refuse requests
+	// (see [lane.refusal]). [lane.clearLosses] ends the refusal.
 	lostAt  time.Time        // when a connection was last lost before its response
 	lostAPI kafkawire.APIKey // the API of the request on that connection
 	pause   time.Duration    // the current backoff, set when a slow request loses its connection
@@ -86,9 +88,10 @@ func newLane(overdueText string) *lane {
 	return &lane{overdueText: overdueText, slot: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits until the lane is free, and then occupies it with req. If oneHandler is true, it refuses req for as long as
-// an earlier request that lost its connection may be blocking a thread (see [Config.OneHandler]). If it returns nil,
-// the caller must call [lane.leave] or [Cluster.awaitResponse].
+// enter waits until the lane is free, and then occupies the lane with req. If an earlier request has lost its connection,
+// enter may refuse req for a while. With oneHandler, the refusal lasts for as long as the lost request may be blocking a
+// broker thread (see [Config.OneHandler]). If enter returns nil, the caller must call [lane.leave] or
+// [Cluster.awaitResponse].
 func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneHandler bool) error {
 	if err := l.awaitThrottle(ctx); err != nil { // wait here, or throttling would make the request look overdue
 		return err
@@ -156,8 +159,9 @@ func (ln *lane) markOverdue(b *broker) {
 	close(ln.overdue)
 }
 
-// refusal returns an error if the lane is refusing requests because an earlier request lost its connection.
-// [lane.forget] ends the refusal if that request's broker leaves the cluster. The caller holds ln.mu.
+// refusal returns an error if the lane must refuse new requests, and nil otherwise. A lane may refuse requests after an
+// earlier request has lost its connection, because that request may still be blocking a broker thread. If that broker
+// leaves the cluster, [lane.forget] lets requests through again. The caller holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
@@ -178,9 +182,9 @@ func (ln *lane) refusal(oneHandler bool) error {
 	return &Error{Kind: Timeout, Err: e}
 }
 
-// stuckError returns an error that says why the request in the lane has no response. If the broker responds to nothing
-// at all, the error names both possible causes: the broker is hung, or all of its threads are waiting for ZooKeeper. The
-// caller holds ln.mu.
+// stuckError returns an error that says why the request in the lane has no response. If the request needs ZooKeeper and
+// the broker responds to nothing at all, the error names two possible causes: the broker is hung, or ZooKeeper is down.
+// The caller holds ln.mu.
 func (ln *lane) stuckError() error {
 	if b := ln.broker; ln.zooKeeper && b != nil && b.activity.silentFor(b.activity.clock.now()) > lateAfter {
 		return ln.overdueError("the broker at " + b.addr + " does not respond at all, so either it is hung, or ZooKeeper is probably down")
@@ -202,18 +206,19 @@ func (ln *lane) explain(err error) error {
 	return err
 }
 
-// isSlow reports whether the request in the lane has gone unanswered for so long that it may be blocking a thread. The
-// limit is slowAfter, plus ln.work for a large request. The caller holds ln.mu.
+// isSlow reports whether the request in the lane has gone unanswered for so long that it may be blocking a broker thread.
+// A large request gets extra time (ln.work) before it counts as slow. The caller holds ln.mu.
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter+ln.work }
 
-// isLate is like isSlow, but also allows time for the network round trip. An error blames ZooKeeper only if this stricter
-// test is true. The caller holds ln.mu.
+// isLate reports whether the request in the lane has gone unanswered for so long that an error message may name ZooKeeper
+// as the cause. The limit is the one that isSlow uses, plus time for the network round trip. The caller holds ln.mu.
 func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave removes the current request from the lane, and lets the next request in. Pass true if the response shows that such
-// requests no longer block in the broker. The lane then ends any backoff that lost connections have caused.
+// leave removes the current request from the lane, and lets the next request in. Set recovered if the response shows that
+// this lane's requests no longer block a thread in the broker. The lane then ends the backoff that it started after losing
+// a connection, if any.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -252,10 +257,10 @@ func (ln *lane) clearLosses() {
 	ln.wasLate = false
 }
 
-// noteEnd records the outcome of a request whose caller had given up. It returns true if the request was slow (see
-// isSlow) and the broker has finally answered it. If a slow request has lost its connection instead, the lane refuses
-// requests for a while. Losing a request that was not yet slow normally causes no pause, because every broker restart
-// interrupts some requests. [lane.refusal] makes an exception for [OneHandler].
+// noteEnd records how a request ended after its caller had given up. It returns true if the request was slow (see isSlow)
+// and the broker has finally answered it. If a slow request has lost its connection, the lane pauses, which means that it
+// refuses requests for a while. If the request was not yet slow, the lane normally doesn't pause, because every broker
+// restart interrupts some requests. With [OneHandler], the lane may pause even then (see [lane.refusal]).
 func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

@@ -39,9 +39,9 @@ func (c *Cluster) mayPace(want *Want) bool {
 	return want.yields && c.DialTime() < hedgeAfter && c.cfg.AcquireTimeout >= 2*lateAfter
 }
 
-// defersDial reports whether w should wait for one of b's existing connections instead of getting a new dial, because
-// many dials are already running. Slow dials don't count, so that dead brokers can't hold up the others. The caller
-// holds c.mu.
+// defersDial reports whether the waiter w should wait for one of b's existing connections, instead of starting a new dial.
+// That happens only to a low-priority waiter (see mayPace), and only while many dials are in progress. Slow dials don't
+// count, so that dials to dead brokers can't delay dials to other brokers. The caller holds c.mu.
 func (c *Cluster) defersDial(w *waiter, b *broker) bool {
 	return w.paced && b.open() > 0 && c.dialing-c.slowDials >= maxBackgroundDials
 }

@@ -199,7 +199,8 @@ func errClosed() error {
 	return &Error{Kind: Closed, Op: "acquire", Err: errors.New("the pool is closed")}
 }
 
-// ErrTooManyWait means that MaxWaiters callers are already waiting for a connection.
+// ErrTooManyWait means that the queue of callers waiting for a connection is full. The limit is MaxWaiters. Low-priority
+// callers have a separate limit, which grows with the number of brokers (see [Yielding]).
 var ErrTooManyWait = errors.New("too many requests are waiting for a connection")
 
 // exhausted returns an error of kind Exhausted that wraps its argument and adds the pool's connection counts. If a client
@@ -217,8 +218,8 @@ func (c *Cluster) exhausted(what error) error {
 	return &Error{Kind: Exhausted, Op: "acquire", Err: err}
 }
 
-// The ranks order the brokers from best to worst. A caller gets only the best-ranked of the connected brokers that it
-// accepts, even if it has to wait for them.
+// The ranks order the brokers from best to worst. Among the connected brokers that suit a caller's [Want], the pool uses
+// only those with the best rank. If their connections are all busy, the caller waits rather than getting a worse broker.
 const (
 	rankServing      = iota // Metadata lists the broker, or no broker has been discovered
 	rankCallerAvoids        // the caller has asked to avoid the broker, in [Want.Avoid]
@@ -399,8 +400,9 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// failUnservable fails each waiter that cannot get a connection, because none of the brokers that it accepts is
-// connected, is being dialed, or may be dialed now.
+// failUnservable fails the waiters that cannot get a connection. A waiter can get one only if it accepts a broker that is
+// connected, is being dialed, or may be dialed now. Unless node is NoNode, failUnservable skips the waiters that need a
+// broker with another id.
 func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
@@ -505,12 +507,13 @@ func (c *Cluster) notListed(want *Want) error {
 	return &Error{Kind: Unreachable, Op: "acquire", Err: fmt.Errorf("%w: %s: %s", ErrUnknownBroker, want, why)}
 }
 
-// mayDial reports whether a new dial to b may start. If a dial is running and b has no open connection, or if a running
-// dial is slow, the pool normally starts no other. The result of the running dial applies to all waiters.
+// mayDial reports whether a new dial to b may start. Normally, a running dial prevents a new one in two cases: b has no
+// open connection, or the running dial is slow. The pool then waits for the result of that dial before it dials b again.
 //
-// There is one exception. If an unconnected address has responded recently and all dials to it are slow, up to three
-// dials may run at once. The address may be a load balancer for several brokers, of which only one hangs. The exception
-// doesn't apply with SASL, to avoid sending the password again to a broker that is just slow to check it.
+// There is one exception, for an address that has no open connection but has responded recently. If all running dials to
+// that address are slow, up to three dials may run at once. The address may be a load balancer for several brokers, of
+// which only one hangs. The exception doesn't apply with SASL, to avoid sending the password again to a broker that is
+// just slow to check it.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
 

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// DNS can take longer than callers are willing to wait for a connection. This file makes their errors name DNS as the
-// cause.
+// A caller that is waiting for a connection may time out while the dial is still waiting for DNS. This file makes the
+// caller's error say that DNS was the cause.
 
 const (
 	// slowDNSAfter is how long a dial may wait for DNS before the pool names DNS as the cause in its errors.
@@ -45,7 +45,8 @@ func (b *broker) slowDNSError() *BrokerError {
 	return b.lastSlowDNSError
 }
 
-// dnsError is like slowDNSError, but also returns the error of the last dial if DNS made that dial fail.
+// dnsError returns an error if DNS is the reason why the broker has no connection, and otherwise nil. Either the last dial
+// has failed because of DNS, or a dial is still waiting for DNS (see slowDNSError).
 func (b *broker) dnsError() *BrokerError {
 	hasFailed := b.lastError != nil && b.health.failedDials > 0
 	if hasFailed && b.open() == 0 && dns.Failed(b.lastError.err) {

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A session records when a connection's SASL session expires (KIP-368), and when the pool re-authenticates. Times are on
-// the cluster's clock, and 0 means never.
+// A session records when a connection's SASL session expires (KIP-368), and when the pool re-authenticates. The times are
+// readings of the pool's [clock], in nanoseconds, and 0 means never.
 type session struct {
 	mechanism  string
 	expiringAt int64 // from this time on, a refused request may mean that the session has expired
@@ -17,15 +17,16 @@ type session struct {
 }
 
 const (
-	// minSession is the shortest session that can be renewed in time, because a broker allows at most one authentication
-	// per second on a connection. A shorter session lifetime is a misconfiguration, so the pool ignores it, and
-	// re-authenticates after renewalPause.
+	// minSession is the shortest SASL session that can be renewed in time, because a broker allows at most one
+	// authentication per second on a connection. A broker that announces a shorter lifetime is misconfigured. The pool then
+	// ignores the announced lifetime, and re-authenticates after renewalPause.
 	minSession   = time.Second
 	renewalPause = 5 * time.Second
 )
 
-// newSession returns the session of a connection, or nil if the connection has not authenticated. The pool renews a
-// session at a random point between 85% and 95% of its lifetime, so that connections don't all re-authenticate at once.
+// newSession returns the session of a connection, or nil if the connection has not authenticated. If the session's
+// lifetime is at least minSession, the pool renews it at a random point between 85% and 95% of that lifetime. The point is
+// random so that connections don't all re-authenticate at once.
 func newSession(of kafkaconn.Session, clock clock) *session {
 	if of.Mechanism == "" {
 		return nil

@@ -100,9 +100,9 @@ type discovery struct {
 // may be retried sooner.
 const refreshPause = time.Second
 
-// refreshSoon schedules an early Metadata refresh after a failure, because brokers may have joined or left. It never moves
-// the refresh closer than refreshPause to the start of the previous one. Otherwise a burst of failures would cause a
-// burst of refreshes, each of which may need a new connection.
+// refreshSoon schedules an early Metadata refresh after a failure, because brokers may have joined or left. The early
+// refresh starts at least refreshPause after the start of the previous refresh. Otherwise a burst of failures would cause
+// a burst of refreshes, each of which may need a new connection.
 func (d *discovery) refreshSoon(now int64) { d.due = min(d.due, max(now, d.begun+int64(refreshPause))) }
 
 // departure is what the pool last knew about a broker that Metadata no longer lists.

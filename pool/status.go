@@ -54,9 +54,9 @@ type BrokerStatus struct {
 	// RenewIn is the time until that connection re-authenticates, or nil if the broker doesn't limit the session.
 	Mechanism string
 	RenewIn   *time.Duration
-	// LastError is the broker's latest error, or nil if it has never had one. It stays set after the broker recovers,
-	// and Recovered reports whether a dial has succeeded since the error. If the broker has no connection only
-	// because a dial is waiting for DNS, LastError says that instead.
+	// LastError is the broker's latest error, or nil if it has never had one. It stays set after the broker recovers, and
+	// Recovered reports whether a dial has succeeded since the error. As a special case, LastError reports a slow DNS lookup
+	// if that lookup is the only reason why the broker has no connection.
 	LastError *BrokerError
 	Recovered bool
 	// Open, Idle and InUse count the connections to the broker. Open is the sum of Idle and InUse.
@@ -187,8 +187,9 @@ func (c *Cluster) OffersNoACLs() bool {
 	return connected
 }
 
-// Known returns the number of discovered brokers. If there are none, or none is reachable, it counts all addresses that
-// the pool has, including the bootstrap addresses.
+// Known returns how many brokers the pool knows. Normally that is the number of discovered brokers. If the pool has
+// discovered no broker, or cannot connect to any discovered broker, Known counts all of the pool's addresses instead,
+// including the bootstrap addresses.
 func (c *Cluster) Known() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -274,8 +275,8 @@ type Stats struct {
 	// Retired counts connections that were closed, by reason: broken, reset, stale,
 	// idle, lifetime, session, removed, closed.
 	Retired map[string]int64
-	// Renewals counts the connections that re-authenticated, and FailedRenewals those that were replaced because
-	// re-authentication failed.
+	// Renewals counts the successful SASL re-authentications, and FailedRenewals counts the failed ones. The pool replaces a
+	// connection whose re-authentication fails.
 	Renewals, FailedRenewals int64
 	// Requests counts the requests sent, with a row for every API version that kafkawire supports.
 	Requests []RequestCount

@@ -62,10 +62,10 @@ func (c *Cluster) visitBootstrap() {
 // A roundState is what one pass over the bootstrap addresses has found so far, see [Cluster.visitRound].
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
-// visitRound makes one pass over the bootstrap addresses in queue, skipping connected brokers (see isConnectedMember). It
-// visits the addresses that have failed, or have not yet reported their cluster id. One address that leads to our cluster
-// is enough, so the other addresses are visited only until the pass has found one. The pass stops early if a login is
-// refused or the cluster is not ready.
+// visitRound makes one pass over the bootstrap addresses in queue, and visits those that need it. It skips the addresses
+// of connected brokers (see isConnectedMember). It visits each address that has failed, or has not yet reported its
+// cluster id. It visits the remaining addresses only until one address is known to lead to our cluster, because one is
+// enough. The pass stops early if a login is refused or [Cluster.Ready] is false.
 //
 // The result is the queue for the next pass. The visited addresses move to its end, so that every address gets a turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {
@@ -124,8 +124,9 @@ func (c *Cluster) beginVisit(b *broker, round *roundState) bool {
 	return b.visiting
 }
 
-// isConnectedMember reports whether b is a bootstrap address that a broker advertises, and that has open connections.
-// Such an address needs no separate check, because the pool verifies the cluster id on each new connection anyway.
+// isConnectedMember reports whether b is a bootstrap address that has open connections, and that a broker also advertises.
+// The pool needn't check separately whether such an address leads to our cluster, because it verifies the cluster id on
+// each new connection.
 func (b *broker) isConnectedMember() bool { return b.bootstrap && b.discovered && b.open() > 0 }
 
 // hasError reports whether the address has failed, and hasn't worked since.
@@ -133,8 +134,9 @@ func (b *broker) hasError() bool { return b.lastError != nil && !b.recovered }
 
 var errNotVisited = errors.New("the address has refused these credentials before")
 
-// visit connects to a bootstrap address once, and returns nil if the address leads to our cluster. If a callback in the
-// Config panics, visit returns an error.
+// visit connects to a bootstrap address once, and returns nil if the address leads to our cluster. It returns
+// errNotVisited without connecting if [Cluster.mayLogIn] forbids a login. If a callback in the Config panics, visit
+// returns an error.
 func (c *Cluster) visit(b *broker) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -158,9 +160,9 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened. It records the response's broker list
-// only if the pool doesn't yet know which cluster the address leads to. Later lists are ignored, because a load balancer
-// may lead to a broker whose list is out of date.
+// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened to a bootstrap address. If the pool
+// doesn't know the cluster of that address yet, checkVisited also records the broker list from the response. Otherwise it
+// ignores the list, because a load balancer may lead to a broker whose list is out of date.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata

@@ -8,13 +8,14 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// The pool regularly checks each bootstrap address with a new connection, which is called a visit (visits.go). This file
-// keeps visits from repeating a refused login, which could lock the account. It also records the logins of the pool's
-// regular dials, but doesn't restrict those dials, whose backoff is in health.go.
+// The pool regularly checks bootstrap addresses with a short-lived connection, which is called a visit (visits.go). This
+// file keeps visits from repeating a refused login, because repeated failures could lock the account. This file also
+// records the logins of the pool's ordinary dials, but never delays those dials. They have their own backoff in health.go.
 
-// After an address has refused a login, the pool pauses before a visit sends it the same credentials again. If
-// logins there have worked before, the three pauses apply in turn, because Kafka may just not have the new password yet.
-// The longest pause applies at once if logins there have never worked, or if the refusal came from the issuer of the
+// These are the pauses after an address has refused a login. During a pause, no visit sends the same credentials to that
+// address. If logins at the address have worked before, Kafka may just not have a new password yet. So the pool begins
+// with the shortest pause, and moves on to the next if a login is refused after the pause has ended. The pool uses the
+// longest pause at once if logins at the address have never worked, or if the refusal came from the issuer of the
 // credentials (a token endpoint, a KDC or AWS).
 //
 // A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure.
@@ -35,7 +36,8 @@ type logins struct {
 	byIssuer          bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
 }
 
-// beginPause suspends visits to the address after a refused login.
+// beginPause starts a pause after a refused login. During the pause, a visit logs in at this address only if the password
+// or token has changed (see [Cluster.mayLogIn]).
 func (l *logins) beginPause(now int64) {
 	switch {
 	case l.byIssuer, !l.haveWorked:
@@ -78,9 +80,10 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	return true
 }
 
-// loginSucceeded records a successful login at b. If b had refused a login before, the credentials evidently work now, so
-// the pool resumes its visits to all addresses. Otherwise it resumes only the visits that were paused because a
-// token endpoint, a KDC or AWS refused to issue credentials. The caller holds c.mu.
+// loginSucceeded records a successful login at b, and resumes visits that were paused after a refused login. (A visit is a
+// short-lived connection that checks an address.) If visits to b were paused, the credentials evidently work again, so
+// visits to all addresses resume. Any successful login also ends the pauses that began because a token endpoint, a KDC or
+// AWS refused to issue credentials. The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}

@@ -21,8 +21,9 @@ type Want struct {
 	// every broker.
 	Addr string
 
-	// Avoid lists the addresses of brokers to use only if no other healthy broker is connected. If another broker is
-	// connected but all its connections are busy, the caller waits for one of those.
+	// Avoid lists the addresses of brokers that the caller would rather not use. The pool picks such a broker only if no
+	// other healthy broker is connected. If the other brokers' connections are merely busy, the caller waits for one to
+	// become free.
 	Avoid []string
 
 	yields     bool // the caller's context comes from [Yielding]

@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file has the rules for yielding callers, which are callers with low priority. They must not delay coordinator
-// lookups. Examples are the ok-to-stop and explain commands.
+// This file has the rules for yielding callers. These are callers with low priority, such as the ok-to-stop and explain
+// commands. They must not delay coordinator lookups.
 
 // An Admit function decides whether a lease may read a response larger than 64 KiB into resp. Admit may block until ctx
 // ends. If it returns an error, the exchange fails with an error of kind [Exhausted] that wraps that error. Otherwise the
@@ -22,13 +22,13 @@ type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decode
 // Yielding returns a context for low-priority requests, which must not delay coordinator lookups. The [Admit] function, if
 // not nil, limits the memory of their responses. These rules apply to callers with such a context:
 //
-//   - Together, they may hold three quarters of MaxConnectionsPerBroker, and at least one connection. At that limit, the
-//     next such caller waits for a free connection until its context ends.
-//   - They wait behind all other callers, and are counted separately from them. Up to MaxWaiters of them may wait, plus
-//     another MaxWaiters for every 100 brokers.
-//   - One of them can lose its connection, with an error of kind [Exhausted]. That happens if an ordinary caller has
-//     waited for half a second (or AcquireTimeout, if that is shorter), while low-priority callers and the pool itself
-//     hold all connections to a broker.
+//   - Together, low-priority callers may hold three quarters of MaxConnectionsPerBroker, but at least one connection per
+//     broker. At that limit, the next low-priority caller waits for a free connection until its context ends.
+//   - Low-priority callers wait behind all ordinary callers, and have their own limit on waiters. That limit is
+//     MaxWaiters, plus another MaxWaiters for every 100 brokers.
+//   - If an ordinary caller has waited for half a second (or AcquireTimeout, if that is shorter), the pool may abort the
+//     request of one low-priority caller, with an error of kind [Exhausted]. It does so only if low-priority callers and
+//     the pool itself hold all connections to a broker.
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
@@ -38,8 +38,8 @@ func Yielding(ctx context.Context, admit Admit) context.Context {
 
 func isYielding(ctx context.Context) bool { return kafkaconn.AdmitOf(ctx) != nil }
 
-// isShareUsedUp reports whether the caller uses [Yielding], and such callers already hold as many connections to b as
-// they may. The caller holds c.mu.
+// isShareUsedUp reports whether want has low priority (see [Yielding]) and may not take another connection to b. That is
+// the case when low-priority requests together have reached their connection limit at b. The caller holds c.mu.
 func (c *Cluster) isShareUsedUp(want *Want, b *broker) bool {
 	return want.yields && len(b.yielding) >= c.share()
 }
@@ -50,9 +50,9 @@ func (c *Cluster) share() int { return max(1, c.cfg.MaxConnectionsPerBroker*3/4)
 // prepareFor is how long a call to [Cluster.Prepare] stays in effect.
 const prepareFor = 5 * time.Second
 
-// Prepare starts opening connections to each healthy broker, up to the number that callers with a [Yielding] context may
-// hold. Call it some time before sending many requests to all brokers. On a slow link, connecting takes longer than the
-// requests themselves.
+// Prepare starts opening connections to each healthy broker, because on a slow link, connecting takes longer than the
+// requests themselves. Call it some time before sending many requests to all brokers. It stops at the number of
+// connections per broker that low-priority callers may hold (see [Yielding]).
 func (c *Cluster) Prepare() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,8 +67,8 @@ func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether the caller has low priority, and such callers have reached their connection limit at one
-// or more of the brokers that it accepts. The caller holds c.mu.
+// waitsForShare reports whether want has low priority (see [Yielding]), and accepts a broker at which low-priority
+// requests have reached their connection limit. One such broker is enough. The caller holds c.mu.
 func (c *Cluster) waitsForShare(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isShareUsedUp(want, b) })
 }
