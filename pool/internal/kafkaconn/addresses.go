@@ -17,8 +17,8 @@ import (
 // allow for a slow link, the Dialer adds twice the duration of its last successful dial and negotiation.
 const nextAddressAfter = 250 * time.Millisecond
 
-// resolve looks up the host to dial, and returns its IP addresses as host:port. If d.preferred is among them, it comes
-// first. That is normally the address that worked last.
+// resolve looks up the host to dial, and returns its IP addresses as host:port. The address in d.preferred comes first, if
+// DNS still returns that address. Normally d.preferred is the address of the last successful connection.
 func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
 	addresses, err := dns.Resolve(ctx, d.cfg.LookupHost, d.target)
 	if err != nil {

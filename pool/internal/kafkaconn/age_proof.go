@@ -27,11 +27,13 @@ var (
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge finds out whether a server that has not responded to ApiVersions is really older than Kafka 0.10. It returns
-// noAPIVersions if so. If the server is newer, proveAge tries ApiVersions v0 once more, and returns that version.
+// proveAge finds out whether a server that has not responded to ApiVersions is really older than Kafka 0.10. If so,
+// proveAge returns noAPIVersions. If the server is newer, proveAge sends ApiVersions v0 once more, and returns version 0
+// if that succeeds.
 //
-// The test uses Metadata, because FindCoordinator could create a topic. Metadata v1 reveals the age (see ageProof), but
-// v0 goes first to show that the server is up, because an old server may close the connection on v1.
+// proveAge sends Metadata, because FindCoordinator could create a topic. It first sends v0, to show that the server is up.
+// It then sends v1, whose response shows whether the server is old (see ageProof). v1 alone would not be enough, because
+// an old server may close the connection on v1, and so look like a server that is down.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
@@ -67,10 +69,11 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess returns what the Dialer should remember about a server that responds only to Metadata v0. Normally that is
-// guessedNoAPIVersions, which expires after GuessedFor, so the negotiation is soon repeated. But if the server ignores
-// requests instead of closing the connection, each negotiation takes seconds, and lookups must wait. So if such a server
-// looks old for the second time in a row, the result is noAPIVersions, which is remembered for longer.
+// guess returns what the Dialer should remember about a server that responds only to Metadata v0, and so seems older than
+// Kafka 0.10. Normally the result is guessedNoAPIVersions. The Dialer remembers that only for GuessedFor, and then
+// negotiates again. But some servers ignore an unknown request instead of closing the connection. Each negotiation then
+// takes seconds, and delays lookups. If such a server also seemed old in the last successful negotiation, the result is
+// noAPIVersions, which the Dialer remembers for longer.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		return noAPIVersions
@@ -78,9 +81,9 @@ func (n *negotiation) guess() kafkawire.Version {
 	return guessedNoAPIVersions
 }
 
-// An ageProof decodes the response to a Metadata v1 request without topics, to find out whether the broker is older than
-// Kafka 0.10. That Kafka version added both Metadata v1 and ApiVersions. An older broker ignores the version of the request
-// and responds in the format of v0, which sets isOld.
+// An ageProof is a Metadata response whose format shows whether the broker is older than Kafka 0.10. That release added
+// both Metadata v1 and ApiVersions. The request must be Metadata v1 without topics. An older broker ignores the request's
+// version and responds in the v0 format. Decode then sets isOld.
 type ageProof struct {
 	kafkawire.MetadataResponse
 

@@ -105,7 +105,7 @@ func (c *Conn) Accepted() bool {
 	return c.served || c.session.Mechanism != "" || c.versions.metadata < 0
 }
 
-// Broken reports whether the connection can only be closed.
+// Broken reports whether the connection is no longer usable. The caller should then close it.
 func (c *Conn) Broken() bool {
 	return c.broken != nil || c.in.buffered() > 0 || c.aborted.Load() != nil
 }
@@ -120,8 +120,8 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited returns when the latest wait for a response began. If the connection broke during that wait, the second result
-// is how long the wait had lasted.
+// Waited returns the start time of the latest wait for a response. If the connection broke during that wait, silence is
+// how long the wait had lasted.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because
@@ -159,8 +159,8 @@ func (c *Conn) Brokers(ctx context.Context) (*kafkawire.MetadataResponse, error)
 	return &resp.MetadataResponse, nil
 }
 
-// BrokersOnly returns the Metadata request that asks for as few topics as version v allows, and a response to decode
-// into. v0 has no way to ask for none, so it lists all topics.
+// BrokersOnly returns a Metadata request for the list of brokers, and a response to decode into. The request asks for no
+// topics. Metadata v0 can't express that, so in v0 the request asks for all topics.
 func BrokersOnly(v kafkawire.Version) (*kafkawire.MetadataRequest, *BrokerList) {
 	return &kafkawire.MetadataRequest{AllTopics: v == 0}, new(BrokerList)
 }

@@ -133,7 +133,8 @@ func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 	}
 	if err := d.finish(ctx, c); err != nil {
 		c.Close()
-		// The next connection begins with the following address. The order is fixed, so that every address gets a turn.
+		// This address has failed, so make the next dial start with the next address in sorted order. With a fixed order,
+		// every address gets a turn.
 		sorted := slices.Sorted(slices.Values(addresses))
 		d.preferred.Store(&sorted[(slices.Index(sorted, addresses[index])+1)%len(sorted)])
 		return nil, err
@@ -239,9 +240,9 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit returns its argument, the name of a connection limit, followed by a comma. The result goes at the start of a
-// list of likely causes in an error message. With TLS, orLimit returns "": Kafka enforces its connection limits before
-// the handshake, so they can't explain a later failure.
+// orLimit returns the start of a list of likely causes for an error message: the name of a connection limit, followed by a
+// comma. With TLS, it returns "". Kafka enforces its connection limits before the TLS handshake, so a limit can't explain
+// a failure after the handshake.
 func (d *Dialer) orLimit(limit string) string {
 	if d.cfg.TLS != nil {
 		return ""
@@ -269,8 +270,8 @@ func (d *Dialer) explainDial(err error) error {
 	}
 }
 
-// ErrNotListening means that the broker's address refused the connection. It is not used if a SOCKS5 proxy or a tunnel
-// from kafka.address-map refused it.
+// ErrNotListening means that the broker's own address refused the connection. A refusal by a SOCKS5 proxy, or by a tunnel
+// from kafka.address-map, gives a different error.
 var ErrNotListening = errors.New("nothing is listening")
 
 var errClosed = errors.New("the pool was closed")
@@ -280,7 +281,8 @@ func Panicked(addr string, value any) error {
 	return &Error{Kind: Unreachable, Addr: addr, Op: "connect", Err: fmt.Errorf("panic: %v", value)}
 }
 
-// Silent reports whether a Connect is in progress, and the server has accepted the connection but has not responded yet.
+// Silent reports whether a running Connect has opened its TCP connection, but is still waiting for the TLS handshake or
+// the ApiVersions exchange to finish.
 func (d *Dialer) Silent() bool { return d.silent.Load() }
 
 // NoResponseYet returns an error that says that the server has accepted the connection, but has not responded yet. Use

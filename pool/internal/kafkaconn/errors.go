@@ -27,7 +27,7 @@ const (
 	Closed
 	InvalidAnswer
 
-	// Kinds is the number of kinds, including the zero value, which means that there is no [Error].
+	// Kinds is the number of ErrorKind values, counting zero. The kind zero means that there is no [Error].
 	Kinds = int(iota + 1)
 )
 
@@ -140,7 +140,8 @@ type Causes []error //nolint:errname // one error has several
 // short, because coordsvc's response to a lookup may repeat it for each key.
 const causesNamed = 10
 
-// Error lists the errors. If several brokers have the same error, it appears once, after their addresses.
+// Error lists the errors, up to the limits of causesNamed. An error that several brokers share appears once, after the
+// brokers' addresses.
 func (c Causes) Error() string {
 	var texts []string
 	addrs := make(map[string][]string) // the addresses that have each text

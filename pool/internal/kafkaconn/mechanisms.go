@@ -23,8 +23,8 @@ const (
 type mechanism struct {
 	name     string
 	validate func(*SASL) error
-	// begin fetches the credentials and starts a conversation. It also returns the secret, so that it can be removed
-	// from error messages.
+	// begin fetches the credentials and starts a conversation. It also returns the secret, so that the caller can remove the
+	// secret from error messages.
 	begin func(context.Context, *Conn) (_ conversation, secret string, _ error)
 	// advice says what to do if a broker refuses the credentials.
 	advice string

@@ -2,8 +2,8 @@ package kafkaconn
 
 import "errors"
 
-// Named rewrites the names of coordsvc's settings in an error text, such as kafka.brokers, with Config.SettingNames.
-// That lets the text use the names under which the user has configured this cluster.
+// Named applies Config.SettingNames, if it is set, to an error text. That function replaces the names of coordsvc's
+// settings, such as kafka.brokers, with the names that the user knows for this cluster.
 func (cfg *Config) Named(text string) string {
 	if cfg.SettingNames == nil {
 		return text
@@ -11,8 +11,9 @@ func (cfg *Config) Named(text string) string {
 	return cfg.SettingNames(text)
 }
 
-// NamedError rewrites the names of settings (see [Config.Named]) in the text of an [Error], and in the cause and advice
-// that [Parts] returns for it. The chain of wrapped errors stays intact. Any other error is returned unchanged.
+// NamedError returns a copy of an [Error] that refers to settings by the names that the user wrote (see [Config.Named]).
+// This applies to the error's text, and to the cause and advice that [Parts] returns. The chain of wrapped errors stays
+// intact. If err is not itself an *Error, NamedError returns err unchanged.
 func (cfg *Config) NamedError(err error) error {
 	e, ok := err.(*Error) //nolint:errorlint // the text of an error around it would be lost
 	if !ok || cfg.SettingNames == nil {
@@ -26,8 +27,9 @@ func (cfg *Config) NamedError(err error) error {
 	return &named
 }
 
-// NamedLike rewrites the names of settings in a text (see [Config.Named]), in the same way as they were rewritten in
-// err. If err has not been through [Config.NamedError], the text stays unchanged.
+// NamedLike replaces coordsvc's setting names in text with the names that the user has configured (see [Config.Named]). It
+// takes the Config for that from err, which should come from [Config.NamedError]. For any other error, NamedLike returns
+// text unchanged.
 func NamedLike(err error, text string) string {
 	var named *namedError
 	if !errors.As(err, &named) {

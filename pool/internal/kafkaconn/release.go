@@ -13,8 +13,8 @@ type releaseMarker struct {
 	version kafkawire.Version
 }
 
-// coordsvc reads the versions of these APIs to guess the broker's Kafka release. It never sends them, except for
-// DescribeLogDirs.
+// The versions that a broker supports for these APIs let coordsvc guess the broker's Kafka release. DescribeLogDirs is the
+// only one of these APIs that coordsvc also calls.
 const (
 	apiFetch             kafkawire.APIKey = 1
 	apiListOffsets       kafkawire.APIKey = 2
@@ -25,9 +25,9 @@ const (
 	apiDescribeLogDirs   kafkawire.APIKey = 35
 )
 
-// releaseMarkers has one marker for each release, oldest first. Kafka 3.3 and 3.4 offer the same versions, so they share
-// a marker. The markers mostly avoid APIs that a broker forwards to the controller, because for those the broker offers
-// only the versions that the controller supports too.
+// releaseMarkers has one marker for each Kafka release, oldest first. Kafka 3.3 and 3.4 offer the same API versions, so
+// they share a marker. Most markers use an API that the broker handles itself. An API that the broker forwards to the
+// controller is a poor marker, because the broker offers only the versions that the controller supports too.
 var releaseMarkers = []releaseMarker{
 	{"0.10.0", apiFetch, 2},
 	{"0.10.1", apiFetch, 3},

@@ -29,17 +29,18 @@ func isRefusal(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || strings.Contains(err.Error(), "connection refused")
 }
 
-// takeRetry reports whether the negotiation may retry a refused or closed connection. Only its first failure may be
-// retried, and only if the previous Connect did not fail. That way, a broker that stays down gets no more dials than the
-// pool's backoff allows.
+// takeRetry reports whether the negotiation may retry a refused or closed connection, and uses up its only retry. A retry
+// is allowed only for the negotiation's first failure, and only if the Dialer's previous Connect did not fail. That way, a
+// broker that stays down gets no more dials than the pool's backoff allows.
 func (n *negotiation) takeRetry() bool {
 	isFirstFailure := !n.retried && len(n.earlierErrs) == 0 && !n.d.failing.Load()
 	n.retried = true
 	return isFirstFailure
 }
 
-// mayRepeatCheck reports whether Connect should start over because the connection was lost during [Config.Check]. It is
-// false if the previous Connect failed too. It is also false with SASL, because a login is never repeated.
+// mayRepeatCheck reports whether Connect should try once more, because the connection was lost during [Config.Check].
+// There is no second try if the Dialer's previous call of Connect also failed. There is none with SASL either, because
+// Connect never repeats a login.
 func (d *Dialer) mayRepeatCheck(err error) bool {
 	api, wasClosed := ClosedOn(err)
 	wasLost := wasClosed && api == kafkawire.APIKeyMetadata || errors.Is(err, errMayRequireSASL)

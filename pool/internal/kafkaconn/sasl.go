@@ -202,7 +202,8 @@ func (s *saslExchange) converse(conv conversation) error {
 // makes a session seem to expire earlier than it does.
 const maxLifetime = 30 * 24 * time.Hour
 
-// lifetime converts a broker's session lifetime to a Duration. A zero or negative value gives 0, which means no limit.
+// lifetime converts a broker's session lifetime to a Duration of at most maxLifetime. A zero or negative value gives 0,
+// which means no limit.
 func lifetime(millis int64) time.Duration {
 	if millis >= maxLifetime.Milliseconds() {
 		return maxLifetime

@@ -162,9 +162,10 @@ func sentByBroker(err error) []*x509.Certificate {
 	return verification.UnverifiedCertificates
 }
 
-// explainValidity diagnoses a certificate that has expired or is not valid yet, and says where to replace it. brokerChain
-// holds the certificates that the broker sent. If cert is the broker's own certificate or an intermediate CA from that
-// chain, it must be replaced on the broker. Any other CA certificate must be replaced in kafka.tls.ca-file.
+// explainValidity diagnoses a certificate that has expired or is not valid yet. brokerChain holds the certificates that
+// the broker sent. For an expired certificate, the advice says where to replace it. The broker's own certificate and any
+// intermediate CA in brokerChain must be replaced on the broker. Any other CA certificate must be replaced in
+// kafka.tls.ca-file.
 func explainValidity(cert *x509.Certificate, brokerChain []*x509.Certificate) diagnosis {
 	owner, advice := "the broker's certificate", "renew it on the broker"
 	if len(brokerChain) > 0 && !cert.Equal(brokerChain[0]) {
@@ -208,8 +209,8 @@ func (h *handshake) explainName(err x509.HostnameError, addrSetting string) diag
 			"or set kafka.tls.server-name unless " + routesBySNI}
 }
 
-// routesBySNI completes advice such as "remove kafka.tls.server-name if ...". That setting gives all brokers the same
-// server name, so a proxy that routes by SNI would send every connection to the same broker.
+// routesBySNI is the text that ends advice such as "remove kafka.tls.server-name if ...". With that setting, all
+// connections use the same server name. A proxy that routes by SNI would then send them all to the same broker.
 const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).

@@ -17,8 +17,8 @@ type Versions struct {
 	// Metadata v0 and FindCoordinator v0. That allows only lookups of groups, because such a broker would mistake a
 	// transactional id for a group id.
 	Assumed bool
-	// Guessed reports that Assumed is only a guess, based on requests that got no response. The connection must then be
-	// replaced after [GuessedFor].
+	// Guessed reports that the broker is not proven to be older than Kafka 0.10. We only inferred its age from requests that
+	// got no response. The connection must then be replaced after [GuessedFor].
 	Guessed bool
 	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or "4.4 or later". It
 	// is "" if no release matches.
@@ -47,7 +47,7 @@ var assumedVersions = Versions{
 // many.
 const maxAPIs = 1000
 
-// newVersions builds the Versions from an ApiVersions response, which has the given version.
+// newVersions builds a Versions from an ApiVersions response. responseVersion is the API version of that response.
 func newVersions(list *kafkawire.APIVersionsResponse, responseVersion kafkawire.Version) *Versions {
 	v := &Versions{APIs: slices.Clone(list.APIs[:min(len(list.APIs), maxAPIs)]), APIVersions: responseVersion}
 	if _, ok := list.Range(kafkawire.APIKeyAPIVersions); !ok {

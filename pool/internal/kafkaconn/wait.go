@@ -72,16 +72,16 @@ func (c *Conn) AwaitResponse() error {
 			return err
 		}
 		_, err := io.ReadFull(c.nc, make([]byte, 1))
-		// The deadline was just cleared, but c.interrupt may still run for the exchange that has ended, and set a deadline in
-		// the past. That timeout says nothing about the broker, so keep waiting.
+		// The context of the last exchange may have ended, and its callback c.interrupt may run late. The callback sets a
+		// deadline in the past, which makes the read time out. Such a timeout says nothing about the broker, so keep waiting.
 		if !errors.Is(err, os.ErrDeadlineExceeded) {
 			return err
 		}
 	}
 }
 
-// Read reads from the connection on behalf of the frameReader. It starts the wait for the response, unless a write has
-// already started it.
+// Read reads from the connection on behalf of the frameReader. If the timeout for the next response is not running yet,
+// Read starts it.
 func (c *Conn) Read(p []byte) (int, error) {
 	if !c.waiting {
 		c.startWait()
