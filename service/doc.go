@@ -9,8 +9,8 @@
 // [pool.NewCluster] makes the cluster. Give ctx a deadline, because otherwise [Finder.Find] keeps retrying while Kafka is
 // down.
 //
-// Each [Result] has a coordinator or an error. To serve the gRPC API, add a [CoordinatorService] for each Kafka cluster
-// to [Clusters], and register that with your server.
+// Each [Result] has a coordinator or an error. To serve the gRPC API, create a [Clusters], and add one
+// [CoordinatorService] to it for each Kafka cluster. Then register the Clusters value with your gRPC server.
 //
 // This package uses these terms:
 //

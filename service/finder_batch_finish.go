@@ -99,8 +99,8 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// If the batch was hedged, a newer attempt for the key may already have recorded an error. Only an error code from
-		// Kafka may replace that error, and a connection error may not.
+		// A hedged batch was so slow that its keys were queued again. The newer attempt may already have recorded an error for
+		// the key. This batch may replace the recorded error with an error code from Kafka, but not with a connection error.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
@@ -116,9 +116,9 @@ func (b *batch) decide(i, brokers int) decision {
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// Another key may have caused the failure, unless this key was alone in the request that failed. If each key has
-		// its own request, only the first unanswered request counts as failed, because the broker never read the later
-		// ones.
+		// Blame this key only if it was alone in the request that failed. Otherwise another key may be the
+		// cause. If each key has its own request, the failed request is the first unanswered one, because the
+		// broker never read the later requests.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

@@ -17,8 +17,9 @@ import "time"
 // The first request stays in flight until the latest deadline of the waiting calls, but for at least minExchange, and
 // never longer than RequestTimeout.
 //
-// Take a call with a timeout of 5 s. Its keys go to another broker after 1 s if their broker is silent, and after 2.5 s
-// if it is only slow. At 5 s, a key without a final result gets an error from an earlier attempt, or DEADLINE_EXCEEDED.
+// For example, suppose that a call has a timeout of 5 s. If its broker sends nothing on any connection, the keys go to
+// another broker after 1 s. If the broker is still answering other requests, the keys go after 2.5 s. At 5 s, a key
+// without a final result gets the error of an earlier attempt, or DEADLINE_EXCEEDED.
 //
 // A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is never hedged.
 
@@ -54,8 +55,8 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft returns the least and the most time that any of the waiting calls has left. A call without a deadline counts as
-// having requestTimeout left. The first result never exceeds requestTimeout.
+// timeLeft returns the shortest and the longest time until a deadline, among the calls that wait for the lookups. A call
+// without a deadline counts as having requestTimeout left. The shortest time is capped at requestTimeout.
 func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
 	shortest = requestTimeout
 	for _, l := range lookups {
@@ -101,8 +102,9 @@ func (b *batch) hedgeIfDue() {
 	b.sendElsewhere()
 }
 
-// sendElsewhere queues copies of the unanswered lookups for another broker. It copies them because new calls can join a
-// queued lookup, and such calls must not get the response to the older request. The caller holds Finder.mu.
+// sendElsewhere queues copies of the unanswered lookups for another broker. A new call for the same key can share a queued
+// lookup, but must not get the response to a request that was sent before the call began. The original lookups are still
+// waiting for such a response, which is why sendElsewhere queues copies. The caller holds Finder.mu.
 func (b *batch) sendElsewhere() {
 	p := b.p
 	brokers := p.f.cluster.Known()

@@ -61,17 +61,18 @@ type isolation struct {
 	lateTook time.Duration
 }
 
-// timeoutAfter returns the timeout for a batch of suspects, given how long a recent response took. It leaves ample time
-// for another response that is just as slow.
+// timeoutAfter returns the timeout for a batch of suspects (keys that may cause lost requests). took is how long a recent
+// response took. The timeout leaves ample time for another response that is just as slow, up to maxSuspectTimeout.
 func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
 
 // timeoutFor returns the timeout for a batch of suspects (keys whose requests keep getting no valid response).
 //
-// The cause may be a slow broker and not a bad key. A short timeout would then close a working connection, and make the pool
-// avoid a healthy broker. So if a slow batch has ended since one of these keys began to fail (see s.lateAt), timeoutFor
-// allows time for another response that is just as slow, up to maxSuspectTimeout.
+// Requests may fail because a broker is slow, and not because a key is bad. A short timeout would then close a working
+// connection, and make the pool avoid a healthy broker. So timeoutFor checks whether a slow batch has ended (s.lateAt)
+// since one of the suspects began to fail. If so, the timeout leaves room for another response that is just as slow, up to
+// maxSuspectTimeout.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -88,8 +89,9 @@ func (s *isolation) pause() time.Duration {
 	return backoff(min(s.failures-failuresBeforePause, 2))
 }
 
-// isolate prepares a batch of suspects, which are keys that may be breaking their requests. It shortens the batch's
-// timeout, and makes new calls for these keys wait until the batch has ended. The caller holds Finder.mu.
+// isolate prepares a batch of suspects. A suspect is a key that may be the reason why its requests get no
+// valid response. isolate caps the batch's timeout, and makes new calls for these keys wait until the batch
+// has ended. The caller holds Finder.mu.
 func (p *pending) isolate(b *batch) {
 	b.times.deadline = b.times.began.Add(min(p.isolation.timeoutFor(b.lookups), b.times.deadline.Sub(b.times.began)))
 	for _, l := range b.lookups {
@@ -112,9 +114,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding queues an ordinary lookup for the calls that are waiting on the placeholder for l's key (see
-// [pending.isolate]). Call stopHolding if l won't be retried as a suspect, because no batch would serve those calls
-// otherwise. It does nothing if l was not sent as a suspect. The caller holds Finder.mu.
+// stopHolding queues an ordinary lookup for the calls that asked for l's key while l was in flight as a suspect (a key
+// that may be breaking its requests). [pending.isolate] made those calls wait. Call stopHolding if l won't be retried as a
+// suspect, or else no batch would serve them. It does nothing if l was not sent as a suspect. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -158,8 +160,9 @@ func (b *batch) updateSuspicions() {
 	b.p.isolation.adapt(b, loss, now)
 }
 
-// countLostRequest records a lost request for each unanswered lookup, and returns those lookups. If each key had its own
-// request, only the first unanswered lookup is counted and returned, because the broker never read the later requests.
+// countLostRequest counts one lost request (a request without a valid response) against each unanswered lookup, and
+// returns the lookups that it has counted. If the batch sent one request per key, only the first unanswered lookup is
+// counted, because the broker never read the later requests.
 func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup {
 	if b.single {
 		unanswered = unanswered[:min(1, len(unanswered))]
@@ -183,8 +186,9 @@ func (b *batch) blame(lost []*lookup) {
 	}
 }
 
-// adapt updates the timeout and the delay for the next batch of suspects, after the batch b has finished. loss is the
-// error of b's request if a bad key could have caused that error (see breaksRequests), and nil otherwise.
+// adapt updates the timeout and the delay for the next batch of suspects (keys that may be breaking their requests). b is
+// a batch that has just finished. If b failed with an error that one bad key could have caused (see breaksRequests), loss
+// is that error. Otherwise loss is nil.
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

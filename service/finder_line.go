@@ -64,8 +64,8 @@ func (n *line) remove(l *lookup) {
 	}
 }
 
-// leave removes the queued lookups of a call that has stopped waiting, unless other calls still need them. results holds
-// that call's results, which name its keys.
+// leave removes the queued lookups of a call that has stopped waiting, unless other calls still need them. The argument is
+// the call's slice of results, from which leave gets the call's keys.
 func (n *line) leave(results []Result) {
 	for i := range results {
 		if results[i].final {
@@ -98,9 +98,10 @@ func (n *line) first() *lookup {
 	return nil
 }
 
-// take removes and returns up to limit lookups from the queue n.turn, and then switches n.turn to the other queue. It
-// stops early once the keys add up to maxBatchBytes. It skips a lookup if its key was already sent to the given broker. It
-// also skips a lookup whose limit on the batch size (suspicion.atMost) would be exceeded.
+// take removes and returns up to limit lookups for a batch that goes to the given broker. It takes them from the queue
+// whose turn it is, and then gives the turn to the other queue. It stops early once the keys add up to maxBatchBytes. A
+// lookup stays queued if its key was already sent to this broker, or if the batch would be larger than the lookup allows
+// (suspicion.atMost).
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil

@@ -47,7 +47,7 @@ type Exchange struct {
 	Err                      error
 }
 
-// maxTracedCalls is the maximum number of calls that a batch's span refers to.
+// maxTracedCalls is the maximum number of traced calls that one batch's span is linked to.
 const maxTracedCalls = 100
 
 // traced returns ctx if the call is traced, or nil.
@@ -90,8 +90,8 @@ func (f *Finder) tracedCalls(lookups []*lookup) []context.Context {
 	return traced
 }
 
-// acquire waits for a connection that supports at least this FindCoordinator version. It avoids the listed brokers, as
-// long as another healthy broker is connected.
+// acquire waits for a connection to a broker that supports at least the given FindCoordinator version. It uses the
+// addresses in avoid only if no other healthy broker is connected.
 func (f *Finder) acquire(version kafkawire.Version, avoid []string) (*pool.Lease, error) {
 	start := time.Now()
 	lease, err := f.cluster.AcquireBut(f.stop, version, avoid...)

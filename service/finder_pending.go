@@ -9,8 +9,9 @@ import (
 
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
-// Only one batch at a time waits for a connection, plus one for suspects (keys that may be breaking their requests). A
-// batch takes its keys only once it has a connection. So while all connections are busy, keys accumulate for one larger
+// Only one ordinary batch at a time waits for a connection. One batch of suspects may wait too. A suspect is
+// a key whose requests keep getting no valid response, perhaps because of the key itself. A batch takes its
+// keys only once it has a connection. So while all connections are busy, keys accumulate for one larger
 // batch, and the pool's own queue stays short.
 type pending struct {
 	f          *Finder
@@ -114,8 +115,9 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues retries after a pause. A call that asks for one of these keys during the pause gets its own lookup, and
-// so doesn't have to wait. But if the key is a suspect, the call may have to wait for the retry (see [pending.isolate]).
+// addLater queues retries after a pause. A new call that asks for one of these keys during the pause normally gets its own
+// lookup, and doesn't wait. The exception is a suspect, which is a key that may be breaking its requests. A new call for a
+// suspect may have to wait for the retry (see [pending.isolate]).
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -128,8 +130,9 @@ func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	})
 }
 
-// dispatch starts batches for the queued keys. It starts one for the ordinary keys, unless an earlier batch is still
-// about to take them. It starts another for p.suspects, unless such a batch is already running. The caller holds Finder.mu.
+// dispatch starts up to two batches for the queued keys. One is for the ordinary keys, unless an earlier batch has started
+// and has yet to take its keys. The other is for the suspects (keys that may have broken a request), unless a batch of
+// suspects is already running. The caller holds Finder.mu.
 func (p *pending) dispatch() {
 	if p.f.closed {
 		return
@@ -152,9 +155,10 @@ func (p *pending) startBatch(from *line) {
 	p.f.work.Go(func() { p.send(from) })
 }
 
-// gather runs before a new batch asks for a connection, and may delay the batch. An ordinary batch waits briefly for more
-// keys if the Finder is busy. A batch from p.suspects backs off after repeated failures. The result lists the brokers to
-// avoid, because the first queued key was already sent to them.
+// gather runs before a new batch asks for a connection, and may delay the batch. If the Finder is busy, an
+// ordinary batch waits briefly so that more keys can join. A batch of suspects (see finder_isolate.go) waits
+// if several such batches have failed in a row. gather returns the brokers that the batch should avoid,
+// because they gave no final result for the first queued key.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()

@@ -57,8 +57,8 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	}
 
 	results := make([]Result, len(keys))
-	// If a key's row is out of order or missing, the map below holds that key's index. The map is built from our keys,
-	// not from the broker's rows, so an oversized response can't make it grow.
+	// If a key's row is out of order or missing, misplaced holds that key's index. We build the map from our keys and not
+	// from the broker's rows, so that an oversized response can't make it grow.
 	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {
@@ -106,8 +106,8 @@ func hasUsableAddress(row *kafkawire.Coordinator) bool {
 	return row.NodeID >= 0 && pool.IsHost(row.Host) && validPort
 }
 
-// brokerText quotes a broker's error message. It returns "" if there is no message, which FindCoordinator v1 to v3
-// indicate with "NONE".
+// brokerText quotes a broker's error message, or returns "" if there is no message. The text "NONE" counts as no message,
+// because brokers send it as a placeholder in FindCoordinator v1 to v3.
 func brokerText(s string) string {
 	if s == "" || s == "NONE" {
 		return ""

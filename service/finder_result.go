@@ -55,7 +55,8 @@ func (e *LookupError) Error() string {
 	return text
 }
 
-// failure returns the error for one of coordsvc's own reasons.
+// failure returns the LookupError for a Reason that coordsvc defines itself, such as ReasonShuttingDown, rather than for a
+// Kafka error code.
 func failure(r Reason, detail string) *LookupError {
 	return &LookupError{Contract: ContractOfReason(r), Detail: detail}
 }

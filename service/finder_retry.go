@@ -98,7 +98,8 @@ func maxRechecks(e *LookupError, brokers int) int {
 	}
 }
 
-// afterError returns the lookup for the next attempt, after l got the error e from the broker at addr.
+// afterError returns a copy of l for the next attempt. e is the error of the last attempt, which went to the broker at
+// addr. brokers is the number of known brokers.
 func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	next := l.again(addr, brokers)
 	next.retries++

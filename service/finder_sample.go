@@ -42,9 +42,9 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 
 // choose puts up to perPartition distinct keys of each partition into the sample.
 //
-// The choice also helps to detect that partitions were added since s.topic was read. Within a partition, the method
-// prefers keys that would land in different partitions if the partition count doubled. After partitions are added, such
-// keys are likely to get different coordinators, so the sample no longer matches s.topic.
+// The sample should also reveal whether partitions were added since s.topic was read. So among the keys of one partition,
+// choose prefers keys that would hash to different partitions if the partition count doubled. If partitions were added,
+// such keys are likely to get different coordinators, which shows that s.topic is out of date.
 func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
 	s.chosen = nil

@@ -136,8 +136,8 @@ func init() {
 	}
 }
 
-// Contracts returns all rows of the error contract: Kafka's codes first, then
-// coordsvc's reasons.
+// Contracts returns one [Contract] for each known reason why a lookup can fail. Kafka's error codes come first, then the
+// reasons that coordsvc adds.
 func Contracts() []Contract {
 	rows := make([]Contract, 0, len(kafkaRows)+len(ownRows))
 	for _, row := range kafkaRows {

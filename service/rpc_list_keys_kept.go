@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// keepListingFor is how long a listing is kept for later pages.
+	// keepListingFor is the longest time for which a listing is kept for later pages.
 	keepListingFor  = 30 * time.Second
 	maxKeptListings = 16
 )
@@ -18,11 +18,13 @@ const (
 // keptListings keeps the key lists that ListKeys has read from Kafka, to serve their later pages
 // (docs/adr/0001-no-cache.md).
 //
-// Each listing is stored in a slot with a random id. Callers that ask for the same key type, brokers and partitions (the
-// same selection) share a slot, which holds the newest of their listings. Incomplete listings get a separate slot.
+// Each list of keys (a listing) is stored in a slot with a random id. A selection is the key type, brokers and partitions
+// that a caller asks for. Callers with the same selection share a slot, which holds the newest of their listings. An
+// incomplete listing never shares a slot with a complete one.
 //
-// A page token lists the ids of the slots that it may use. ListKeys adds an id only right after it has read the keys from
-// Kafka for that caller. So a later page never comes from a listing that is older than the caller's first page.
+// A page token lists the ids of the slots from which the next page may be served. ListKeys adds a slot's id to a caller's
+// token only right after it has read the keys from Kafka for that caller. So a later page never comes from a listing that
+// is older than the listing of the caller's first page.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first

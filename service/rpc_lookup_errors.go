@@ -25,8 +25,8 @@ type errorWriter struct {
 	short     map[errorOrigin]string
 }
 
-// An errorOrigin is the reason of an error, and the broker that returned it. Keys with the same errorOrigin share one
-// shortened message.
+// An errorOrigin pairs an error's Reason with the broker that returned the error. Once the error messages of a response
+// reach maxFullMessageBytes, keys with the same errorOrigin share one short message.
 type errorOrigin struct {
 	reason     Reason
 	answeredBy string

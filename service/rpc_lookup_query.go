@@ -20,11 +20,12 @@ type query struct {
 	readOnly bool
 	began    time.Time
 	deadline time.Time
-	// staleSource is the address of a broker that returned one of the results although it is cut off from the
-	// controllers. If it is not empty, the response gets a warning.
+	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
+	// broker's address. The response then gets a warning.
 	//
-	// replaceIfStale sets this field, and first tries to get fresh results by repeating the lookup. The warning uses this
-	// field instead of checking the brokers again, so that it appears only after that attempt.
+	// In an ordinary lookup, replaceIfStale sets this field, and tries to get fresh results by repeating the lookup. The
+	// warning reads this field instead of checking the brokers again, so that such a lookup warns only after that attempt. A
+	// lookup with explanations sets the field too, but is not repeated.
 	staleSource string
 }
 

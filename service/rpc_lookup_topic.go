@@ -8,12 +8,12 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// guardInternalTopic decides whether a lookup may be sent. FindCoordinator makes the broker create a missing internal
-// topic, such as __consumer_offsets. A read-only lookup must not cause that, and no lookup should be sent while that
-// creation is stuck.
+// guardInternalTopic decides whether a lookup may be sent. If an internal topic such as __consumer_offsets is missing,
+// FindCoordinator makes the broker create the topic. A read-only lookup must not have that side effect. And if the broker
+// is stuck waiting for ZooKeeper to create the topic, each further lookup would block one of its request handler threads.
 //
-// guardInternalTopic returns nil if the lookup may go ahead. Otherwise it returns a failed result for each key, or a
-// gRPC status as the error, and the caller must not send the lookup.
+// guardInternalTopic returns nil for both results if the lookup may be sent. A refusal is either one failed Result per
+// key, or a gRPC status error for the whole call.
 func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) ([]Result, error) {
 	switch {
 	case q.readOnly:
@@ -42,8 +42,9 @@ func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query)
 	}
 }
 
-// refuseIfCreationHangs keeps lookups from piling up on a broker that is waiting for ZooKeeper to create the internal
-// topic. Each such lookup would block one of the broker's request handler threads.
+// refuseIfCreationHangs fails all keys of the query if Kafka seems to be waiting for ZooKeeper to create the internal
+// topic. Each lookup would then block one of the broker's request handler threads. The results and the error are both nil
+// if the lookup may go ahead.
 func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()

@@ -60,7 +60,7 @@ func (v *violations) status() error {
 	return newStatus(codes.InvalidArgument, message, info, &errdetails.BadRequest{FieldViolations: v.named})
 }
 
-// keyFailure returns the gRPC status of a GetCoordinator call whose key has no coordinator.
+// keyFailure returns the gRPC status of a GetCoordinator call whose lookup failed. r.Err must not be nil.
 func keyFailure(r *Result, message string) error {
 	return errorStatus(r.Err, message, map[string]string{"answered_by": r.AnsweredBy})
 }
@@ -74,7 +74,7 @@ func wholeFailure(results []Result) error {
 		if e == nil || results[i].AnsweredBy != "" || !wholeReasons[e.Reason] {
 			return nil
 		}
-		// Prefer any other error to a timeout, because it says more about the cause.
+		// A timeout says little about the cause, so prefer any other error.
 		if worst.Reason == ReasonDeadlineExceeded {
 			worst = e
 		}
@@ -82,8 +82,8 @@ func wholeFailure(results []Result) error {
 	return statusOf(worst)
 }
 
-// wholeReasons are the reasons that aren't specific to a key, such as an unreachable broker. If every key fails for one
-// of these reasons, wholeFailure fails the whole FindCoordinators call.
+// wholeReasons are the reasons that aren't specific to a key, such as an unreachable broker. wholeFailure fails a
+// FindCoordinators call only if every key has failed for one of these reasons.
 var wholeReasons = map[Reason]bool{
 	ReasonBrokerUnreachable: true, ReasonTLSFailed: true, ReasonSASLFailed: true, ReasonNotAKafkaBroker: true,
 	ReasonDeadlineExceeded: true, ReasonOverloaded: true, ReasonShuttingDown: true, ReasonInternal: true,
