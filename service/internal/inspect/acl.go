@@ -60,9 +60,9 @@ func missing(acl ACL) Cause {
 
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
-// refusal returns the Cause to report when a broker denies a request that needs DESCRIBE on CLUSTER. The Cause tells the
-// user to grant that permission, unless view.SeesAllGroups shows that coordsvc already has it. The given action is what the
-// broker denied, such as "list reassignments".
+// refusal returns the Cause to report when a broker denies a request that needs DESCRIBE on CLUSTER. action names the
+// request, such as "list reassignments". Normally the Cause tells the user to grant that permission. If view.SeesAllGroups
+// is true, coordsvc already has the permission, and the Cause says so instead.
 func (view *View) refusal(action string) Cause {
 	if view.SeesAllGroups {
 		return Cause{Text: "the broker denied the request to " + action + ", although coordsvc has " + describeCluster.Permission(false)}
@@ -71,7 +71,8 @@ func (view *View) refusal(action string) Cause {
 }
 
 // mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER. It returns false if the
-// request fails. That is safe, because the caller then tells the user that a check could not be made.
+// request fails, or if the broker is too old to report permissions. False is the safe result, because
+// [Inspector.Unidentified] then tells the user that coordsvc could not verify the brokers' addresses.
 func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	const (
 		describeConfigs kafkawire.ACLOperations = 1 << 10
@@ -86,8 +87,8 @@ func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	}))
 }
 
-// For rewords the cause for Amazon MSK if iam is true: the text then names the missing IAM action instead of the missing
-// ACL. Otherwise it returns c unchanged.
+// For returns the cause in the wording that fits the cluster's access control. If iam is true (Amazon MSK with IAM), the
+// text names the missing IAM action instead of the missing ACL. If iam is false, c is returned unchanged.
 func (c Cause) For(iam bool) Cause {
 	if iam && c.MissingACL != (ACL{}) {
 		c.Text = strings.Replace(c.Text, c.MissingACL.Permission(false), c.MissingACL.Permission(true), 1)

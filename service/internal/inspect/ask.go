@@ -92,7 +92,8 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 }
 
 // askHedged is like askAny, but the caller chooses when a slow request also goes to other brokers. Each time the interval
-// passes without a result, askHedged starts another copy of the request. At most maxCopies run, including the first.
+// passes, askHedged starts another copy of the request, unless a copy has already succeeded or failed. It starts at most
+// maxCopies, including the first.
 func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, maxCopies int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T

@@ -30,15 +30,16 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators handles the keys whose coordinator is not the leader of their partition (PartitionsChanged). It
-// asks these coordinators whether they serve the keys anyway, and stores the results in AtCoordinator. It leaves Finding
-// unchanged.
+// askOtherCoordinators handles the keys with the finding PartitionsChanged. If the lookup of such a key named a
+// coordinator, that broker is not the leader of the key's partition. askOtherCoordinators asks it whether it serves the
+// key anyway. The answer goes into the key's AtCoordinator field, and Finding stays unchanged.
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
 		asked[n].Finding = e.Finding
 		if e.Finding == PartitionsChanged && e.Found.Err == nil {
-			// Leave Partition nil, because this coordinator hashes the key to a different partition.
+			// Leave Partition nil. e.Partition is the partition that coordsvc computed for the key, but this coordinator hashes
+			// the key to a different one.
 			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found}
 		}
 	}
@@ -95,7 +96,7 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 
 // askShareCoordinator checks whether a share coordinator serves the partitions of the keys. It asks about made-up keys
 // that hash to the same partitions, because the real keys may name topics that don't exist. The request needs
-// CLUSTER_ACTION, and coordsvc has that permission, or the lookup would have failed.
+// CLUSTER_ACTION. The lookup needed the same permission and has succeeded, so coordsvc has it.
 func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, view *View, node int32, all []*Explanation) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {
@@ -131,8 +132,8 @@ func withFinding(all []*Explanation, f Finding) []*Explanation {
 // partitions, so probeAll first asks about only one key per partition. If the answer applies only to that key, as a denial
 // does, probeAll asks about the partition's other keys too.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
-	// Share keys are the only type that isn't Listable. For them, only ping the broker. A request about a share partition
-	// can time out just because a commit is pending, so it wouldn't show whether the broker is hung.
+	// For share partitions, the only key type that isn't Listable, just ping the broker. A request about a share partition
+	// can time out merely because a commit is pending, so a timeout wouldn't show that the broker is hung.
 	if !Listable(t) {
 		return ping(ctx, lease, all)
 	}

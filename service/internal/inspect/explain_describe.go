@@ -37,14 +37,15 @@ type Description struct {
 	// Leaderless are the partitions of the group's topics that have no working leader.
 	Leaderless SomePartitions
 	Unowned    Unowned
-	// HasPattern reports that a member subscribes to a pattern. Pattern is "" if the caller may not see it.
+	// HasPattern reports that a member subscribes to topics by a regular expression. Pattern is that expression, or "" if
+	// the caller may not see it.
 	HasPattern bool
 	Pattern    string
 	// Timeout is the transaction timeout. It is zero for a group.
 	Timeout time.Duration
-	// Blocked reports that a transaction is stuck. For a group, this means that an open transaction kept one of its
-	// offsets pending through repeated checks. For a transactional id, it means that the state stayed PrepareCommit or
-	// PrepareAbort.
+	// Blocked reports that a transaction is stuck. For a group, this means that an open transaction kept one of its offsets
+	// pending through repeated checks. For a transactional id, it means that the state stayed PrepareCommit, PrepareAbort or
+	// PrepareEpochFence.
 	Blocked bool
 	// ShareState explains what is wrong with the share state topic. It is set only for a share group, and only if that
 	// topic does not work.
@@ -167,8 +168,9 @@ var groupAPIs = []groupAPI{
 	}},
 }
 
-// describeGroups tries the API of each group type in turn. If none of the APIs finds a group, the group is reported as
-// not existing. But if these APIs can miss a group on this broker's Kafka version, DescriptionNotSeen is set instead.
+// describeGroups describes the groups by trying the API of each group type in turn. A group that no API finds is normally
+// reported as not existing. But the broker may be too old to show groups without members, or may have a group type that
+// coordsvc doesn't support. The group might then still exist, so describeGroups sets its DescriptionNotSeen instead.
 func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, how detail) error {
 	if !speaks(lease, kafkawire.APIKeyDescribeGroups, 0) {
 		setNotSeen(all, tooOldForGroups)

@@ -77,10 +77,10 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
-// A rebalance waits for the members that must give up partitions, and judgeMembers marks them Awaited. Some Kafka versions
-// don't report which partitions a member must give up, so an old member epoch serves as the sign. But a member that only
-// gains partitions also keeps its old epoch until its next heartbeat. Therefore, members with fewer partitions than their
-// target assignment are marked only if they are the only members with an old epoch.
+// judgeMembers marks as Awaited the members that a rebalance is waiting for. These are normally the members that must give
+// up partitions. Some Kafka versions don't report which partitions a member must give up, so judgeMembers looks for an old
+// member epoch instead. However, a member that only gains partitions also keeps its old epoch until its next heartbeat. So
+// members with fewer partitions than their target assignment are marked only if no other members have an old epoch.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"

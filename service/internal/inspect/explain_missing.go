@@ -80,8 +80,9 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	return e
 }
 
-// countRegistered returns the number of brokers that are registered with KRaft. That includes stopped brokers, because KRaft
-// also places replicas on them. It returns 0 before Kafka 4.0 and with ZooKeeper, where brokers don't report this.
+// countRegistered returns the number of brokers that are registered with the KRaft controller. The count includes stopped
+// brokers, because KRaft places new replicas on stopped brokers too. The result is 0 before Kafka 4.0 and with ZooKeeper,
+// because DescribeCluster can't list stopped brokers there.
 func countRegistered(ctx context.Context, lease *pool.Lease) (int, error) {
 	const withFenced kafkawire.Version = 2
 	if !speaks(lease, kafkawire.APIKeyDescribeCluster, withFenced) {

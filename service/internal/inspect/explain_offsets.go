@@ -13,8 +13,9 @@ import (
 // committed offsets only to see whether they advance, and never returns them to the caller.
 
 const (
-	// maxOffsetChecks is the most keys that a call may have and still be checked for pending offsets. Each group needs its
-	// own requests, and the broker threads that serve them also serve heartbeats.
+	// maxOffsetChecks limits the check for pending offsets. If a call has more keys than this, none of its
+	// groups is checked. The check sends separate requests for each group, and the broker threads that serve
+	// these requests also serve heartbeats.
 	maxOffsetChecks = 500
 	// maxNamedPartitions limits how many partitions the first OffsetFetch request for a group lists. Above the limit, the
 	// request asks for all committed offsets instead.
@@ -24,9 +25,10 @@ const (
 
 var tooManyGroups = Cause{Text: fmt.Sprintf("explain at most %d groups in one call", maxOffsetChecks)}
 
-// needsOffsetCheck reports whether a group should be checked for pending offsets. It skips a group if an in-sync follower
-// of its coordinator partition doesn't respond, because commits to that partition then hang. From Kafka 4.0 on, our
-// OffsetFetch would wait for these commits, and would delay the requests of other calls.
+// needsOffsetCheck reports whether to check a group for offsets that are pending in an open transaction. It returns false
+// if an in-sync follower of the group's partition of __consumer_offsets doesn't respond. Commits to that partition then
+// hang. From Kafka 4.0 on, the check's OffsetFetch request would wait for those commits, and would delay the requests of
+// other calls.
 func (e *Explanation) needsOffsetCheck(view *View) bool {
 	d := e.Description
 	if e.Finding != Serving || d == nil || d.State == "" {
@@ -37,8 +39,9 @@ func (e *Explanation) needsOffsetCheck(view *View) bool {
 	return hasOffsets && !commitsMayWait
 }
 
-// pendingOffsets tracks, for the groups of one coordinator, the partitions whose offsets were pending in every check so
-// far. It maps each such partition to its last committed offset.
+// pendingOffsets tracks, for the groups of one coordinator, the partitions that had a pending offset in every check so
+// far. An offset is pending while the transaction that wrote it is open. For each group, the inner map holds the last
+// committed offset of each such partition.
 type pendingOffsets map[*Explanation]map[topicPartition]int64
 
 type topicPartition struct {
@@ -124,7 +127,7 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 }
 
 // selection returns the partitions to list in a group's OffsetFetch request. The first request lists the partitions of the
-// topics that the group consumes, and later requests list the partitions whose offsets have stayed pending.
+// topics that the group consumes. Later requests list only the partitions that had a pending offset in every check so far.
 //
 // If the topics are unknown or have too many partitions, selection returns nil, which asks for all partitions that have a
 // committed offset. That is only a fallback, because it misses a partition whose very first offset is pending.

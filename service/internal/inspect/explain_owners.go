@@ -85,7 +85,8 @@ func (s *subscription) unowned(sizes topicSizes) map[string][]int32 {
 }
 
 // lacksOwner reports whether the group subscribes to the topic, but no subscriber owns the partition. It returns false if
-// s is nil, which means that the group is not stable.
+// the owners are not known. That is the case if s is nil, as for a group that is not stable, or if the group is not a
+// classic group.
 func (s *subscription) lacksOwner(topic string, partition int32) bool {
 	if s == nil {
 		return false

@@ -59,8 +59,8 @@ func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, 
 }
 
 // closest returns, for each key, the name in the lists that is the fewest typos away, or "" if none is close. It skips the
-// names that maySee rejects. On a tie, the first name in sort order wins. It returns nil if ctx ends during the search of a
-// long list.
+// key itself, and the names that maySee rejects. On a tie, the first name in sort order wins. It returns nil if ctx ends
+// during the search of a long list.
 func closest(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {

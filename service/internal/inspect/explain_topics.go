@@ -38,8 +38,8 @@ type subscription struct {
 	topics      []string // sorted
 	isTruncated bool     // the group has more topics than are listed here
 	inUse       []string // the topics of which a member has partitions
-	// owned lists the assigned partitions by topic. It is nil except in a classic group, where a client does the
-	// assigning. See [kafkawire.GroupAssignment].
+	// owned lists the assigned partitions by topic. It is set only for a classic group, in which a member computes the
+	// assignment instead of the broker. See [kafkawire.GroupAssignment].
 	owned map[string][]int32
 
 	differs, hasMisassigned, hasStatic bool

@@ -20,7 +20,8 @@ const (
 	// time, but at least minStuckAfter.
 	stuckAfter    = 2 * time.Second
 	minStuckAfter = 500 * time.Millisecond
-	// firstPause is the time between the first two checks of a key (see [keyCheck]). Each further pause is twice as long.
+	// firstPause is the time between the first two checks of a key (see [keyCheck]). Each further pause is twice as long,
+	// but the last pause ends when the state would count as stuck.
 	firstPause = 50 * time.Millisecond
 )
 
@@ -31,8 +32,9 @@ func stuckCheckGap(t kafkawire.KeyType, why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether offsets are pending in a transaction", Cause: why}
 }
 
-// A keyCheck asks a coordinator once about keys that seem to have a problem (suspects), and returns those that still do.
-// On an error, it also returns the keys that it could not check.
+// A keyCheck asks a coordinator once about the suspects, which are keys that seem to be stuck in a bad state, such as a
+// group with unassigned partitions. It returns the keys that still seem stuck. If it returns an error, the list also
+// includes the keys that it could not check.
 type keyCheck func(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error)
 
 // checkTransactions sets Description.Blocked for the keys that have a stuck transaction.
@@ -93,12 +95,13 @@ func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Exp
 	}
 }
 
-// isEnding reports whether the transaction is in PrepareCommit or PrepareAbort, where the coordinator has yet to write its
-// markers. d may be nil.
+// isEnding reports whether the transaction's state starts with Prepare, as PrepareCommit does. In such a state, the
+// coordinator has yet to write the transaction's markers. d may be nil.
 func (d *Description) isEnding() bool { return d != nil && strings.HasPrefix(d.State, "Prepare") }
 
-// stillEnding is the [keyCheck] for transactional ids. It returns the ids whose transaction is still in PrepareCommit or
-// PrepareAbort. An id whose start time has changed has begun a new transaction, so it isn't stuck.
+// stillEnding is the [keyCheck] for transactional ids. It returns the ids whose transaction is still in PrepareCommit,
+// PrepareAbort or PrepareEpochFence. It leaves out an id whose transaction has a different start time than before. Such an
+// id has begun a new transaction, so it isn't stuck.
 func stillEnding(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	started := map[string]int64{}
 	for some := range slices.Chunk(distinctKeys(suspects), describedPerRequest) {

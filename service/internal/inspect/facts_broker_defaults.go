@@ -18,8 +18,9 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// internalDefault calls readDefault with an internal topic that inherits the brokers' default min.insync.replicas. That
-// way the default can be read before the user topics are known. It returns zero if no internal topic inherits the default.
+// internalDefault returns the brokers' highest default min.insync.replicas. It calls readDefault with an internal topic
+// that inherits this default, so it works before the user topics are known. It returns the zero value if no internal topic
+// inherits the default.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -28,10 +29,10 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. It uses the value from each broker's own
-// configs, if beginOwnDefaults got one. As a fallback, it asks the remaining brokers for the configs of the given topic,
-// which must inherit the default. The fallback is slower with ZooKeeper, where coordsvc sends one request for topic configs
-// at a time.
+// readDefault returns the highest default min.insync.replicas of all brokers. It prefers the values that beginOwnDefaults
+// has read from the broker configs. Each broker without such a value is asked for the configs of the given topic instead,
+// so that topic must inherit the default. This fallback is slower in a ZooKeeper cluster, because there coordsvc sends
+// only one request for topic configs at a time.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -101,14 +102,15 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 	return resp.Resources[0].Settings, nil
 }
 
-// highestDefault asks each of the brokers for the min.insync.replicas of a topic that inherits the default, and returns
-// the highest value. The values differ while a rolling restart changes the default. The leader's value applies, and any of
-// the brokers may become the leader.
+// highestDefault returns the highest default min.insync.replicas among the given brokers. It asks each broker for the
+// configs of the given topic, which must inherit the default. The brokers' defaults differ while a rolling restart changes
+// the setting. Kafka applies the default of a partition's leader, and any of the brokers may become the leader.
 //
-// Each broker first gets a small Metadata request, which shows whether it responds at all. If only the request for the
-// configs fails, the result notSeen says why. A broker that fails the Metadata request, or that already timed out earlier in
-// the call, may simply be down. Its failure goes to [Facts.Unread] instead, and package verdict decides whether that matters.
-// The exception is a [pool.OverdueError] on the request for the configs, which sets notSeen even after an earlier timeout.
+// Each broker first gets a small Metadata request, which shows whether the broker responds at all. If the broker responds
+// but the request for the configs fails, notSeen says why. A broker may simply be down if it fails the Metadata request,
+// or if it timed out earlier in the call. A failure at such a broker goes to [Facts.Unread] instead of notSeen, and
+// package verdict decides whether the failure matters. One error sets notSeen even after an earlier timeout: a
+// [pool.OverdueError] on the request for the configs.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {

@@ -50,8 +50,9 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess estimates whether topics are hidden on a broker that did not list its log directories. Its arguments are the result
-// of checking whether coordsvc is authorized to describe a topic with a random name.
+// guess estimates whether ACLs hide topics on a broker, if hiddenOn could not find out. Before calling guess, the caller
+// checks whether coordsvc is authorized to describe a topic with a random name. mayDescribeRandom and err are the result
+// of that check.
 func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic

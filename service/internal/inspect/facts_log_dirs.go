@@ -22,9 +22,9 @@ type storedTopics struct {
 
 // storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list.
 //
-// Concurrent calls share one DescribeLogDirs request, so the response may have been compared with another call's snapshot.
-// If that snapshot is older than s, the request is repeated, because an ACL may have hidden a topic between the two
-// snapshots.
+// Concurrent calls share one DescribeLogDirs request, so its response may have been compared with another call's snapshot
+// instead of s. If that snapshot is older than s, the request is repeated. The reason is that a new ACL may have hidden a
+// topic after the older snapshot was taken, and the comparison would have missed that topic.
 func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt
@@ -52,8 +52,9 @@ func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int
 	}
 }
 
-// readStored returns the user topics that are in a broker's log directories but not in the snapshot. If the snapshot has
-// been garbage collected, it returns all of the broker's user topics.
+// readStored returns the user topics that are in a broker's log directories, but not in the Metadata snapshot that known
+// points to. The pointer is weak, so the snapshot may have been garbage collected. readStored then returns all of the
+// broker's user topics.
 func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snapshot]) ([]string, error) {
 	resp := &logDirs{known: known}
 	switch err := lease.Do(ctx, new(kafkawire.DescribeLogDirsRequest), resp); {

@@ -43,8 +43,9 @@ func (i *Inspector) checkResizes(ctx context.Context, view *View, lookUp LookUp)
 	return each(existing, func(t *Topic) Resize { return i.checkResize(ctx, view, t, lookUp) })
 }
 
-// checkResize finds out whether any broker still uses an old partition count for the topic. It asks all brokers, because
-// some may have restarted already.
+// checkResize finds out whether any broker still uses an old partition count for the topic. A broker reads
+// the count only when it starts, so brokers that started at different times may use different counts.
+// checkResize therefore asks all brokers.
 func (i *Inspector) checkResize(ctx context.Context, view *View, topic *Topic, lookUp LookUp) Resize {
 	s := newResizeCheck(topic, lookUp)
 	results := each(view.Brokers, func(node int32) error { return i.compareCoordinators(ctx, s, node) })
@@ -69,8 +70,9 @@ func (i *Inspector) checkResize(ctx context.Context, view *View, topic *Topic, l
 	return r
 }
 
-// compareCoordinators looks up s.keys at one broker, and checks that each key's coordinator is the leader of the key's
-// partition. It sets s.changed if there is a mismatch, and a second lookup confirms it.
+// compareCoordinators looks up s.keys at one broker, and checks that each key's coordinator is the leader of
+// the key's partition. A mismatch may just be due to a leader change. So s.changed is set only if a second
+// lookup confirms the mismatch.
 func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, node int32) error {
 	found, err := askNode(ctx, i.cluster, node, s.lookUpAll(&i.learned().mayProbe[s.keyType]))
 	if err != nil {
@@ -104,8 +106,9 @@ type resizeCheck struct {
 	keys    []string
 	lookUp  LookUp
 
-	// Only one broker at a time is asked to confirm a mismatch between coordinators and leaders. Its answer usually either
-	// proves a change or reveals the new leaders, so the other brokers need no more requests.
+	// turn is a lock, so that only one broker at a time is asked to confirm a mismatch between coordinators and leaders.
+	// That broker's answer usually proves that the partition count has changed, or reveals new leaders that explain the
+	// mismatch. Either way, the other brokers then need no more requests.
 	turn    chan struct{} // guards the fields below
 	topic   *Topic
 	changed bool
@@ -128,9 +131,9 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a request that looks up all of s.keys. Kafka logs each key to which it denies access, so the request
-// first tries a single key, and stops if that is denied. It skips this trial if the given flag is set, which means that
-// the ACLs seem to allow requests about made-up keys.
+// lookUpAll returns a request that looks up all of s.keys. Kafka logs each key to which it denies access. So the request
+// first looks up a single key, and stops if that key is denied. The request skips this first step if allowed is true,
+// which means that the ACLs seem to allow requests about made-up keys. The full lookup updates allowed.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -163,8 +166,8 @@ func orDenial(found []Found, err error) error {
 	return nil
 }
 
-// causeOf converts the error of a lookup into a Cause. It leaves Failed unset if Kafka denied the lookup, or if a retry
-// wouldn't help (see isFinal).
+// causeOf converts the error of a lookup into a Cause. It sets Cause.Failed only if trying again may help. That is not the
+// case if Kafka denied the lookup, or if the error is final (see isFinal).
 func (s *resizeCheck) causeOf(err error) Cause {
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
@@ -178,10 +181,11 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether the lookup of any of s.keys contradicts the topic's leaders. A lookup does so if it returned a
-// coordinator that doesn't lead the key's partition, or COORDINATOR_NOT_AVAILABLE although that partition has a leader.
-// The caller may pass several versions of the topic, read at different times. A lookup must then contradict all of them.
-// The result is false if no key got a coordinator, because the broker is then probably just starting.
+// disagrees reports whether the lookup of any of s.keys contradicts the topic's leaders. There are two kinds of
+// contradiction: the coordinator doesn't lead the key's partition, or the lookup returned COORDINATOR_NOT_AVAILABLE
+// although the partition has a leader. topics holds one or more versions of the same topic, read at different times. A key
+// counts only if its result contradicts every version. If no key got a coordinator, the broker is probably just starting,
+// so disagrees returns false.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false
@@ -199,9 +203,10 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	return false
 }
 
-// confirm checks that a mismatch between coordinators and leaders is not just due to a leader change. On one connection,
-// it reads Metadata, repeats the lookup, and reads Metadata again if the mismatch persists. The result's Topic comes from
-// the last of these reads.
+// confirm rechecks a lookup whose coordinators didn't match the partitions' leaders, because a leader may just have
+// changed. On one connection, confirm reads Metadata and repeats the lookup. If the two still disagree, it reads Metadata
+// again. Changed is true only if the lookup contradicts both Metadata responses. The result's Topic comes from the last
+// Metadata response.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

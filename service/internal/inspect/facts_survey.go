@@ -19,7 +19,8 @@ type Survey struct {
 	Loading []int32
 	// Gaps has an entry for each topic for which coordsvc could not check whether the leaders serve their partitions.
 	Gaps []Gap
-	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. It is nil unless that is the case.
+	// NoOffsetsTopic is set if coordsvc has found that __consumer_offsets is missing, and that Kafka can't create it. It
+	// explains why the creation fails.
 	NoOffsetsTopic *Explanation
 }
 
@@ -113,10 +114,11 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic drops the results that would be false alarms for a topic whose partition count has changed. A broker uses
-// the old count until it restarts, so it may reject our made-up keys, which we chose with the new count. That is why
-// discardTopic clears topic.Responses. A transaction coordinator may also keep reporting that it is loading a partition, so
-// for the transaction topic, discardTopic removes the topic's entries from s.Loading too.
+// discardTopic drops the results that would be false alarms for a topic whose partition count has changed. A
+// broker uses the old count until it restarts. We chose the made-up keys of our probes with the new count,
+// so the broker may reject them. discardTopic therefore clears topic.Responses. A transaction coordinator
+// may also keep reporting that it is loading a partition. So if the topic is __transaction_state,
+// discardTopic also removes the topic's entries from s.Loading.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
@@ -148,5 +150,6 @@ func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 // can't filter by state and lists all groups.
 type unusedGroups struct{ kafkawire.ListGroupsResponse }
 
-// Transient marks the response as needing memory only while it is decoded, for the memory accounting in package reads.
+// Transient is a marker method for package reads, which tracks the memory of responses. It says that this response is
+// dropped right after decoding.
 func (*unusedGroups) Transient() {}

@@ -40,8 +40,8 @@ func (i *Inspector) describeAtAny(ctx context.Context, sources []int32, topics [
 	return askAny(ctx, i.cluster, sources, describeInTime(topics))
 }
 
-// describeInTime returns a request for topic configs. With ZooKeeper, the request gets only half of the remaining time,
-// so that the call can still report a ZooKeeper outage.
+// describeInTime returns a request for topic configs. In a ZooKeeper cluster, such a request hangs while ZooKeeper is
+// down. So in such a cluster the request gets only half of the remaining time, which leaves time to report the outage.
 func describeInTime(topics []string) request[map[string]Settings] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
 		if lease.UsesZooKeeper() {
@@ -206,8 +206,9 @@ func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []st
 	return nil
 }
 
-// nextSize returns how many topics the next DescribeConfigs request should name, so that it takes about zooKeeperHold. The
-// arguments are the number of topics in the last request, and how long the broker spent on that request.
+// nextSize returns how many topics the next DescribeConfigs request should name. The goal is a request that keeps the
+// broker busy for about zooKeeperHold. size is the number of topics in the last request, and worked is how long the broker
+// spent on that request.
 func nextSize(size int, worked time.Duration) int {
 	const maxGrowth = 4
 	fitting := int(time.Duration(size) * zooKeeperHold / max(worked, time.Millisecond))

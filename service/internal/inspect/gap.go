@@ -46,9 +46,9 @@ type Cause struct {
 	MissingACL ACL // the ACL that would let coordsvc check the fact; zero if there is none
 	// Failed reports that a request failed, so trying again may help.
 	Failed bool
-	// Overdue reports that the pool is holding the request back, because a broker still hasn't answered an earlier one. A
-	// longer timeout doesn't help then. The field ZooKeeper is set if ZooKeeper is probably down. Final is set if retrying
-	// later won't help either. See [pool.OverdueError].
+	// Overdue reports that the pool is holding the request back, because a broker still hasn't answered an earlier request.
+	// A longer timeout doesn't help then. The field ZooKeeper reports that ZooKeeper is probably down. The field Final
+	// reports that the request is held back and that retrying later won't help. See [pool.OverdueError].
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool

@@ -1,7 +1,7 @@
 // Package inspect reads the state of a Kafka cluster's partitions, controller quorum, groups and transactional ids. It
-// avoids requests that would create a topic. The exception is [Inspector.CheckCreation], which is part of an ordinary
-// lookup. A result says what coordsvc could not check, and doesn't mistake "not authorized to see it" for "it doesn't
-// exist".
+// avoids requests that would create a topic. Only [Inspector.CheckCreation] may create one, because it runs just before an
+// ordinary lookup that would create the same internal topic. A result says what coordsvc could not check, and doesn't
+// mistake a missing permission for something that doesn't exist.
 //
 // # Terms
 //

@@ -25,8 +25,8 @@ type Key struct {
 type Keys struct {
 	Node int32
 	List []Key // sorted by ID
-	// Incomplete says why List may lack some of the broker's keys, and is zero if no reason is known. It doesn't cover
-	// single keys that ACLs hide; see [Inspector.HiddenKeys].
+	// Incomplete says why List may lack some of the broker's keys, and is zero if no reason is known. A broker also silently
+	// omits the keys that ACLs hide from coordsvc. Incomplete doesn't report those keys; see [Inspector.HiddenKeys].
 	Incomplete Cause
 
 	addressGaps []Gap // set if the list may have come from another broker
@@ -125,9 +125,10 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing sets k.Incomplete if the list may lack keys, because the broker may not be serving all the partitions that
-// it leads. It uses the answers that askLeader has recorded in topic.Responses, and the Cause that askLeader returned. The
-// result is true if another attempt would not help, so the caller should stop retrying.
+// checkServing decides whether the broker's list of keys can be trusted, and sets k.Incomplete if not. The
+// list may lack keys if the broker doesn't serve all the partitions that it leads. Call askLeader first:
+// checkServing reads the broker's answers from topic.Responses, and the argument why is the Cause from
+// askLeader. The result is true if a retry would not help.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)
@@ -171,7 +172,8 @@ func (t *Topic) leads(node int32) bool {
 	return slices.ContainsFunc(t.Partitions, func(p partitions.Partition) bool { return p.Leader == node })
 }
 
-// list returns the keys of one broker, from a request that was sent after the given time.
+// list returns the keys of type t that one broker coordinates. Concurrent calls may share the request to the broker, but
+// the result never comes from a request that was sent before began.
 func (i *Inspector) list(ctx context.Context, t kafkawire.KeyType, node int32, began time.Time) (*keyList, error) {
 	ask := listGroups
 	if t == kafkawire.KeyTypeTransaction {

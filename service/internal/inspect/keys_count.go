@@ -63,9 +63,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// HiddenKeys checks whether ACLs hide keys. Skip that check if a broker has already answered a request about a made-up
-	// transactional id, which suggests that coordsvc may see all ids. Look only at the brokers in nodes, because other
-	// goroutines may still be writing the responses of other leaders.
+	// HiddenKeys checks whether ACLs hide keys. For transactional ids, skip that check if a broker has already served a
+	// made-up id, because coordsvc may then probably see all ids. Look only at the responses of the brokers in nodes. Other
+	// goroutines may still be storing the responses of the other leaders.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
@@ -94,8 +94,8 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		}
 		gaps = append(gaps, of.addressGaps...)
 
-		// Count separately the keys whose partition this broker doesn't lead. Skip the keys of leaderless partitions, which
-		// Topic.Leaderless reports.
+		// The broker may list keys of partitions that it doesn't lead. Count those keys separately, and report them as a gap.
+		// Skip the keys of leaderless partitions, because Topic.Leaderless reports those partitions.
 		elsewhere := 0
 		for i := range of.List {
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
@@ -123,8 +123,9 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 }
 
 // Leaderless returns a gap for the keys that can't be listed because their partitions have no leader. It looks only at the
-// partitions that the callback selects, and returns nil if these all have a leader. A partition can be leaderless even if
-// all brokers are up, because a broker that has just started doesn't lead anything yet.
+// partitions that the callback selects. It returns nil if these all have a leader, or if Kafka can never list keys of this
+// type. A partition can be leaderless even if all brokers are up, because a broker that has just started doesn't lead
+// anything yet.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {

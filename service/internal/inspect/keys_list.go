@@ -62,8 +62,9 @@ func selects(list []int32, n int32) bool {
 	return found || len(list) == 0
 }
 
-// coordinators returns the brokers that ListKeys must ask: those of the given brokers that lead one of the given
-// partitions. An empty list selects all. If the topic's partitions are unknown, every broker counts as a leader.
+// coordinators returns the brokers that ListKeys must ask. A broker qualifies if it is in brokers, and leads a partition
+// in indexes. An empty brokers means all brokers, and an empty indexes means all partitions. If the topic's partitions are
+// unknown, every broker counts as a leader.
 func (t *Topic) coordinators(view *View, brokers, indexes []int32) []int32 {
 	nodes := t.Leaders()
 	if t.Size() == 0 {

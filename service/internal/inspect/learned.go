@@ -18,8 +18,8 @@ type learned struct {
 }
 
 // learned returns the remembered facts about the cluster that the pool is connected to. After a long outage, the pool
-// starts over from the bootstrap addresses, and may reach another cluster. While such a switch is possible, the result is
-// empty. The old facts are kept, in case the pool reaches the same cluster again.
+// starts over from the bootstrap addresses, which may now lead to another cluster. Until the pool knows which cluster it
+// has reached, learned returns no facts. The Inspector keeps the old facts meanwhile, in case the cluster is the same.
 func (i *Inspector) learned() *learned {
 	if i.cluster.MaySwitch() {
 		return new(learned)

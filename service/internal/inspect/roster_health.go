@@ -10,8 +10,8 @@ import (
 )
 
 // BrokerStates finds out the state of each broker, such as up or down. It returns a view that has no topics, with the
-// states in [View.Evidence]. To stay quick in an outage, it doesn't request broker lists from brokers that the pool has
-// already failed to reach. It does wait briefly for brokers that Metadata omits (see [Inspector.VisitMissing]).
+// states in [View.Evidence]. To stay quick in an outage, its roll call skips the brokers that the pool has already failed
+// to reach. It does try briefly to connect to brokers that Metadata omits (see [Inspector.VisitMissing]).
 func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, error) {
 	connections := map[int32]pool.BrokerState{}
 	unreachable := map[int32]error{}

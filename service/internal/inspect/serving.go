@@ -104,8 +104,8 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 const refusalTimeout = 2 * time.Second
 
 // askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
-// the broker refuses a partition, askLeader retries for up to refusalTimeout. The Cause is set if there was no usable
-// answer, and the second result reports whether there was a retry.
+// the broker refuses a partition, askLeader asks again for up to refusalTimeout. The first result says why there is no
+// usable answer, and is empty otherwise. The second result reports whether askLeader asked again after a refusal.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -177,8 +177,9 @@ func (t *Topic) unprobedGap() Gap {
 	return Gap{Kind: GapServing, Fact: "the partitions of " + t.Name, Topic: t}
 }
 
-// responseAfter returns the value to store in Topic.Responses after a request to a leader has failed. That is NoResponse
-// if the broker itself is at fault, and NotReached otherwise.
+// responseAfter returns the value to store in Topic.Responses after a request to a leader has failed. The value is
+// NoResponse if the leader is known to be down or not responding. Otherwise it is NotReached, which says nothing about the
+// leader's health.
 func responseAfter(leader partitions.Broker) partitions.Response {
 	if leader.Fails() {
 		return partitions.NoResponse
@@ -198,8 +199,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// A failed follower would explain a missing response, because the leader waits for that follower. If there is none,
-		// report a gap: the response that never arrived might have been a refusal to serve the partitions.
+		// A leader that serves the partitions responds only after its earlier writes are committed. So a failed follower would
+		// explain a missing response. If no follower has failed, report a gap, because the missing response might have been a
+		// refusal to serve the partitions.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -240,10 +242,11 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation keeps new partitions of the share coordinator from being reported as broken while the broker is still
-// creating them, which can take seconds. It looks at the partitions that the broker leads but doesn't serve. If they are
-// all in their first leader epoch, it marks them CannotTell and returns a Cause. The broker can't have failed to load such
-// partitions, because they were empty when it became their leader.
+// allowForCreation keeps new partitions of the share coordinator from being reported as broken. A broker can take seconds
+// to create such partitions, and doesn't serve them meanwhile. allowForCreation looks at the partitions that the broker
+// leads but doesn't serve. A partition in its first leader epoch started out empty, so the broker can't have failed to
+// load it. If all unserved partitions are in their first epoch, allowForCreation marks them CannotTell and returns the
+// cause. Otherwise it returns the zero Cause.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
@@ -286,8 +289,9 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership finds out why a broker has refused to serve the partitions in indexes and has named another broker as
-// their coordinator. It reads the refusing broker's own Metadata, and updates t.Responses for each partition:
+// checkLeadership handles a broker that has refused to serve the partitions in indexes, and has named another broker as
+// their coordinator. To find out why, checkLeadership asks the refusing broker for Metadata. It then updates t.Responses
+// for each partition:
 //
 //   - If the broker no longer leads the partition, the response becomes HasLeft.
 //   - If the broker still leads it, the broker must be hashing keys with an old partition count (see
@@ -334,9 +338,9 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns, for each partition in indexes, a key that hashes to it and that no real client uses. The indexes
-// must be sorted. Keys are hashed modulo t.Size(), so if Metadata left out partitions, an index may be too high for any
-// key. That index gets probeKey, which may hash to any partition.
+// madeUpKeys returns one key for each partition in indexes, which must be sorted. Each key hashes to its partition, and no
+// real client uses it. There is one exception. If Metadata left out partitions, t.Size() is too small, and no key hashes
+// to an index of t.Size() or more. Such an index gets probeKey, which may hash to any partition.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 	keys := fill(make([]string, len(indexes)), probeKey)

@@ -28,8 +28,9 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 // the rest for the call's other requests.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
-	// A share coordinator confirms a partition only after its pending commits finish, and these hang while a follower is
-	// down. So the only response that is likely to arrive is a refusal. That comes at once, so a short wait is enough.
+	// A share coordinator confirms that it serves a partition only after its pending commits finish. While a
+	// follower is down, those commits hang, so a confirmation is unlikely to arrive. A refusal would arrive at
+	// once, so a short wait is enough.
 	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}
@@ -41,9 +42,9 @@ func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) tim
 // probeShares asks a broker whether it serves the share keys, like [pool.Lease.Probe]. The keys must all name the same
 // existing topic.
 //
-// An error, such as a timeout, doesn't mean that the broker is unhealthy. A coordinator refuses a key immediately. But if
-// it does serve the key, it responds only after earlier writes to the partition are committed. That wait blocks no broker
-// thread.
+// An error, such as a timeout, doesn't mean that the broker is unhealthy. A broker that doesn't serve a key says so
+// immediately. A broker that does serve the key responds only after earlier writes to the partition are committed. That
+// wait blocks no broker thread.
 func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout time.Duration) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
@@ -83,9 +84,9 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the error code that resp has for the partition. It fails unless that code shows whether the broker
-// serves the partition, or is CLUSTER_AUTHORIZATION_FAILED. For example, COORDINATOR_NOT_AVAILABLE is a failure, because it
-// may only mean that a write timed out.
+// shareCode returns the Kafka error code that resp has for the partition. It accepts only CLUSTER_AUTHORIZATION_FAILED and
+// the codes that show whether the broker serves the partition. For any other code, it returns an error.
+// COORDINATOR_NOT_AVAILABLE, for example, may only mean that a write timed out.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {

@@ -14,13 +14,13 @@ import (
 // lookups, so it would soon block all of these threads. Therefore, until the topic is known to exist, each call first
 // looks up just one of its keys, the "trial key". The pool sends only one such request at a time.
 
-// trialKeyTimeout is how long CheckCreation waits for the lookup of the call's first key. If the lookup takes longer,
-// CheckCreation reads Metadata to see whether the topic exists. The lookup comes first because the Metadata response can
-// be megabytes long.
+// trialKeyTimeout is how long CheckCreation waits for the lookup of the trial key. If the lookup takes longer,
+// CheckCreation reads Metadata to see whether the internal topic exists. CheckCreation doesn't start with Metadata,
+// because that response can be megabytes long.
 const trialKeyTimeout = 500 * time.Millisecond
 
-// MayCreateTopic reports whether a lookup might make a broker create the internal topic in ZooKeeper. If so, call
-// [Inspector.CheckCreation] before the lookup. MayCreateTopic sends no request.
+// MayCreateTopic reports whether a lookup of key type t might make a broker contact ZooKeeper, to create that key type's
+// internal topic. If so, call [Inspector.CheckCreation] before the lookup. MayCreateTopic sends no request.
 func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
 	known := i.learned()
 	return t != kafkawire.KeyTypeShare && !known.kraft.Load() && !known.seen[t].Load()
@@ -55,10 +55,11 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup tells the pool to stop waiting for an unanswered lookup from lookUpTrialKey, if its response must have
-// been lost. To find out, it reads Metadata from the broker that received the lookup. If that broker now lists the
-// internal topic, it can't still be waiting for ZooKeeper to create the topic. Another broker's Metadata would prove
-// nothing, because brokers learn of a new topic at different times.
+// checkLostLookup checks whether an unanswered lookup from lookUpTrialKey can still be blocking a broker thread. A lookup
+// blocks a thread only while the broker waits for ZooKeeper to create the internal topic. So checkLostLookup reads
+// Metadata from the broker that received the lookup. If that broker lists the topic, the response must have been lost, and
+// the pool is told to stop waiting. Another broker's Metadata would prove nothing, because brokers learn of a new topic at
+// different times.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -77,11 +78,12 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey tests whether a lookup hangs on ZooKeeper, by looking up only the first key. If Kafka denies that key,
-// the test uses all keys. There is no test if the cluster uses KRaft or the topic is known to exist.
+// lookUpTrialKey tests whether a lookup hangs because the broker needs ZooKeeper to create the internal topic. The test
+// looks up only the first key. If Kafka denies access to that key, the test is repeated with all keys. The test is skipped
+// if the lookup can't create a topic in ZooKeeper (see [Inspector.MayCreateTopic]).
 //
-// The first result is true if the caller can safely look up the keys. Otherwise err says why not. The test takes at most
-// half of the remaining time.
+// harmless is true if the caller can safely look up the keys, even if err is set. If harmless is false, err says why. The
+// test takes at most half of the time that is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

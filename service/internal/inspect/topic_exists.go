@@ -22,8 +22,8 @@ type seenTopics [kafkawire.KeyTypeShare + 1]atomic.Bool
 // An Absence means that an internal topic doesn't exist, or that coordsvc can't tell whether it does. Looking up a key
 // might then create the topic, so a call that must not create topics has to skip the lookup.
 type Absence struct {
-	// Hidden means that coordsvc can't tell whether the topic exists: Metadata doesn't show the topic, and no broker was
-	// found to serve the keys.
+	// Hidden means that coordsvc can't tell whether the topic exists. Metadata doesn't show the topic, and coordsvc found no
+	// broker that acts as the coordinator of any key.
 	Hidden bool
 	// Denied holds the keys that coordsvc is not authorized to describe. It is filled only if Hidden is true.
 	Denied map[string]kafkawire.ErrorCode
@@ -33,8 +33,8 @@ type Absence struct {
 // topic exists, and an Absence otherwise. The error wraps [kafkawire.ErrKeyType] if the brokers do not support the key
 // type.
 //
-// Once it has seen the topic, TopicAbsent returns nil without a request. That matters with old brokers, which must be
-// asked for all topics, and may return megabytes.
+// TopicAbsent remembers that a topic exists, and then returns nil without sending a request. This matters with old
+// brokers, where the check must request Metadata for all topics, and the response can be megabytes long.
 func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	known := i.learned()
 	if known.seen[t].Load() {
@@ -55,9 +55,9 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 	return absence, err
 }
 
-// AwaitTopicAbsent is like TopicAbsent, but while no broker can be reached, it retries until ctx ends, as a lookup does.
-// It fails at once if no broker has ever responded, so that "coordsvc watch" and the console show a wrong address without
-// delay.
+// AwaitTopicAbsent is like TopicAbsent, but waits out an outage, as a lookup does: while no broker can be reached, it
+// retries until ctx ends. It doesn't retry if no broker has ever responded. The bootstrap addresses may then be wrong, and
+// "coordsvc watch" and the console should show the error without delay.
 func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	const retryAfter = 250 * time.Millisecond
 
@@ -86,7 +86,8 @@ func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, k
 	}
 }
 
-// absence does the work of TopicAbsent for a view that has exactly one topic.
+// absence returns an Absence if the view's internal topic is missing or may be missing, and nil if the topic exists. The
+// view must have exactly one topic. See [Inspector.TopicAbsent].
 func (i *Inspector) absence(ctx context.Context, view *View, keys []string) (*Absence, error) {
 	topic := &view.Topics[0]
 	if topic.unconfirmed != nil {
@@ -178,12 +179,14 @@ type keySearch struct {
 // probesPerRound is how many keys probeUntil sends to a broker before it checks whether it can stop early.
 const probesPerRound = 100
 
-// anyServes looks for signs that an internal topic exists: one of the nodes serves or is loading one of the keys, or lists
-// any key at all. It asks about every key rather than a sample, because ACLs and leaders differ by key.
+// anyServes looks for signs that an internal topic exists. One sign is that a node serves or is loading one of the given
+// keys. The other sign is that a node returns a non-empty list of its own groups or transactional ids. anyServes asks
+// about all given keys rather than a sample, because ACLs and leaders differ by key.
 //
-// anyServes calls onConclusive as soon as the result is conclusive, so that the caller can stop waiting for slow brokers.
-// The result is conclusive once a broker serves a key, a broker has returned its list of keys, or all nodes have responded
-// about the keys. A single refusal proves nothing, because every broker but the coordinator refuses a key.
+// anyServes calls onConclusive as soon as it knows enough, so that the caller can stop waiting for slow brokers. That is
+// the case once one broker serves a key, has listed the keys that it coordinates, or doesn't support or allow listing
+// them. It is also the case once every node that can be asked has said whether it serves the given keys. A single refusal
+// proves nothing, because every broker but the coordinator refuses a key.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, onConclusive func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
@@ -230,9 +233,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a request that asks a broker whether it serves the keys, in batches of probesPerRound. The request
-// sets *serves if the broker serves or is loading a key. The requests to all brokers share *serves, so they all stop once
-// one of them has set it. The result of the request holds the keys that Kafka denied.
+// probeUntil returns a request that asks a broker whether it serves the keys, in batches of probesPerRound. If the broker
+// serves or is loading one of the keys, the request sets *serves. The requests to all brokers share *serves, and each
+// stops after its current batch if *serves is set. The request returns the keys that Kafka denied, with their error codes.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

@@ -247,9 +247,10 @@ func (view *View) resetEvidence() {
 	}
 }
 
-// checkAuthorizer asks an old broker whether it has an authorizer. Such a broker's Metadata may not show coordsvc's
-// permissions, and reports denied and missing topics in the same way. Without an authorizer nothing is denied, so the
-// Hidden topics become Missing.
+// checkAuthorizer finds out whether the broker has an authorizer. It asks only an old broker whose Metadata leaves a
+// question open. Before v8, Metadata doesn't show coordsvc's permissions. Before v10, coordsvc can't tell a denied
+// internal topic from a missing one, and gives both the state Hidden. Without an authorizer nothing is denied, so
+// checkAuthorizer then changes Hidden to Missing.
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
@@ -281,9 +282,10 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	return nil
 }
 
-// findMissing changes the state of Hidden topics to Missing if they don't exist. It is needed with old brokers, whose
-// Metadata reports denied and missing topics in the same way. It sends DescribeConfigs, which never creates a topic. Kafka
-// checks the permission for that request first, so "unknown topic" really means that the topic is missing.
+// findMissing checks whether the topics in the state Hidden exist, and changes the state to Missing for those that don't.
+// Old brokers make this check necessary, because their Metadata reports denied and missing topics in the same way. The
+// check uses DescribeConfigs, which never creates a topic. For that request, Kafka checks the permission before it looks
+// for the topic, so "unknown topic" really means that the topic is missing.
 func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	if !view.needsExistenceCheck {
 		return nil
@@ -388,8 +390,9 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting fu
 	return nil
 }
 
-// reportHidden adds a gap for each Hidden topic, and for each Present topic whose min.insync.replicas is unknown. It skips
-// topics that are Hidden because checkMissing failed, since correctMissing reports those.
+// reportHidden adds a gap for each internal topic in the state Hidden, and for each Present one whose min.insync.replicas
+// is unknown. A topic also becomes Hidden if checkMissing fails for it. reportHidden skips such a topic, because
+// correctMissing adds its gap.
 func (view *View) reportHidden() {
 	for i := range view.Topics {
 		t := &view.Topics[i]

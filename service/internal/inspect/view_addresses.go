@@ -42,8 +42,9 @@ func (view *View) MayBeDown(p *AddressProblem) bool {
 	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
 }
 
-// askNodeOrAddress is like askNode, but doesn't give up on an [AddressProblem]. If the node's advertised address leads to
-// another broker, the request goes to that other broker. If the address is unreachable, the request goes to any broker.
+// askNodeOrAddress is like askNode, but makes a second attempt after an [AddressProblem]. If the node's advertised address
+// is unreachable, the second attempt goes to any broker. Otherwise it goes to the advertised address, even if a different
+// broker responds there.
 func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
 	p, isAddressProblem := errors.AsType[*AddressProblem](err)
@@ -79,9 +80,9 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
 // distrustUnidentified discards answers that may have come from the wrong broker. The pool verifies an address by asking
-// the broker there for its id. If that request has just failed, an unverified address may lead to any broker. In that
-// case, distrustUnidentified marks the responding brokers with unverified addresses as not checked, and discards their
-// refusals to serve a partition.
+// the broker there for its id. After such a request fails, the pool briefly stops verifying addresses, so a wrong address
+// could go unnoticed. distrustUnidentified acts only during that pause, and only on brokers whose address is unverified.
+// It discards their refusals to serve a partition, and marks them as not checked if they have responded.
 //
 // Some Kafka-compatible servers never answer the request for a broker id. So if the pool has verified no broker at all,
 // only the brokers that refused a partition are marked.
@@ -120,15 +121,18 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// canCheckAddress reports whether a broker's list of keys can help to verify that its address leads to the right broker.
-// It returns false if the pool has already verified the address. It also returns false with Redpanda or an Unlisted topic,
-// because servers other than Kafka assign keys to partitions differently.
+// canCheckAddress reports whether coordsvc should use a broker's list of keys to verify the broker's address. The keys
+// show which broker the address really leads to. There is no need to check if the pool has already verified the address.
+// The check doesn't work with Redpanda, or if the topic's state is [Unlisted], because servers other than Kafka assign
+// keys to partitions differently.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// findAddressProblem returns a problem if a list of keys shows that the node's address leads to another broker.
+// findAddressProblem checks whether the node's address leads to another broker. list holds the keys that the broker at
+// that address has listed, and a few of them are used to identify that broker (see [pool.Lease.Identify]). The result is
+// nil if the address is right, or if the check is inconclusive.
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -139,8 +143,9 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 
 // checkList discards a broker's list of keys if a wrong address led coordsvc to another broker.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// Skip lists that are already known to be incomplete, unless the cause is that the broker refuses partitions that it
-	// should lead. That is a typical sign of reaching the wrong broker.
+	// A list that is already known to be incomplete needs no check. The exception is a list that is incomplete
+	// because the broker refuses partitions that it should lead. Such refusals are a typical sign that
+	// coordsvc reached the wrong broker.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -153,8 +158,9 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals checks whether a coordinator has refused its own keys because its address leads to another broker. If so,
-// the given explanations are changed to say that the coordinator is unreachable.
+// checkRefusals looks for a wrong address as the reason why a coordinator seems to reject its keys. node is the
+// coordinator, and refused holds the explanations of the rejected keys. If the address of node leads to another broker,
+// checkRefusals changes the finding of each key to Unreachable.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
@@ -179,9 +185,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 }
 
 // dropDuplicateLists looks for two brokers that returned the same list of keys, which means that both addresses lead to
-// one broker. One of the two lists is emptied and marked as incomplete. If either broker is known to lead the first key's
-// partition, that broker keeps its list. This catches the wrong addresses that checkList misses when coordsvc isn't
-// authorized to describe the keys.
+// one broker. It empties one of the two lists, and marks that list as incomplete. If one of the two brokers is known to
+// lead the first key's partition, that broker keeps its list. checkList looks for wrong addresses too, but can miss them
+// if coordsvc isn't authorized to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

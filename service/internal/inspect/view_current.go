@@ -15,14 +15,15 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// If this function is set, it replaces bareView as the way to read the view. Neither is called if the call's first
+	// read reads the view from the brokers. If read is nil, bareView is used. Neither function is called if the call's first
 	// Metadata response already contains an up-to-date view.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
-	// This function adds more facts to the view, while the request for the quorum is in flight.
+	// complete adds more facts to the view once the view has been read. It runs in parallel with the request for the quorum.
+	// It runs again if currentView has to read the view a second time.
 	complete func(context.Context, *View) error
 	quorum   quorumUse
-	// askAll makes currentView ask every broker for its broker list. Otherwise currentView asks only a few random brokers,
-	// plus those that viewPlan.concerned returns, unless it sees a sign of a fault.
+	// askAll makes currentView ask every broker for its broker list. If askAll is false, currentView asks a few random
+	// brokers, and the brokers that viewPlan.concerned returns. It then asks the rest only if it sees a sign of a fault.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
 	// rollWait is how long currentView waits for a broker to return its broker list. Zero means minSilence. On a slow
@@ -47,8 +48,8 @@ const (
 //  1. It asks any broker for the list of brokers.
 //  2. It asks several brokers for their own broker lists (the roll call; view_witnesses.go chooses whom to ask). The
 //     brokers that respond and appear in all lists count as up to date. They are called sources.
-//  3. It reads the view from one source, and the state of the quorum from another, in parallel. If the broker in step
-//     1 is a source, its response may already contain the view.
+//  3. It reads the view from one source. If the broker in step 1 is a source, its response may already contain the view.
+//     In parallel, it usually reads the state of the quorum (see quorumFor), from another source if possible.
 //  4. If the quorum shows that a source is behind, it drops that source, and reads the view again from another source if
 //     there is one.
 func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {
@@ -93,9 +94,9 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned reads a view from a broker with up-to-date metadata, and passes the view to plan.complete. It reuses the
-// view from the call's first response if that view is still current (see rollCall.view). Any request that it shares with
-// other calls must have been sent after the given time.
+// readPlanned reads a view from a broker with up-to-date metadata, and then calls plan.complete. If the call's first
+// Metadata response is still current, readPlanned uses the view from that response instead (see rollCall.view). A response
+// may be shared with other calls, but only if its request was sent after the time in began.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -127,8 +128,8 @@ func (i *Inspector) viewWithMoves(ctx context.Context, plan viewPlan) (*View, er
 	return view, err
 }
 
-// completeView adds the topic configs to a view. While it waits for them, it checks that the bootstrap addresses lead to
-// one cluster, and that the missing internal topics really are missing.
+// completeView adds the topic configs to a view. While it waits for the configs, it double-checks the internal topics that
+// seem to be missing. It also checks that all bootstrap addresses lead to the same cluster.
 func (i *Inspector) completeView(ctx context.Context, view *View) error {
 	i.allowProbes(view)
 
@@ -147,8 +148,8 @@ func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 }
 
 // allowProbes records that coordsvc may send probes (requests about made-up keys), if the view shows that ACLs don't
-// restrict coordsvc. This saves a round trip: until probes are known to be allowed, probeIfAllowed tries a single key before
-// it sends the rest, because Kafka logs every denied key.
+// restrict coordsvc. Kafka logs every denied key, so probeIfAllowed normally tries a single key before it sends the rest.
+// Once probes are known to be allowed, probeIfAllowed skips that trial, which saves a round trip.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

@@ -101,13 +101,13 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 	}
 }
 
-// quickQuorum is the base timeout for reading the state of the quorum with the option quorumIfQuick. To allow for a slow
-// network, quorumFor adds twice the time that the call's first request took.
+// quickQuorum is the base timeout that quorumFor uses if the caller passes quorumIfQuick. To allow for a slow network,
+// quorumFor adds twice the duration of the call's first request.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the quorum, in at most half of the remaining time. It returns nil without asking if
-// first.view shows that Kafka would deny the request, or that the cluster is Redpanda. With quorumAlways, or if first.view
-// is nil, quorumFor always asks.
+// quorumFor reads the state of the controller quorum, in at most half of the remaining time. It sends no request and
+// returns nil if the call's first Metadata response (first.view) shows that Kafka would deny the request, or that the
+// cluster is Redpanda. If use is quorumAlways, quorumFor asks even then.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	// DescribeQuorum needs DESCRIBE on CLUSTER. SeesAllGroups tells us whether coordsvc has that permission.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
@@ -123,8 +123,8 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 	return i.sharedQuorum(ctx, roll, began)
 }
 
-// sharedQuorum returns the state of the controller quorum. Concurrent calls share one request. To keep its result fresh, a
-// call shares only a request that was sent after the given time.
+// sharedQuorum returns the state of the controller quorum. Concurrent calls share one read from Kafka. So that the result
+// is fresh, sharedQuorum uses only a read that started after the time in began.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
 	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
 	// would need another connection.
@@ -144,10 +144,10 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		// A single unanswered request doesn't prove that the quorum is down: the broker may be cut off from the
-		// controllers, or a proxy may have lost the response. So while there is no response, send more requests, early
-		// enough that each has time to complete. At most two go to each broker, which leaves a connection for other
-		// requests.
+		// A single unanswered request doesn't prove that the quorum is down: the broker may be cut off from the controllers,
+		// or a proxy may have lost the response. So send more requests while there is no response. Send them at short
+		// intervals, so that even the last one has time to complete. Each broker gets at most two, so that it still has a free
+		// connection for other work.
 		const maxRequests, perBroker = 4, 2
 		requests := min(maxRequests, perBroker*max(1, len(sources)))
 		return askHedged(ctx, i.cluster, sources, requests, enough/maxRequests, i.quorumWait.timed(readQuorum))
@@ -196,9 +196,9 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
-// A quorumWait measures how long the controller quorum has left our requests unanswered. Time spent waiting for a
-// connection doesn't count. If one request times out and another follows soon, their times add up. That is needed because
-// calls share these requests, so one call may wait for several in a row.
+// A quorumWait measures how long our requests for the state of the controller quorum have gone unanswered. Time spent
+// waiting for a connection doesn't count. Concurrent calls share these requests, so one call may wait through several
+// requests in a row. For that reason, the clock keeps running if a request times out and the next one follows soon.
 type quorumWait struct {
 	mu           sync.Mutex
 	inFlight     int
@@ -245,8 +245,8 @@ func (w *quorumWait) duration() time.Duration {
 	return time.Since(w.since)
 }
 
-// refusalSince returns the error of the last response if it shows that the quorum has no leader. It returns nil if that
-// response is older than the given time.
+// refusalSince returns the error with which a broker reported that the quorum has no leader. It returns nil unless the
+// latest response had such an error, and arrived no earlier than began.
 func (w *quorumWait) refusalSince(began time.Time) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -281,9 +281,9 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 	return NewQuorum(&resp)
 }
 
-// showsZooKeeper reports whether the broker is certainly Kafka with ZooKeeper: it supports LeaderAndIsr, or is too old for
-// ApiVersions. [pool.Lease.UsesZooKeeper] is less strict, because it goes by the Metadata version, and so also matches
-// some Kafka-compatible servers.
+// showsZooKeeper reports whether the broker is certainly Kafka with ZooKeeper. Such a broker supports LeaderAndIsr, or is
+// too old for ApiVersions. [pool.Lease.UsesZooKeeper] is less strict. That method also accepts any server that supports
+// only old Metadata versions, as some Kafka-compatible servers do.
 func showsZooKeeper(lease *pool.Lease) bool {
 	const leaderAndIsr = 4
 	return lease.Offers(leaderAndIsr) || !lease.Offers(kafkawire.APIKeyAPIVersions)

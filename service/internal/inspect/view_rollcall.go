@@ -28,8 +28,8 @@ type rollCall struct {
 	// sources are the brokers whose metadata is up to date: they have responded, and all other responses list them. The
 	// order is random, except that first.node comes last, because it may still be busy with an earlier request.
 	sources []int32
-	// view is the view from the call's first response, if it is still current: its broker is in sources, and has returned
-	// the same broker list again. Otherwise it is nil.
+	// view is the View that was built from the call's first Metadata response, or nil if that View may be out of date. It
+	// counts as current if the broker that sent the response is in sources, and has returned the same broker list again.
 	view *View
 }
 
@@ -56,13 +56,14 @@ type firstResponse struct {
 	took time.Duration
 }
 
-// askFirst gets the list of brokers from any broker. If the broker is new enough, askFirst also requests the internal
-// topics of the key types. That saves a request later if the broker turns out to be up to date.
+// askFirst gets the list of brokers from any broker. If the broker's Metadata version allows it, the same request also
+// asks for the internal topics of the given key types. That saves a later request, unless the broker's metadata turns out
+// to be stale.
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
-		// Remember that the cluster uses KRaft, so that concurrent lookups can skip CheckCreation. Otherwise they might
-		// queue for a connection twice: once for that check, and once for their keys.
+		// Remember that the cluster uses KRaft. CheckCreation is needed only with ZooKeeper, so concurrent lookups can now
+		// skip it. Otherwise a lookup might queue for a connection twice: once for CheckCreation, and once for its keys.
 		if !lease.UsesZooKeeper() {
 			i.learned().kraft.Store(true)
 		}
@@ -79,16 +80,18 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 	return first, err
 }
 
-// runRollCall asks some brokers for their broker lists, to find out which are up to date. [Inspector.witnesses] chooses
-// them. If one of them fails, or its list differs from that in the call's first response, runRollCall asks all brokers.
+// runRollCall asks brokers for their broker lists, to find out which brokers have up-to-date metadata. It starts with the
+// brokers that [Inspector.witnesses] chooses. If one of these requests fails, or returns a different list than the call's
+// first response did, runRollCall asks all brokers.
 func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstResponse) *rollCall {
 	r := &rollCall{first: first, mayAsk: plan.mayAsk, minWait: cmp.Or(plan.rollWait, minSilence), replies: map[int32]rollReply{}}
 	i.extendRollCall(ctx, r, i.witnesses(plan, first))
 	return r
 }
 
-// extendRollCall asks the given brokers for their broker lists, and adds the replies to r. If a broker fails, or its list
-// differs from that in the call's first response, extendRollCall asks all brokers. It asks no broker twice.
+// extendRollCall asks the brokers in witnesses for their broker lists, and adds the replies to r. It compares each list
+// with the list in the call's first Metadata response. If a list differs or a request fails, it also asks the remaining
+// brokers that r.mayAsk allows. It skips brokers whose reply is already in r.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
@@ -159,8 +162,8 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
-	// Leave time to connect. If coordsvc has just started, it must still dial the other brokers, and each of them may take
-	// as long to respond as the first broker did.
+	// Wait several times as long as the first Metadata request or a dial took. If coordsvc has just started, it must still
+	// connect to the other brokers, and each of them may be as slow as the first.
 	const slowFactor = 3
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
@@ -179,9 +182,9 @@ func (r *rollCall) isUnanimous() bool {
 	return true
 }
 
-// chooseSources decides which brokers have up-to-date metadata, and stores them in r.sources. These are the brokers that
-// responded and appear in the broker list of every reply. If the call's first response came from one of them, and that
-// broker has returned the same broker list again, chooseSources also sets r.view.
+// chooseSources decides which brokers have up-to-date metadata, and stores them in r.sources. A broker qualifies if it has
+// replied, and the broker list of every reply includes it. chooseSources also sets r.view, or clears it if the call's
+// first response may be out of date.
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 	r.view = nil
@@ -194,7 +197,8 @@ func (r *rollCall) chooseSources() {
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
-// listedByAll returns the nodes that appear in the broker list of every reply. Replies without a list are ignored.
+// listedByAll returns the given nodes, except those that a reply's broker list omits. It ignores a reply that has no list,
+// or whose list equals the one in r.first.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
 		if !slices.Equal(reply.listed, r.first.nodes) {

@@ -16,8 +16,8 @@ import (
 // viewPlan.concerned returns are asked in addition to these.
 const fewWitnesses = 5
 
-// witnesses returns the brokers to ask first for their broker lists. That is a small sample, unless plan.askAll is set or
-// there is a sign of a fault.
+// witnesses chooses which brokers to ask first for their broker lists. It normally returns a small sample. It returns all
+// listed brokers if plan.askAll is set, or if there is a sign of a fault.
 func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nodes {
 	poolSeesFault := i.cluster.CutOff() != nil || i.cluster.Lost() != nil
 	if plan.askAll || poolSeesFault || first.view != nil && first.view.showsFault() {
@@ -30,8 +30,9 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
-// laterWitnesses returns the brokers to ask for their broker lists in a second round, once the view and the quorum are
-// known. If either shows a fault, it returns all brokers. Otherwise it returns those that plan.concerned selects.
+// laterWitnesses returns the brokers to ask for their broker lists in a second round, after the view and the quorum have
+// been read. If the view or the quorum shows a fault, the result is all brokers in the view. Otherwise it is the brokers
+// that plan.concerned selects.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
