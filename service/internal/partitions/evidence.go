@@ -41,7 +41,8 @@ func (e *Evidence) Set(node int32, b Broker) {
 	e.brokers[node] = b
 }
 
-// In returns the brokers that are in one of the states, which must not include BrokerUp.
+// In returns the brokers that are in one of the given states. Don't pass BrokerUp, because a broker that is
+// up may have no entry in e.
 func (e *Evidence) In(states ...BrokerState) Nodes {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -30,9 +30,9 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	}
 }
 
-// Advice looks for a leader that several followers seem unable to reach. At least one of these followers must be among the
-// given brokers. It returns the advice to check their connection to that leader, or "" if there is no such leader. The text
-// begins with a space, so that it can be appended to other advice.
+// Advice looks for several followers that lag behind the same leader, and behind no other. At least one of them must be in
+// lagging. Advice returns a text that tells the operator to check whether these followers can connect to that leader, or
+// "" if there are no such followers. The text begins with a space, so that it can be appended to other advice.
 func (l LostLeaders) Advice(lagging []int32) string {
 	all := NodesOf(slices.Collect(maps.Keys(l)))
 	for _, node := range lagging {

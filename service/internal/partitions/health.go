@@ -84,9 +84,9 @@ func (p *Partition) SilentFollowers(e *Evidence) Nodes {
 	})
 }
 
-// Blocking returns the in-sync followers that hold up commits, which wait for every in-sync replica. A follower counts only
-// if it doesn't respond to coordsvc (see SilentFollowers) and also lags behind the controller quorum. While the quorum or
-// ZooKeeper is down, the first condition is enough.
+// Blocking returns the in-sync followers that hold up commits. A commit waits for every in-sync replica, so one dead
+// follower is enough. A follower is blocking if it doesn't respond to coordsvc (see SilentFollowers) and also lags behind
+// the controller quorum. While the quorum or ZooKeeper is down, every in-sync follower that doesn't respond is blocking.
 func (p *Partition) Blocking(e *Evidence) Nodes {
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }
@@ -114,8 +114,8 @@ func DiskAdvice(nodes []int32) string {
 		". If any partition is offline, don't wipe the disk, because it may hold that partition's only complete copy."
 }
 
-// NotServedProblem returns a clause that says that the leaders are rejecting requests for some partitions. The last
-// argument is the text that names those partitions.
+// NotServedProblem returns a clause such as "broker 2 is rejecting requests for 3 partitions that it leads". The argument
+// names is the text for the partitions, here "3 partitions".
 func NotServedProblem(leaders []int32, names string) string {
 	return english.Brokers(leaders) + english.Form(len(leaders), " is rejecting requests for ", " are rejecting requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
 }

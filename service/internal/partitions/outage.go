@@ -82,8 +82,9 @@ func (e *Evidence) Outage(ignored []int32) Outage {
 	}
 }
 
-// Advice returns the steps that end the outage, in the order in which to take them. It returns "" if o.Down and o.Silent
-// are empty, unless the controller quorum or ZooKeeper is down. All commands use this text, so that their advice agrees.
+// Advice returns the steps that end the outage, in the order in which to take them. It returns "" if there is no outage:
+// o.Down and o.Silent are empty, and neither the controller quorum nor ZooKeeper is down. All commands use this text, so
+// that their advice agrees.
 //
 // Restoring the quorum or ZooKeeper comes first, because a broker can't start without it. Restarting an unresponsive
 // broker comes last, because the cluster may be unable to spare that broker while other nodes are down.
@@ -106,9 +107,10 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether the text from Advice also says what to do about controllers that are down, and about brokers
-// that are cut off from the controllers. That is the case if o.Silent is not empty and the cluster can elect leaders. The
-// text may then advise restarting an unresponsive broker, which is safe only after the other nodes are back.
+// CoversAll reports whether the text from Advice also covers the controllers that are down, and the brokers that are cut
+// off from the controllers. Advice covers these nodes if a broker is unresponsive (o.Silent) and the cluster can elect
+// leaders. The reason is that Advice may suggest restarting the unresponsive broker, which is safe only after all other
+// nodes are back.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to
@@ -181,8 +183,8 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. If such a broker is
-// missing from Metadata, it has probably just been unfenced, and the other brokers don't know that yet.
+// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. If a broker keeps up
+// but is missing from Metadata, it has probably just been unfenced, and the other brokers don't know that yet.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".

@@ -5,8 +5,8 @@ import "github.com/coordsvc/coordsvc/kafkawire"
 // This file has the messages about an internal topic whose partition count changed while the brokers were running. The
 // commands explain, ok-to-stop and is-whole share them, so that they all say the same.
 
-// RestartCost returns a clause that says what a broker restart would break after partitions were added to an internal
-// topic. t is the type of the keys in that topic.
+// RestartCost returns a clause for a warning about an internal topic to which partitions have been added. The clause says
+// what would break if a broker now restarted. t is the type of the keys in that topic.
 func RestartCost(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
