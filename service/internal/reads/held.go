@@ -28,10 +28,10 @@ type (
 	optionalKey struct{}
 )
 
-// BeginCall returns the context for one API call. Kafka requests with this context have a lower priority than coordinator
-// lookups. Their responses count against the memory limit until the returned function is called. If a response does not
-// fit, the context is canceled and that function returns the error. The caller must then discard the call's result. An
-// [Optional] read that does not fit fails without canceling the call.
+// BeginCall returns the context for one API call, and a function, end, to run when the call is over. Kafka requests with
+// this context have a lower priority than coordinator lookups. Their responses count against the memory limit until end
+// runs. If a response does not fit, the context is canceled, and end returns a MemoryError. The caller must then discard
+// the call's result. An [Optional] read that does not fit fails without canceling the call.
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
 	c := &call{Account: Account{memory: m}, held: map[any]use{}}
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
@@ -113,9 +113,9 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// If no other call holds memory, add what this call already holds, so that the error reports its total need.
-	// With concurrent calls that total would mislead, because they change the order of this call's reads, and that order
-	// decides how much memory this call holds at once.
+	// If no other call holds memory, report this call's total need: the refused bytes plus the bytes that it already holds.
+	// With concurrent calls, that total would mislead. They change the order of this call's reads, and the order decides how
+	// much memory this call holds at once.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

@@ -10,15 +10,16 @@ import (
 )
 
 // Shared lets concurrent calls share one read from Kafka. That is worthwhile because listing the groups of a busy broker,
-// or the topics of a large cluster, returns megabytes and takes seconds. An ID says what is read, such as which broker,
-// and the reads for one ID normally run one after another. A call never gets a result that was requested before the call
-// began.
+// or the topics of a large cluster, returns megabytes and takes seconds. An ID identifies what is read, for example the
+// broker whose groups are listed. Reads with the same ID normally run one after another. A call never gets the result of a
+// read that started before the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared, which keeps list calls (see [ForList]) from delaying other calls, such as ok-to-stop.
-	// A list call that is waiting for a hung broker keeps holding the results from the other brokers, and only a few
-	// large results per ID may be in use. So while a list call holds a large result for an ID, other kinds of calls read
-	// that ID through the second Shared.
+	// bypass is a second Shared. It keeps calls that only list or count (see [ForList]) from delaying more
+	// urgent calls, such as ok-to-stop. While a list call waits for a hung broker, the call holds on to the
+	// results from the other brokers. That could block further reads from those brokers, because each ID may
+	// have at most maxLargeResults large results in use. So while a list call holds a large result for an ID,
+	// the more urgent calls read that ID through bypass.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -67,14 +68,15 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time for which a finished result stays available. A call may ask for the result late,
-	// because it had to read something else first. A call that began before the read started can still use the result.
+	// keepFor is the longest time for which the result of a finished read stays available. Only calls that
+	// began before the read started may use the result. Such a call may ask for the result late, because the
+	// call had to read something else first.
 	keepFor = 5 * time.Second
 
-	// maxLargeResults is how many results larger than largeResult may be in use for one ID. If memory is tight, the limit
-	// is one. At the limit, the next read waits, and all calls that arrive meanwhile share that read. Calls that begin at
-	// different times need separate results, so without a limit, results would pile up while a hung broker delays the
-	// calls.
+	// maxLargeResults is how many results larger than largeResult may be in use for one ID of a [Shared], such as one
+	// broker. If memory is tight, only one may be in use. Calls that begin at different times need separate results. So
+	// without this limit, results would pile up while the calls wait for a hung broker. When the limit is reached, the next
+	// read waits, and all calls that arrive meanwhile share that read.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
@@ -96,9 +98,9 @@ type listKey struct{}
 // large result, other kinds of calls start a separate read instead of waiting for that result to be freed.
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
-// Get returns a result for id that was requested from Kafka after the given time, which is when the calling RPC began. If
-// there is no such result yet, Get joins a shared read, or starts one with the given [Reader]. Several calls may get the
-// same value, so they must not modify it.
+// Get returns the result of a read from Kafka for id. began is when the calling RPC began, and Get uses only a read that
+// started after that time. Get shares such a read with other calls if it can, and otherwise starts one with the given
+// [Reader]. Several calls may get the same value, so they must not modify it.
 func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
 		of *Shared[ID, T]
@@ -147,9 +149,9 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	waits.Of(ctx).Add(w)
 }
 
-// leave drops one reference to a result. When the last reference is gone, it frees the result's memory, and no further
-// call can get the result. A result that is too small to be charged any memory stays available until [Shared.forget]
-// drops it.
+// leave drops one reference to a result. When the last reference is gone, leave frees the result's memory, and no further
+// call can get the result. The exception is a result that is too small to count toward the memory limit. Such a result
+// stays available until [Shared.forget] drops it.
 func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -189,8 +191,9 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
-// join returns the read that a call should use, and adds the call to the read's users. That is the latest read, if it
-// started after the call began. Otherwise it is the pending read, which is created if there is none.
+// join chooses the read that a call should use, adds the call to that read's users, and returns the read. If the latest
+// read started after the call began, join chooses the latest read. Otherwise it chooses the pending read (one that hasn't
+// started yet), and creates that read if necessary.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
