@@ -40,9 +40,9 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the steps of r's advice, worded so that they can be merged with the steps of the other reasons. If
-// several reasons have the same remedy, each returns the same step, which lists all their --ignore flags. The report
-// can then print that step only once. If any reason advises stopping fewer nodes, the step offers no flags.
+// stepsAmong returns the steps of r's advice, worded so that the report can drop duplicates. The argument holds the
+// reasons whose advice is being combined. Reasons with the same remedy return an identical step, which lists the --ignore
+// flags of all those reasons. That step offers no flags if any reason advises stopping fewer nodes.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
@@ -98,8 +98,8 @@ func (s *Stop) reasonFor(t *tally, message string, hiddenLeaders []int32) *Reaso
 	}
 }
 
-// choice returns the advice for partitions whose problem won't go away by waiting. It addresses t.obstacle, such as a
-// replication factor that is too low.
+// choice returns the advice for partitions whose problem won't go away by waiting. The advice depends on the cause of that
+// problem (t.obstacle), such as a replication factor that is too low.
 func (t *tally) choice() choice {
 	if t.obstacle == tooManyStop {
 		return stopFewerBrokers
@@ -114,7 +114,8 @@ func (t *tally) choice() choice {
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	// t.obstacle is only the worst obstacle among the topics, so don't claim that all of them have a single replica.
+	// t.obstacle is the worst obstacle of any topic. With several topics, oneReplica may apply to only some of them, so use
+	// the more general wording.
 	if t.obstacle == oneReplica && t.withObstacle.Count > 1 {
 		c.cause = factorTooLow
 	}

@@ -15,8 +15,9 @@ type damage struct {
 	failures // of user topics
 
 	noListener, lagging tally
-	// These two fields count the partitions whose leader or in-sync follower has failed, separately for internal topics and
-	// user topics. Metadata doesn't show these failures yet, and won't while the controller quorum is down.
+	// internal and user count the stuck partitions of internal topics and of user topics. In a stuck partition, the leader
+	// or an in-sync follower has failed, but Metadata doesn't show the failure yet. While the controller quorum is down,
+	// Metadata won't show the failure at all.
 	internal, user stuckPartitions
 	// coordinators holds the failures of each internal topic, by key type.
 	coordinators [kafkawire.KeyTypeShare + 1]failures
@@ -86,8 +87,8 @@ func (s *Stop) noteStuck(topic string, p *placement) bool {
 	return true
 }
 
-// noteDamage records in s.damage a partition that is already under-replicated or failing. It picks the tally for the symptom
-// that the partition's clients see.
+// noteDamage counts a partition that is already under-replicated or failing. s.damage has one tally for each symptom that
+// clients can see, such as a missing leader or refused writes. noteDamage adds the partition to the matching tally.
 func (s *Stop) noteDamage(topic string, p *placement) {
 	inSync := 0
 	for _, node := range p.InSync {

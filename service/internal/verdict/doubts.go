@@ -35,9 +35,10 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether it matters to the verdict that topic configs could not be read. For ok-to-stop, it matters
-// whenever a broker stops. For is-whole, it matters only if the cause is a failed request, and only on some clusters (see
-// [inspect.Facts.HealthNeedsConfigs]). A missing permission, a timeout and a ZooKeeper outage don't count as failures here.
+// needsConfigs reports whether the verdict must take into account that coordsvc could not read topic configs. cause says
+// why the read failed. ok-to-stop needs the configs whenever a broker is to stop. is-whole needs them only on some
+// clusters (see [inspect.Facts.HealthNeedsConfigs]). Even there, is-whole counts only a failed request, and ignores a
+// missing permission, a timeout and a ZooKeeper outage.
 func (s *Stop) needsConfigs(cause inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil
@@ -67,9 +68,9 @@ func (s *Stop) unreadDoubts() (doubts []doubt) {
 }
 
 // needsFact reports whether the verdict must be Unknown because a request to one broker failed. The gap comes from
-// [inspect.Facts.Unread], and names that broker. The result is false if the broker doesn't respond at all, because the rule
-// brokerSilent reports that. It is also false for a broker that was merely slow, if that broker is not stopping and the
-// verdict doesn't rely on it.
+// [inspect.Facts.Unread], and names that broker. The result is true only if the verdict depends on the missing fact. A
+// broker that doesn't respond at all doesn't count here, because the rule brokerSilent reports it. A broker that was
+// merely slow counts only if it is stopping, or if the verdict relies on it.
 func (s *Stop) needsFact(gap inspect.Gap) bool {
 	node := gap.Brokers[0]
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)
@@ -104,7 +105,7 @@ func (s *Stop) hiddenTopics() (topics []string) {
 }
 
 // topicDoubts returns what coordsvc could not check about user topics and their configs. In general, a failed request
-// makes the verdict Unknown, whereas a missing permission does so only with --strict.
+// makes the verdict Unknown. A missing permission usually makes the verdict Unknown only with --strict.
 func (s *Stop) topicDoubts() (doubts []doubt) {
 	add := func(kind inspect.GapKind, fact string, cause inspect.Cause, decides bool) {
 		cause = cause.For(s.IAM)

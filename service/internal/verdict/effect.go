@@ -40,8 +40,8 @@ func (p placement) leaderless() bool { return p.Leader == kafkawire.NoNode }
 // listener.
 func (p placement) reallyLeaderless() bool { return p.leaderless() && !p.Hidden }
 
-// neverWorks reports whether writes would fail even with all replicas in sync, because the leader lacks coordsvc's
-// listener, or because the partition has too few replicas.
+// neverWorks reports whether writes would fail even with all replicas in sync. That is the case if the partition has too
+// few replicas, or if its leader doesn't have the listener through which coordsvc connects to Kafka.
 func (p placement) neverWorks() bool { return p.Hidden || len(p.Replicas) < p.needed() }
 
 // needed returns how many in-sync replicas the partition needs for a write.
@@ -118,9 +118,9 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove takes a node to which a reassignment is copying a replica, and reports whether the reassignment is stuck
-// because that node is not running. A broker in --ignore-broker doesn't count. Only is-whole reports this problem, so the
-// result is false for ok-to-stop.
+// blocksMove reports whether a reassignment is stuck because the node is not running. Pass a node to which the
+// reassignment is adding a replica. The result is false if the node is in --ignore-broker, or if coordsvc could not check
+// its state. It is always false for ok-to-stop, because only is-whole reports this problem.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
@@ -141,8 +141,9 @@ func (s *Stop) isGivenUp(p *placement) bool {
 	return left < len(p.Replicas) && left < p.needed()
 }
 
-// repairs reports whether the partition has a replica on a failed disk of a stopping broker. The broker must be stopped to
-// repair that disk, so the verdict must not wait for the partition to recover first.
+// repairs reports whether the stop may be needed to repair the partition: a stopping broker has a replica of the partition
+// on a failed disk. The disk can't be repaired while the broker runs, so the verdict must not wait for the partition to
+// recover first.
 func (s *Stop) repairs(p *placement) bool { return slices.ContainsFunc(p.OnFailedDisk, s.stops) }
 
 // An obstacle is a problem that waiting can't fix, such as a replication factor of 1. With an obstacle, stopping the

@@ -40,9 +40,9 @@ func (s *Stop) repairDisks(message string) *Reason {
 	}
 }
 
-// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It leaves out
-// ignored brokers. It also leaves out stopping brokers, because repairing their disks requires stopping them anyway.
-// However, it leaves out no broker if is-whole must report the partition as leaderless.
+// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. If the command
+// is-whole must report the partition as leaderless, these are all brokers in p.OnFailedDisk. Otherwise, the result leaves
+// out ignored brokers and stopping brokers. Stopping brokers are left out because a disk repair requires a stop anyway.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk

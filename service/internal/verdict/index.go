@@ -41,9 +41,9 @@ type resilientTopics struct {
 	reliesOn           []bool // reliesOn[i] is true if it is safe to stop the broker only while facts.Brokers[i] works
 }
 
-// addIfResilient checks whether every partition of a topic can lose any single broker without harm. If so, it adds the
-// topic to the totals in j.resilient, and returns true. It always returns false for an ignored topic, and for a topic whose
-// min.insync.replicas is not known.
+// addIfResilient adds a topic to the totals in j.resilient if all its partitions are resilient (see
+// [Judge.isResilient]), and reports whether it did. An ignored topic is never added, and neither is a topic
+// whose min.insync.replicas is unknown.
 func (j *Judge) addIfResilient(topic *inspect.UserTopic) bool {
 	if topic.MinInSync == 0 || j.ignored[topic.Name] {
 		return false
@@ -121,10 +121,10 @@ func (s *Stop) addResilientTopics() {
 	}
 }
 
-// concernedTopics yields the user topics to check: those with a replica on a stopping broker, or all of them for is-whole.
-// It skips the topics that addResilientTopics has already accounted for. With each topic it yields the positions of the
-// partitions to check, which may include some without a replica on a stopping broker. That slice is valid only until the
-// next iteration.
+// concernedTopics yields each user topic to check, together with the partitions to check in that topic. For ok-to-stop,
+// these are the topics with a replica on a stopping broker, except for the topics that addResilientTopics covers. For
+// is-whole, they are all user topics. A yielded partition doesn't always have a replica on a stopping broker. The slice of
+// partitions is valid only until the next iteration.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

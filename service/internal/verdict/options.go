@@ -128,7 +128,7 @@ func (j *Judge) ignore(topic, pattern string) {
 	j.used[pattern] = true
 }
 
-// ignoreMatches marks the topics that match a pattern as ignored. It accepts at most maxMatcherNames topics.
+// ignoreMatches marks the topics that match a pattern as ignored. The caller must pass at most maxMatcherNames topics.
 func (j *Judge) ignoreMatches(topics, patterns []string) {
 	b := newMatcher(topics)
 	var matched nameSet

@@ -7,8 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// An Outcome is a set of partitions of internal topics that would have the same fate if the requested brokers stopped, such
-// as losing their coordinator. Partitions that would move are grouped by their next leader too.
+// An Outcome is a set of partitions of internal topics that have the same fate. A fate is what would happen to a partition
+// if the requested brokers stopped, such as being left without a coordinator. Partitions that would move to another broker
+// have one Outcome per next leader.
 type Outcome struct {
 	Fate partitions.Fate
 	// NextLeader is the broker that takes over, if the fate is Moves.

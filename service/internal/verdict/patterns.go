@@ -104,8 +104,9 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	return found
 }
 
-// stretch advances matcher.matching past a star in the pattern. A star can consume any number of characters, so each name
-// in matching[n] is also added to all later elements.
+// stretch updates matcher.matching for a star in the pattern. matching[n] holds the names that still match if the stars so
+// far have consumed n characters. The new star can consume any number of additional characters, so stretch adds the names
+// in each element to all later elements.
 func stretch(matching []nameSet) {
 	var earlier nameSet
 	for n, names := range matching {
@@ -114,9 +115,10 @@ func stretch(matching []nameSet) {
 	}
 }
 
-// narrow advances matcher.matching past a pattern character other than a star. having[n] holds the names that have this
-// character in the right place, assuming that the stars have consumed n characters. All other names are removed from
-// matching[n]. The result reports whether any name remains.
+// narrow updates matcher.matching for the next character of the pattern, which is not a star. In both
+// slices, the index n is the number of characters that the stars have consumed so far. having[n] holds the
+// names that match the pattern's character at the resulting position. narrow removes all other names from
+// matching[n], and reports whether any name remains.
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 	for n, names := range having[:len(matching)] {

@@ -34,9 +34,10 @@ func (s *Stop) votersLeft() int {
 	return len(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.Nodes).Without(s.LaggingVoters()))
 }
 
-// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag lets the operator proceed if the quorum is
-// too small, or if coordsvc can't read it. While the quorum is known to be down, Kafka can't move any leader, so the flag
-// then works only for stopping dedicated controllers.
+// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag lets the operator proceed if the stop
+// would break the controller quorum, or if coordsvc can't read the quorum. The flag has no effect while the quorum is
+// known to be down, because Kafka then can't move any leader. The exception is a stop of only dedicated controllers, which
+// host no partitions.
 func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
 
 func (s *Stop) maySkipQuorum() bool {
@@ -45,8 +46,9 @@ func (s *Stop) maySkipQuorum() bool {
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority checks for a problem that --ignore-quorum can't override: the quorum's leader still responds, but has lost
-// its majority. It returns the reason, or nil. Call it only if the flag is set.
+// lostMajority returns a reason if the quorum's leader still responds, but has lost its majority. --ignore-quorum can't
+// override that problem if a broker is to stop. If only dedicated controllers are to stop, the result is nil (see
+// [Stop.skipsQuorum]). Call it only if --ignore-quorum is set.
 func (s *Stop) lostMajority() *Reason {
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil

@@ -9,8 +9,8 @@ import (
 )
 
 // resizes returns, for each internal topic, whether its partition count has changed. It returns nil if the verdict doesn't
-// depend on that. Topics in --ignore-topic are included, because that flag accepts only a temporary outage. A restart after
-// the count has changed is worse: it loses offsets or transaction state.
+// depend on partition counts. It does not skip the topics in --ignore-topic. With that flag, the operator accepts a
+// temporary outage, but a restart after the count has changed loses offsets or transaction state.
 func (s *Stop) resizes() []inspect.Resize {
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil
@@ -60,8 +60,8 @@ func isDoubt(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }
 
-// resizeDoubts returns a [doubt] for each partition count that coordsvc could not check because of a failed request or a
-// missing ACL. Only a failed request makes the verdict Unknown.
+// resizeDoubts returns a [doubt] for each internal topic whose partition count coordsvc could not check, if the cause is a
+// failed request or a missing ACL. Only a failed request makes the verdict Unknown.
 func (s *Stop) resizeDoubts() (doubts []doubt) {
 	for _, gap := range filter(s.resizeGaps(), isDoubt) {
 		doubts = append(doubts, doubt{gap, gap.Cause.Failed})

@@ -119,8 +119,9 @@ func (s *Summary) addNotChecked(gaps []inspect.Gap) {
 	}
 }
 
-// headline returns a new Summary whose headline joins the verdict in words (see [Report.answer]), the separator and the
-// cause. If that text would be longer than maxHeadline, the cause goes into Effects instead, and Cause stays empty.
+// headline returns a new Summary whose headline has three parts: the sentence from [Report.answer], the separator and the
+// cause. If the headline can't be made to fit in maxHeadline bytes, the cause goes into Effects instead, and the field
+// Cause stays empty.
 func (r *Report) headline(separator, cause string) Summary {
 	answer := r.answer(r.clusterName())
 	if cause == "" {
@@ -178,7 +179,8 @@ func (r *Report) answer(cluster string) string {
 	}
 }
 
-// addEffects adds each clause to the effects as a sentence, unless it is there already or is one of the given exceptions.
+// addEffects turns each clause into a sentence and appends it to s.Effects. It skips empty clauses, the clauses in except,
+// and sentences that s.Effects already has.
 func (s *Summary) addEffects(clauses []string, except ...string) {
 	for _, clause := range clauses {
 		if line := sentence(clause); clause != "" && !slices.Contains(except, clause) && !slices.Contains(s.Effects, line) {
@@ -187,7 +189,8 @@ func (s *Summary) addEffects(clauses []string, except ...string) {
 	}
 }
 
-// lead picks the Reason that the headline gives as the cause. It is the most urgent of those from [Report.leading].
+// lead returns the Reason that the headline gives as the cause of the verdict. It picks the most urgent Reason that
+// [Report.leading] returns.
 func (r *Report) lead() Reason {
 	return slices.MinFunc(r.leading(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
 }
@@ -211,9 +214,9 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the operator's next step. The step normally comes from the lead reason, which is the one in the headline.
-// If waiting would resolve the lead reason, the first reason that waiting won't resolve supplies the step instead, if there
-// is one. However, the lead reason always supplies the step if it blames brokers that are down.
+// action returns the operator's next step. The step normally comes from lead, the reason in the headline. But if waiting
+// would resolve lead, the step comes from the first reason that waiting won't resolve, if there is one. That exception
+// doesn't apply if lead blames brokers that are down, or advises stopping fewer nodes.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {

@@ -24,7 +24,8 @@ type TopicList struct {
 	last string
 }
 
-// add counts a topic, and keeps its name if it is visible. Consecutive calls for the same topic count only once.
+// add counts a topic. It also keeps the name, if the topic is visible to the caller and the list has fewer than maxListed
+// names. Consecutive calls for the same topic count only once.
 func (l *TopicList) add(topic string, visible bool) {
 	if topic == l.last {
 		return
@@ -66,7 +67,8 @@ func (t *tally) String() string {
 	return english.Count(t.partitions, "partition") + " of " + t.topics.String()
 }
 
-// addTo adds one partition of the topic to t. Unlike [Stop.count], it updates only the counts and the topic names.
+// addTo counts one partition of the topic in t, and adds the topic to t.topics. Unlike [Stop.count], it doesn't record why
+// the partition is at risk.
 func (s *Stop) addTo(t *tally, topic string) {
 	t.partitions++
 	if topic != t.topics.last {
@@ -74,8 +76,9 @@ func (s *Stop) addTo(t *tally, topic string) {
 	}
 }
 
-// count adds a partition to t, and records why the partition is at risk: lagging replicas, a failed disk, or
-// an [obstacle] such as a replication factor of 1. It reports whether waiting would help the partition.
+// count adds a partition to the tally t, and records why the partition is at risk. The cause may be lagging replicas, a
+// failed disk, or an [obstacle]. An obstacle is a problem that waiting can't fix, such as a replication factor of 1. count
+// reports whether waiting would help the partition.
 func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
 	s.addTo(t, topic)
 	t.awaited = union(t.awaited, s.awaited(p))

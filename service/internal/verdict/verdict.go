@@ -96,7 +96,8 @@ type Reason struct {
 	suspects      []int32 // brokers that could not be checked, but look as if they have just failed
 }
 
-// complete fills the fields that a rule has left empty.
+// complete sets a reason's Name and Verdict from its rule, and gives defaults to the fields that the rule left empty. If
+// r.outageFirst is set, it also puts the advice for the outage before the rule's own advice.
 func (r *Reason) complete(from rule, s *Stop) {
 	r.Name, r.Verdict = from.name, from.verdict
 	r.isFault = r.isFault || r.Verdict != Unknown
@@ -128,8 +129,8 @@ type Report struct {
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists the facts that coordsvc could not check. NotChecked lists only those gaps that could hide a problem, but
-	// did not make the verdict Unknown.
+	// Gaps lists the facts that coordsvc could not check. NotChecked is a subset of Gaps. A gap in NotChecked could hide a
+	// problem, but doesn't make the verdict Unknown.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
@@ -223,9 +224,9 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons that the report's message gives as the cause of the verdict. It prefers real problems in
-// Kafka, because they tell the operator the most, and returns those with the worst verdict. If there are none, it returns
-// all reasons.
+// leading returns the reasons that the report's message gives as the cause of the verdict. It prefers faults (real
+// problems in Kafka), because they tell the operator the most. If there are faults, it returns the faults with the worst
+// verdict. Otherwise it returns all reasons.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {
