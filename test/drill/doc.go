@@ -9,8 +9,10 @@
 // states. CLUSTERS=2 runs two clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another build. If the drill
 // finds a wrong answer or can't build a state, it fails and keeps the logs. "make test-kafka" runs a few fixed seeds.
 //
-// Timing matters in the states with a transient fault, so REPEATS sets how many faults each of them has. For example,
-// "make drill SEEDS=24 REPEATS=20" restarts a broker 20 times. These seeds have such a fault, by Kafka version:
+// Some states have a transient fault, such as a quick restart of a broker. Whether that fault exposes a wrong answer
+// depends on timing, so REPEATS sets how many times the drill injects it. Repetitions that could not have caught a wrong
+// answer don't count. For example, "make drill SEEDS=24 REPEATS=20" restarts a broker at least 20 times. These seeds have
+// a transient fault, by Kafka version:
 //
 //	fault                               4.4.0  3.9.2  2.8.2 (ZooKeeper)
 //	kill -9 and an immediate restart    24     4      14
@@ -32,14 +34,14 @@
 //   - In two, Kafka is healthy, but coordsvc has a slow link, a lost or late response, or connections that are reset or
 //     silently dropped. In some of these states, topics are being created and reassigned instead.
 //
-// In six out of sixty seeds, a transient fault replaces a state from the first two items above. For each Kafka version,
-// one seed kills a broker and restarts it at once, and another seed pauses a broker until its session expires. The
-// drill then keeps one of that broker's replicas out of sync. Meanwhile, it polls ok-to-stop and is-whole, on the
-// command line and over REST, through proxies that accept every connection. Four more calls begin before the fault, and
-// the drill holds back their ListGroups responses until the broker is back.
+// Six out of sixty seeds get a transient fault instead of the state that one of the first two list items would give them.
+// For each Kafka version, one seed kills a broker and restarts it at once, and another seed pauses a broker until its
+// session expires. The drill then keeps one of that broker's replicas out of sync. Meanwhile, the drill polls ok-to-stop
+// and is-whole, on the command line and over REST, through proxies that accept every connection. The drill also starts
+// four calls before the fault, and holds back their ListGroups responses until the broker is back.
 //
-// coordsvc must recover within two minutes after the drill has repaired the faults, or within one minute if Kafka was
-// healthy.
+// After the drill has repaired the faults, coordsvc must recover within two minutes. The limit is one minute if the faults
+// left Kafka healthy, as a slow link does.
 //
 // # Wrong answers
 //
@@ -57,10 +59,11 @@
 //   - If Kafka has no fault, an UNKNOWN answer, an error or a refused stop must name the problem that coordsvc really has.
 //     A single cut connection is no such problem, because coordsvc must retry the request.
 //
-// During a transient fault, the witness keeps reading the ISRs from the two other brokers. SAFE is wrong if the broker
-// to stop has the only in-sync replica of a partition, and "healthy" is wrong if that partition is under-replicated.
-// The ISR may shrink between coordsvc's last check and the arrival of its answer. So an answer is wrong only if, when it
-// arrived, both brokers had been reporting the shrunken ISR for more than one second.
+// A transient fault hits one of three brokers. Meanwhile, the witness keeps reading the ISRs from the other
+// two. SAFE is wrong if the broker to stop has the only in-sync replica of a partition, and "healthy" is
+// wrong if that partition is under-replicated. But the ISR may shrink after coordsvc's last check, while the
+// answer is on its way. So an answer counts as wrong only if both brokers had been reporting the shrunken
+// ISR for more than one second when the answer arrived.
 //
 // A repetition of the fault counts only if it could have caught a wrong answer. That takes two things. Each polled
 // command must have answered SAFE or "healthy" both before the fault and after the repair. And the calls whose
