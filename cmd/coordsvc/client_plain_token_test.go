@@ -59,7 +59,7 @@ func TestUnencryptedTokenWarningNamesTheHTTPProxy(t *testing.T) {
 	require.Equal(t, 1, strings.Count(got.err, route), got.err)
 	require.NotContains(t, got.out, "unencrypted")
 
-	// When a command connects to Kafka directly, the warning is about the OAuth token endpoint.
+	// A command that connects to Kafka directly must print the same warning for an unencrypted OAuth token endpoint.
 	simulate(t, func(t *testing.T, n network) {
 		oauth := " --timeout=100ms --kafka-brokers=" + n.freeAddress(t) +
 			" --kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-client-id=orders --kafka-sasl-oauth-token-endpoint-url=" + server +

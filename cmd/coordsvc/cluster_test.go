@@ -295,7 +295,7 @@ func TestConfigAndServeRejectTheSameInvalidSettings(t *testing.T) {
 }
 
 // Users validate a server's settings on their own machine, which doesn't have the server's IP addresses.
-func TestConfigOnlyWarnsAboutAListenAddressOfAnotherMachine(t *testing.T) {
+func TestConfigCommandWarnsButSucceedsIfAListenAddressIsNotLocal(t *testing.T) {
 	got := coordsvc(t, "config", "--kafka-brokers=127.0.0.1:1", "--http-address=192.0.2.1:8080", "--grpc-address=127.0.0.1:0", "--admin-address=127.0.0.1:0")
 	require.Equal(t, exitOK, got.code)
 	require.Contains(t, got.err, "warning: http.address (flag --http-address): serve cannot start on this machine: listen tcp 192.0.2.1:0")
@@ -394,7 +394,7 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-func TestDemoExamplesStartCoordsvcTheSameWayTheUserDid(t *testing.T) {
+func TestDemoExampleCommandsUseTheProgramPathThatTheUserRan(t *testing.T) {
 	require.Equal(t, "coordsvc", ownCommand("coordsvc"))
 	require.Equal(t, "./coordsvc", ownCommand("./coordsvc"))
 	require.Equal(t, "go run ./cmd/coordsvc", ownCommand(filepath.Join(os.TempDir(), "go-build123", "b001", "exe", "coordsvc")))
@@ -404,7 +404,7 @@ func TestDemoExamplesStartCoordsvcTheSameWayTheUserDid(t *testing.T) {
 }
 
 // The grpcurl command that the demo prints must work whether or not grpcurl is installed.
-func TestGrpcurlCommandFallsBackToGoIfGrpcurlIsNotInstalled(t *testing.T) {
+func TestDemoSuggestsRunningGrpcurlWithGoIfItIsNotInstalled(t *testing.T) {
 	tools := t.TempDir()
 	install := func(name string) {
 		require.NoError(t, os.WriteFile(filepath.Join(tools, name), []byte("#!/bin/sh\n"), 0o755))

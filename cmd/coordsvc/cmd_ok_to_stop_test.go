@@ -198,7 +198,7 @@ func TestOkToStopTableShowsWhatWouldHappenToThePartitions(t *testing.T) {
 	}, lines)
 }
 
-func TestIsWholeAndOkToStopMentionASkippedCheckOnlyOnce(t *testing.T) {
+func TestCommandsMentionAnUnreadableQuorumOrAHiddenTopicOnlyOnce(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "no-quorum-api").run(t, "is-whole")

@@ -16,8 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// Each character of a script is the result of one lookup, and the last character repeats: 1 and 2 are the coordinator's node
-// id, W is node 1 with a warning, 0 is no coordinator, and E is a failed call.
+// The field "script" gives the results of consecutive lookups, one character per lookup. 1 or 2 is the
+// coordinator's node id, W is node 1 with a warning, 0 is no coordinator, and E is a failed call. Once the
+// script runs out, its last result repeats.
 func TestWatchPrintsEachChangeUntilTheCoordinatorIsStable(t *testing.T) {
 	for name, c := range map[string]struct {
 		script string

@@ -61,7 +61,7 @@ func TestExitCodesAreTheSameWithDirectKafkaAccessAndViaAService(t *testing.T) {
 	}
 }
 
-func TestCtrlCEndsEveryClientCommandWithExitCode130(t *testing.T) {
+func TestClientCommandsExitWith130WhenInterrupted(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "gone")
 		ctx, cancel := context.WithCancel(t.Context())
@@ -76,7 +76,7 @@ func TestCtrlCEndsEveryClientCommandWithExitCode130(t *testing.T) {
 // If you add a command, or an exit code to a help text, add a row for it to exitCodes.
 func TestEveryExitCodeInTheHelpTextsHasATest(t *testing.T) {
 	tested := map[string]bool{
-		"clusters 1": true, "watch 130": true, // see TestCLIListsAndSelectsNamedClusters and TestCtrlCEndsEveryClientCommandWithExitCode130
+		"clusters 1": true, "watch 130": true, // see TestCLIListsAndSelectsNamedClusters and TestClientCommandsExitWith130WhenInterrupted
 		"healthcheck 0": true, "healthcheck 1": true, "healthcheck 2": true, // see TestHealthcheckReportsLivenessAndReadiness and TestInvalidCommandLinePrintsAUsageError
 	}
 	for _, commands := range exitCodes {

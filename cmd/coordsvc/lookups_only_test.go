@@ -28,7 +28,7 @@ func TestIdleServiceInLookupsOnlyModeSendsNoRequestThatNeedsAnACL(t *testing.T) 
 	})
 }
 
-func TestBackgroundChecksSendRequestsThatNeedACLs(t *testing.T) {
+func TestPeriodicPartitionCheckSendsRequestsThatNeedACLs(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t, "--admin-key-partitions-interval=30s")
 		i.poll(t, time.Minute)
@@ -36,8 +36,9 @@ func TestBackgroundChecksSendRequestsThatNeedACLs(t *testing.T) {
 	})
 }
 
-// During a metrics scrape, coordsvc assumes that ACLs may hide topics, because asking the broker could log a denial. A later
-// ListBrokers call must ask whether there is an authorizer, instead of reusing that assumption.
+// coordsvc sends DescribeAcls to find out whether Kafka has an authorizer. A metrics scrape skips that request, because
+// the broker might log a denial, and assumes that ACLs may hide topics. A later ListBrokers call must send the request,
+// and not reuse the scrape's assumption.
 func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)
@@ -125,7 +126,8 @@ func (i *lookupsOnlyService) poll(t *testing.T, duration time.Duration) []string
 	return regexp.MustCompile(`(?m)^coordsvc_broker_reachable.*`).FindAllString(metrics, -1)
 }
 
-// requestsThatNeedACLs lists the requests that the brokers have received and that Kafka would log as denied.
+// requestsThatNeedACLs returns a name for each received request that needs an ACL. Without the ACL, a real broker would
+// log a denial for such a request.
 func (i *lookupsOnlyService) requestsThatNeedACLs(t *testing.T) (names []string) {
 	t.Helper()
 	const apiKeys = 128 // more than Kafka has

@@ -127,7 +127,7 @@ func TestServiceDropsItsCachedStateWhenItSwitchesClusters(t *testing.T) {
 	})
 }
 
-func TestServiceKeepsItsCachedStateAfterAnOutage(t *testing.T) {
+func TestServiceRemembersTopicMetadataAndMissingBrokersAfterAKafkaOutage(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -154,9 +154,9 @@ func TestServiceKeepsItsCachedStateAfterAnOutage(t *testing.T) {
 	})
 }
 
-// requireSameAnswers checks three times that a service that bootstraps through a load balancer gives the same results as a
-// service that connects directly. It pauses before each round, so that the first service has time for its background check
-// of the load balancer's address.
+// requireSameAnswers checks that two services give the same results, in three rounds. The service "balanced" bootstraps
+// through a load balancer, and "direct" connects straight to the brokers. The pause before each round gives "balanced"
+// time to check the load balancer's address in the background.
 func requireSameAnswers(t *testing.T, balanced, direct *stage) {
 	t.Helper()
 

@@ -198,7 +198,8 @@ type forgetfulListener struct {
 
 func (l forgetfulListener) Accept() (net.Conn, error) { return l.firewall.Pass(l.Listener.Accept()) }
 
-// rpcs maps each command to its gRPC method and to the request that the command's arguments are added to.
+// rpcs maps each command to its gRPC method and to a template for its request. The test adds the command's arguments to a
+// copy of the template.
 var rpcs = map[string]struct {
 	method  string
 	request proto.Message
@@ -322,8 +323,8 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 	return append(texts, reasons...)
 }
 
-// decisionOf returns the short form of a response that q.decide produces. It adds a suffix if a ListPartitions response says
-// that coordsvc could not check whether some leaders serve their partitions.
+// decisionOf summarizes a response by calling q.decide. It adds a suffix if a ListPartitions response says that coordsvc
+// could not check whether some leaders serve their partitions.
 func decisionOf(q question, resp proto.Message) string {
 	decision, _ := q.decide(resp)
 	list, _ := resp.(*coordsvcv1.ListPartitionsResponse)

@@ -92,7 +92,7 @@ func TestLookupPrintsAdviceOncePerErrorReason(t *testing.T) {
 	require.NotContains(t, out.String(), "a long text")
 }
 
-func TestJSONPrintedInBatchesEqualsOneRESTResponse(t *testing.T) {
+func TestLookupPrintsSeveralBatchesAsOneJSONResponse(t *testing.T) {
 	var out bytes.Buffer
 	p := newPrinter("json", coordsvcv1.KeyType_GROUP, &out, style{})
 	whole := &coordsvcv1.FindCoordinatorsResponse{Failed: 2}

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func TestTableCollapsesUnderReplicatedPartitionsWhenOthersAreFailing(t *testing.T) {
+func TestTableOnlyCountsUnderReplicatedPartitionsIfAnotherHasNoLeader(t *testing.T) {
 	t.Parallel()
 
 	table := func(fold bool, healths ...string) string {

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestReadOnlyLookupRetriesUntilItsTimeout(t *testing.T) {
+func TestReadOnlyLookupRetriesUntilABrokerRespondsOrItTimesOut(t *testing.T) {
 	t.Parallel()
 
 	const timeout = 30 * time.Second
@@ -49,7 +49,7 @@ func TestReadOnlyLookupRetriesUntilItsTimeout(t *testing.T) {
 	}
 }
 
-func TestReadOnlyLookupDoesNotRetryARefusedLogin(t *testing.T) {
+func TestReadOnlyLookupFailsFastIfTheBrokerRejectsThePassword(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -68,7 +68,7 @@ func TestReadOnlyLookupDoesNotRetryARefusedLogin(t *testing.T) {
 	})
 }
 
-func TestWatchReportsAWrongBrokerAddressWithinASecond(t *testing.T) {
+func TestWatchReportsThatNothingListensAtTheBrokerAddress(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

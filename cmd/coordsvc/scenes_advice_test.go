@@ -23,7 +23,7 @@ var outageScenes = []string{
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
 }
 
-func TestAdviceSuggestsIgnoreFlagsThatWorkAndDoesNotRepeatItself(t *testing.T) {
+func TestAdviceHasNoRepetitionsAndItsSuggestedIgnoreFlagsWork(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {

@@ -88,8 +88,9 @@ func TestExplainReportsStuckGroupsAndSingleReplicasInSimulatedScenes(t *testing.
 	}
 }
 
-// checkStrictRow is like checkRow, but allows --strict in the command. The REST API and the console have no such option for
-// explain, so checkStrictRow checks the CLI's exit code with --strict, and everything else without it.
+// checkStrictRow is like checkRow, but allows --strict in the command. The REST API and the console have no
+// strict option for explain. So checkStrictRow uses --strict only to check the CLI's exit code, and removes
+// the flag for all other checks.
 func (s *stage) checkStrictRow(t *testing.T, row sceneRow) {
 	strict := row
 	if row.command = strings.Replace(row.command, " --strict", "", 1); row.command != strict.command {

@@ -303,8 +303,9 @@ func (s *stage) checkRow(t *testing.T, row sceneRow) {
 	}
 }
 
-// hasNoPerBrokerVerdict reports whether ListPartitions, which has an ok-to-stop verdict for each running broker, has none to
-// compare with this row. That is the case if the row asks about a rack, or about broker 4, which Metadata doesn't list.
+// hasNoPerBrokerVerdict reports whether the row's verdict can't be compared with ListPartitions. ListPartitions has one
+// ok-to-stop verdict for each running broker. So it has no verdict for a rack, and none for broker 4, which Metadata
+// doesn't list.
 func (row sceneRow) hasNoPerBrokerVerdict() bool {
 	return strings.Contains(row.command, "--rack") || row.command == "ok-to-stop 4"
 }

@@ -31,8 +31,8 @@ func damageBytes(random *rand.Rand, valid []byte) []byte {
 	return damaged
 }
 
-// This test is like TestDamagedFilesPrintNoSecret, but for the Kerberos files. Two of them are binary, and some errors
-// appear only during a login, so the test also tries to log in.
+// This test is like TestDamagedFilesPrintNoSecret, but for the Kerberos files. It damages bytes instead of text, because
+// the keytab and the ticket cache are binary. It also tries to log in, because some errors appear only during a login.
 func TestDamagedFilesPrintNoSecretWithKerberos(t *testing.T) {
 	t.Parallel()
 	const secret, prefix = secretStart + secretEnd, "COORDSVC_KAFKA_SASL_KERBEROS_"

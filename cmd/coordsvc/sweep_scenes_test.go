@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An unevenScene modifies a simulated cluster so that only one broker, or one kind of request, reveals a problem. If every
-// broker revealed the problem, TestSweep wouldn't notice when coordsvc ignores a failed request.
+// An unevenScene modifies a simulated cluster so that only one broker, or one kind of request, reveals a problem. This
+// lets TestSweep notice when coordsvc ignores a failed request. If every broker revealed the problem, the other responses
+// would still lead coordsvc to the right verdict.
 type unevenScene struct {
 	base      string
 	changes   changes
@@ -150,7 +151,7 @@ func okToStopCommandFor(scene string) string {
 	return "ok-to-stop 2 --strict"
 }
 
-func TestOkToStopGivesTheExpectedVerdictInScenesWhereOneBrokerDiffers(t *testing.T) {
+func TestOkToStopDetectsAProblemInScenesWhereOnlyOneBrokerReportsIt(t *testing.T) {
 	t.Parallel()
 
 	for name, scene := range unevenScenes {

@@ -16,16 +16,16 @@ import (
 // TestSweep, "the sweep", injects a network fault into one kind of request at a time, and compares the command's result with
 // that of a run without the fault. sweep_rules_test.go defines which differences are mistakes.
 //
-// To reproduce a failure, add it to TestCommandsHandleKnownNetworkFaultsCorrectly and run that test with -count, because
-// coordsvc chooses brokers at random. If you add a check for a problem that only one broker may reveal, add a scene to
-// sweep_scenes_test.go.
+// To reproduce a failure, add it to TestSelectedNetworkFaultsDoNotCauseMisleadingCommandResults. Run that test with -count, because
+// coordsvc chooses brokers at random. If you teach coordsvc to detect a problem that may be visible on only one broker,
+// add a cluster with that problem to unevenScenes in sweep_scenes_test.go.
 var (
 	sweepRuns = flag.Int("sweep", 25, "how many faults the sweep tries")
 	sweepSeed = flag.Uint64("sweep-seed", 1, "chooses the faults of the sweep")
 )
 
-// runsPerService limits how often TestSweep tests a long-running service instead of a single command: once in this many
-// runs, because testing a service takes much longer.
+// One in every runsPerService runs of TestSweep uses a long-running service. The other runs use a single command, which is
+// much faster.
 const runsPerService = 25
 
 // A sweepRun records the results of one run, and the requests that coordsvc sent while the fault was active.
@@ -55,9 +55,9 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultDuration is how long a fault stays active for a service. It exceeds the time that all commands need, so the runs
-// with and without the fault take equally long. Otherwise their results could differ only because of timing: coordsvc
-// reports a wrong address once a broker has been unreachable for a while.
+// faultDuration is how long a fault stays active for a service. It is longer than all commands need, so a run with the
+// fault lasts as long as a run without it. That matters because some results depend on elapsed time. For example, coordsvc
+// reports a wrong address only after a broker has been unreachable for a while.
 const faultDuration = 35 * time.Second
 
 // playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
@@ -87,7 +87,8 @@ func playService(t *testing.T, scene string, age time.Duration, f fault) (r swee
 	return r
 }
 
-// A sweepTarget is what one run tests: either a single command or a long-running service, in one scene.
+// A sweepTarget is what the sweep injects a fault into: either a single command or a long-running service. Its scene names
+// the state of the simulated cluster.
 type sweepTarget struct {
 	scene   string
 	command string        // "" for a service
@@ -110,7 +111,8 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets chooses the sweep's targets at random. It maps each target to a list with one random number per run.
+// drawTargets chooses at random what each run of TestSweep tests. The result maps each chosen target to a list of random
+// numbers, one for each run of that target. The first number seeds the choice of the target's faults.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
@@ -177,7 +179,7 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-func TestCommandsHandleKnownNetworkFaultsCorrectly(t *testing.T) {
+func TestSelectedNetworkFaultsDoNotCauseMisleadingCommandResults(t *testing.T) {
 	t.Parallel()
 
 	const stop, whole, service = "ok-to-stop 2 --strict", "is-whole --strict", ""
@@ -223,7 +225,7 @@ func TestCommandsHandleKnownNetworkFaultsCorrectly(t *testing.T) {
 
 // Without a controller quorum, Kafka keeps listing a dead broker. The pool then suspects that the broker's address is wrong,
 // but the commands must not report that.
-func TestDeadBrokerIsNotMistakenForAWrongAddressWhenTheQuorumIsLost(t *testing.T) {
+func TestCommandsDoNotBlameADeadBrokersAddressWhenTheQuorumIsLost(t *testing.T) {
 	t.Parallel()
 
 	target := sweepTarget{scene: "no-controllers", age: 2 * time.Minute}

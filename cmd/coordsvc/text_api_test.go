@@ -29,8 +29,8 @@ const (
 	lineBreak        = "~\n~"
 )
 
-// branchValues lists realistic values for the response fields that the output code branches on. Without these values, the
-// CLI and the console would never display some of the other fields.
+// branchValues lists realistic values for some string fields of responses. The CLI and the console display certain parts
+// of a response only if these fields have such values, so random strings alone would leave those parts untested.
 var branchValues = map[string][]string{
 	"Explanation.finding":    {"SERVING", "SERVING", "NO_LEADER", "NOT_ALLOWED"},
 	"LookupError.reason":     {"UNSUPPORTED_VERSION"},
@@ -58,8 +58,8 @@ func fieldName(field protoreflect.FieldDescriptor) string {
 	return fmt.Sprintf("%s.%s", field.Parent().Name(), field.Name())
 }
 
-// text generates a string for a field. The string has a marker that identifies the field, the unsafe characters, and the
-// variant number.
+// text generates a string for a field. The string has three parts: a marker that identifies the field, then the unsafe
+// characters, and then the variant number.
 func (a *unsafeTextAPI) text(field string, variant int) string {
 	if !slices.Contains(a.fields, field) {
 		a.fields = append(a.fields, field)
@@ -87,8 +87,8 @@ func (a *unsafeTextAPI) fill(m protoreflect.Message) {
 	}
 }
 
-// value returns a random value for the field. For a message field, it fills in and returns the message in the parameter
-// "empty".
+// value returns a random value for the field. If the field holds a message, the last argument must be an empty message,
+// which value fills in and returns.
 func (a *unsafeTextAPI) value(field protoreflect.FieldDescriptor, empty protoreflect.Value) protoreflect.Value {
 	number := a.random.IntN(4)
 

@@ -183,8 +183,8 @@ func (c *textCheck) checkPage(pages http.Handler, path string) {
 }
 
 var (
-	// rawText matches an unescaped control character in a line. It also matches spaces between the "~" markers, because
-	// tables turn an unescaped tab into spaces.
+	// rawText matches an unescaped control character in a line. It also matches whitespace between two "~". The test data
+	// surrounds its tab with "~", because a table would turn an unescaped tab into ordinary spaces.
 	rawText   = regexp.MustCompile(`[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|~\s+~`)
 	fieldMark = regexp.MustCompile(`F(\d+)F[^%]`) // matches a field's marker, unless it is part of an escaped URL
 )
