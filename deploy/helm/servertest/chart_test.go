@@ -490,8 +490,9 @@ func testDrains(t *testing.T, r *release) {
 			return "", err
 		}
 
-		// kubectl often reports no refused eviction. When two evictions conflict, the API server itself retries after
-		// half a second, and by then the replacement for the first Pod may be ready.
+		// The test reports the number of refused evictions but doesn't check it, because it is often 0. When two
+		// evictions conflict, the API server itself retries after half a second. By then, the replacement for
+		// the first Pod may be ready.
 		refusals := strings.Count(out.stderr, "would violate the pod's disruption budget")
 		switch {
 		case len(onNode(pods, node)) > 0:
