@@ -56,8 +56,8 @@ var choices = map[string][]any{
 	"shutdown.drain-timeout":              {"100ms", "99ms", "1h", "0s"},
 }
 
-// fullSettings is a valid config that turns on TLS, OAuth and authentication. Many settings need one of these features,
-// so adding such a setting to this config causes no unrelated error.
+// fullSettings is a valid config that turns on TLS, OAuth and authentication. Many settings are valid only if one of these
+// features is on. A test can add those settings to fullSettings without getting an error about a missing feature.
 const fullSettings = `
 kafka:
   brokers: [a:9092]
@@ -125,8 +125,10 @@ func invalidValue(s *config.Setting) string {
 	return "a\tb"
 }
 
-// casesFor returns configs that coordsvc may reject because of the setting s: each base config with s added, base configs
-// from which s is removed, and usually one config in which s has an invalid value.
+// casesFor returns configs for testing how the setting s is validated. There are three kinds:
+//   - every config in bases, with a valid value for s
+//   - one config with an invalid value for s, unless s is a boolean or fits none of the bases
+//   - the configs in bases that mention s, with s removed
 func casesFor(t *testing.T, service configLoader, s *config.Setting) (cases []string) {
 	t.Helper()
 	for _, base := range bases {
@@ -144,9 +146,9 @@ func casesFor(t *testing.T, service configLoader, s *config.Setting) (cases []st
 	return cases
 }
 
-// "helm template" must reject the generated configs that coordsvc would reject at startup. Helm is slow, so coordsvc's
-// config loader checks all configs first. Helm then renders only one config for each distinct error, plus the configs
-// that are built from the choices map.
+// "helm template" must reject the configs that coordsvc would reject at startup. The test generates many configs, but Helm
+// is too slow to render them all. So coordsvc's config loader checks them first, and Helm renders only one config for each
+// distinct error. Helm also renders the hand-picked values in the variable "choices".
 func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 	service := configLoader(t.TempDir())
 	refused := map[string]string{} // a rejected config for each of coordsvc's error messages
@@ -194,11 +196,13 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 	}
 }
 
-// variableDetails matches the parts of an error message that differ between cases of the same error.
+// variableDetails matches the details in an error message that can vary for the same mistake, such as a remark in
+// parentheses. A test removes these details, so that it checks each mistake only once.
 var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
 
-// The chart must render a few unusual but valid configs, and also some very full ones. To build a full config, the test
-// starts with an entry of the bases list, and adds each non-secret setting in turn, unless coordsvc rejects the result.
+// The chart must render a few unusual but valid configs, and also configs that have as many settings as possible. To build
+// such a config, the test starts with an entry of the list "bases". It then adds each non-secret setting in turn, unless
+// coordsvc rejects the result.
 func TestChartAcceptsTheSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{

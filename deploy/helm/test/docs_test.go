@@ -157,7 +157,8 @@ func TestExampleValuesInDocsRenderValidObjects(t *testing.T) {
 		for i, block := range values[section] {
 			t.Run(section+"/"+strconv.Itoa(i), func(t *testing.T) {
 				args := slices.Concat(kafka, valuesArgs(t, block))
-				// Render the AWS and Kerberos examples alone, because the values from kafkaSection log in with a password.
+				// Don't combine the AWS and Kerberos examples with the values from kafkaSection, because those values configure a
+				// password login.
 				if strings.Contains(block, "AWS_MSK_IAM") || strings.Contains(block, "GSSAPI") {
 					args = valuesArgs(t, block)
 				}

@@ -95,9 +95,9 @@ func TestPortForwardInInstallNotesAvoidsLocalPortsBelow1024(t *testing.T) {
 	require.Contains(t, text, "dns:///release-coordsvc-headless.kafka-tools.svc:80 ")
 }
 
-// This test runs the commands from NOTES.txt, except helm and sleep, against a real coordsvc process. There is no cluster,
-// so a script stands in for kubectl. The script reads Secrets from files, and forwards no ports, because coordsvc listens
-// on them directly.
+// This test runs the commands from NOTES.txt, except helm and sleep, against a real coordsvc process. There is no
+// Kubernetes cluster, so a script stands in for kubectl. The script reads Secrets from files. It doesn't need to forward
+// ports, because coordsvc runs on the same machine.
 func TestCommandsInInstallNotesWorkAgainstCoordsvc(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "coordsvc")
 	build := testenv.Tool(t.Context(), "go", "build", "-o", program, "./cmd/coordsvc")

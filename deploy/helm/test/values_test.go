@@ -24,9 +24,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// Templates easily mistake 0 and false for "not set". So this test flips each boolean and sets each number to 0 (or to 1
-// if its default is 0). Each change must either alter the output, or be rejected with an error that names the value.
-func TestChartDoesNotIgnoreAFlippedBooleanOrANumberSetToZero(t *testing.T) {
+// Templates easily mistake 0 and false for "not set". So this test flips each boolean and sets each number to 0. If
+// values.yaml already has a 0, the test uses 1 instead. Each change must either alter the output, or be rejected with an
+// error that names the value.
+func TestChangingABooleanOrNumberValueAltersTheChartOutputOrIsRejected(t *testing.T) {
 	bases := valuesFiles(t)
 	program := helms["Helm 4"]
 	before := map[string]string{}
@@ -58,8 +59,9 @@ func TestChartDoesNotIgnoreAFlippedBooleanOrANumberSetToZero(t *testing.T) {
 					return
 				}
 				stderrs = append(stderrs, errs)
-				// The case also passes if Helm fails with an error that names the value, as a.b or, in a schema error, as
-				// a/b. For x.enabled, naming x is enough, because the error may be about another value that x needs.
+				// The case also passes if Helm fails with an error that names the value's path. Schema errors write the path with
+				// slashes instead of dots. For a path like x.enabled, the error only has to name x, because the error may be about
+				// another value that x needs.
 				group := strings.TrimSuffix(path, ".enabled")
 				if err != nil && (strings.Contains(errs, group) || strings.Contains(errs, strings.ReplaceAll(path, ".", "/"))) {
 					return
@@ -71,9 +73,9 @@ func TestChartDoesNotIgnoreAFlippedBooleanOrANumberSetToZero(t *testing.T) {
 	require.Greater(t, cases, 50)
 }
 
-// flippedValues returns a test value for each boolean and number among the chart's values, by path: the opposite of a
-// boolean's default, and 0 for a number (or 1 if values.yaml already has 0). A null default counts as a number, except for
-// topologySpreadConstraints.
+// flippedValues returns a test value for each boolean and each number among the chart's values, by path. A boolean gets
+// the opposite of its default. A number gets 0, or 1 if values.yaml already sets it to 0. A null in values.yaml counts as
+// a number, except for topologySpreadConstraints.
 func flippedValues(t *testing.T) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile(chart + "/values.yaml")
@@ -156,7 +158,8 @@ func TestNullOrEmptyChartValueGivesValidObjectsOrAClearError(t *testing.T) {
 				}
 
 				require.NotContains(t, errs, "executing", "a template crashed")
-				// Other values in the file depend on config, so the error may name a different setting.
+				// Other values in the values file depend on the settings under "config", so the error may not name the emptied
+				// value. Accept an error about any setting under "config".
 				if path == "config" || strings.HasPrefix(path, "config.") {
 					require.Regexp(t, `\n(  - config\.|- at '/config/)`, errs)
 					return
@@ -304,8 +307,8 @@ func TestTemplatesParseDurationsLikeGo(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// Most of these release names are either not valid as the name of a Service, or YAML would read them as a boolean, a
-// number or null.
+// Most of these release names are awkward in one of two ways. Some are not valid as the name of a Service. Others look
+// like a boolean, a number or null to YAML.
 func TestUnusualReleaseNamesGiveValidObjectNames(t *testing.T) {
 	long := strings.Repeat("r", 53) // the longest release name that Helm allows
 	for release, want := range map[string]string{
