@@ -269,7 +269,7 @@ func limits() []byte {
 }
 
 // Editors use the schema's descriptions and types to help users write a values file.
-func TestEveryValueInTheSchemaHasADescriptionAndAType(t *testing.T) {
+func TestChartSchemaGivesValuesADescriptionAndAType(t *testing.T) {
 	var made object
 	require.NoError(t, json.Unmarshal(read(t, chart, "values.schema.json"), &made))
 	var walk func(at string, o object)
