@@ -34,7 +34,7 @@ func readFiles(t *testing.T, settings string) error {
 	return err
 }
 
-// timeReading is like readFiles, but returns the CPU time instead of limiting it.
+// timeReading is like readFiles, but returns the CPU time instead of checking it against a limit.
 func timeReading(t *testing.T, settings string) (time.Duration, error) {
 	t.Helper()
 	file := writeIn(t, t.TempDir(), "coordsvc.yaml", settings)
@@ -66,7 +66,7 @@ func hugeFile(t *testing.T) string {
 }
 
 // When you add a setting whose name ends in -file, add a row for it to this test.
-func TestEveryFileSettingRejectsAnOversizedFile(t *testing.T) {
+func TestFileSettingsRejectAnOversizedFile(t *testing.T) {
 	huge, small := hugeFile(t), writeIn(t, t.TempDir(), "small", "ci:0123456789abcdef")
 	const kafka = "kafka: {brokers: '127.0.0.1:1'}\n"
 	tls := func(s string) string { return "kafka: {brokers: 'SSL://127.0.0.1:1', tls: {" + s + "}}" }

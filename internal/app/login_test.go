@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-func TestCoordsvcsKafkaPrincipalIsItsSASLUserOrCertificateSubject(t *testing.T) {
+func TestPrincipalIsTheSASLUserOrTheCertificateSubjectOrAnonymous(t *testing.T) {
 	plain := newLogin(nil, nil)
 	require.Equal(t, "User:ANONYMOUS", plain.Principal())
 	require.False(t, plain.Secured)

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestContainerLimitIsReadFromCgroupFiles(t *testing.T) {
+func TestContainerMemoryLimitIsReadFromCgroupFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		files map[string]string
 		want  int64
