@@ -289,7 +289,7 @@ func TestInvalidDiscoveryDocumentsAndKeySetsAreRejected(t *testing.T) {
 	}
 }
 
-func TestIssuerCertificateIsChecked(t *testing.T) {
+func TestJWKSFetchFailsIfTheIssuersCertificateIsUntrusted(t *testing.T) {
 	i := newIssuer(t, true)
 
 	_, err := newKeySet(i.URL, nil, fastKeyTimes).fetch(t.Context())
