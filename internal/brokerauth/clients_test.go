@@ -205,7 +205,8 @@ func TestStrimziEnvVarsApplyOnlyWhenOAuthSettingsAreIncomplete(t *testing.T) {
 		{strimzi + client, "OAUTH_CLIENT_ID=first oauth.client.id=second oauth.client.secret=hunter2", "first:hunter2" + grant, ""},
 		{strimzi + client + `oauth.scope="a"`, "OAUTH_CLIENT_SECRET=s OAUTH_SCOPE=", "orders:s" + grant, ""},
 		{strimzi + client, "OAUTH_CLIENT_SECRET=s OAUTH_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM=", "orders:s" + grant, "OAUTH_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM"},
-		// The following logins are complete without Strimzi's environment variables, so coordsvc ignores the variables.
+		// In the following cases, the OAuth settings are already complete, so coordsvc ignores Strimzi's OAUTH_*
+		// environment variables.
 		{strimzi + complete, "OAUTH_CLIENT_SECRET=hunter2", "orders:s" + grant, "OAUTH_CLIENT_SECRET"},
 		{strimzi + complete + `oauth.sasl.extension.pool="1"`, "OAUTH_SASL_EXTENSION_POOL=2", "orders:s" + grant, "OAUTH_SASL_EXTENSION_POOL"},
 		{strimzi + client, "COORDSVC_KAFKA_SASL_OAUTH_CLIENT_SECRET=own OAUTH_ACCESS_TOKEN=hunter2", "orders:own" + grant, "OAUTH_ACCESS_TOKEN"},

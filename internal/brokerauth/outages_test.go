@@ -153,7 +153,7 @@ func TestLoginsBackOffWhileTheTokenEndpointOrAWSIsFailing(t *testing.T) {
 	}
 }
 
-func TestLoginsBackOffAndRecoverIfAWSCredentialsExpireInAnOutage(t *testing.T) {
+func TestRenewalOfExpiredAWSCredentialsBacksOffUntilSTSIsBack(t *testing.T) {
 	service := startLoginService(t, http.StatusServiceUnavailable, nil)
 	synctest.Test(t, func(t *testing.T) {
 		logIn := service.loginFunc(t, "STS")

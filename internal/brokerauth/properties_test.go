@@ -31,7 +31,7 @@ func kafkaSettings(t *testing.T, path string) config.Kafka {
 
 // A changed password takes effect without a restart. A changed username needs a restart, and until then coordsvc keeps
 // using the old username and password.
-func TestPasswordIsReloadedFromThePropertiesFileUnlessTheUserChanges(t *testing.T) {
+func TestPropertiesFilePasswordIsReloadedOnlyIfTheUsernameStaysTheSame(t *testing.T) {
 	f := newTestDir(t)
 	path := f.write("client.properties", fmt.Appendf(nil, plainLogin, "alice", "hunter2"))
 	logger, log := newLog()

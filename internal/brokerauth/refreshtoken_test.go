@@ -82,7 +82,7 @@ func TestClustersShareARotatingRefreshToken(t *testing.T) {
 	requireToken(t, us, "us:b++")
 }
 
-func TestConcurrentClustersNeverReuseARefreshToken(t *testing.T) {
+func TestRefreshTokenIsUsedOnlyOnceIfSeveralClustersLogInConcurrently(t *testing.T) {
 	endpoint := newRotatingEndpoint(t, func(string) {})
 	file := newTestDir(t).write("token", []byte("a"))
 	var all sync.WaitGroup

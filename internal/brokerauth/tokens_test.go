@@ -288,9 +288,10 @@ func TestOAuthClientRemembersWhetherCredentialsGoInHeaderOrBody(t *testing.T) {
 	}
 }
 
-// The client may send its credentials first in the header and then in the body. It must report the error of the attempt
-// whose credentials the endpoint could read, and not "there is no client id".
-func TestTokenFetchReportsTheMostInformativeError(t *testing.T) {
+// The OAuth client may try twice: first with its credentials in the header, and then with them in the body. This endpoint
+// reads only one of those places, and answers the other attempt with "there is no client id". The client must not report
+// that error, because the attempt whose credentials were read has a more useful one.
+func TestTokenFetchReportsABadScopeOrSecretRatherThanAMissingClientID(t *testing.T) {
 	for name, test := range map[string]struct {
 		inHeader      bool
 		secret, scope string
@@ -395,7 +396,7 @@ func TestErrorsHideSecretsInTheQueryStringOfTheTokenEndpointURL(t *testing.T) {
 	endpoint.Close()
 }
 
-func TestUnreachableSTSCountsAsALoginOutage(t *testing.T) {
+func TestUnreachableAWSSTSIsReportedAsAnAuthServiceOutage(t *testing.T) {
 	t.Setenv("AWS_ENDPOINT_URL_STS", "http://"+kafkatest.ReserveAddr(t))
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")
 	aws := config.KafkaAWS{Region: "eu-west-1", RoleARN: "arn:aws:iam::123456789012:role/reader"}
