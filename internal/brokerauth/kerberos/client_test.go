@@ -116,7 +116,7 @@ func TestKDCErrorCodesAreExplainedToTheUser(t *testing.T) {
 	}
 }
 
-func TestKeytabKeyCanBeRelabeledWithANewVersionNumber(t *testing.T) {
+func TestKeytabCopyWithAnotherKeyVersionNumberHoldsTheSameKey(t *testing.T) {
 	k, err := readKeytab(kafkatest.Keytab(kafkatest.KeytabEntry{Principal: "app@A.TEST", Version: 1, Key: someKey}), principal{})
 	require.NoError(t, err)
 	name := types.PrincipalName{NameString: []string{"app"}}
@@ -125,7 +125,7 @@ func TestKeytabKeyCanBeRelabeledWithANewVersionNumber(t *testing.T) {
 	require.Equal(t, someKey, string(key.KeyValue))
 }
 
-func TestBrokerMustProveThatItKnowsTheSessionKey(t *testing.T) {
+func TestKerberosLoginFailsIfTheBrokerTokenIsNotSignedWithTheSessionKey(t *testing.T) {
 	offer := func(key string, layers byte) []byte {
 		wrapped := gssapi.WrapToken{Flags: 1, EC: 12, Payload: []byte{layers, 1, 0, 0}}
 		require.NoError(t, wrapped.SetCheckSum(types.EncryptionKey{KeyType: 17, KeyValue: []byte(key)}, keyusage.GSSAPI_ACCEPTOR_SEAL))

@@ -56,7 +56,7 @@ func TestBrokerHostNameIsCanonicalizedAsKrb5ConfSays(t *testing.T) {
 	}
 }
 
-func TestDomainNameSettingReplacesTheHostInTheBrokersPrincipal(t *testing.T) {
+func TestKerberosDomainNameSettingOverridesTheHostInTheServicePrincipal(t *testing.T) {
 	settings := settingsFor(t, "", refusingKDC(t, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN))
 	settings.DomainName = "all.test"
 	settings.TicketCacheFile = write(t, t.TempDir(), "cache", string(kafkatest.TicketCache("app@A.TEST", someKey, time.Now().Add(time.Hour))))

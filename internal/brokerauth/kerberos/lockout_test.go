@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestRefusedKeyIsRarelyRetriedToAvoidAnAccountLockout(t *testing.T) {
+func TestKeytabThatTheKDCRejectsIsRetriedOnlyAfterTwoHoursOrAKeyChange(t *testing.T) {
 	var failures atomic.Int32
 	kdc := strictKDC(t, &failures, 0)
 	settings := settingsFor(t, "", kdc)
