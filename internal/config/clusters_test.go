@@ -52,7 +52,7 @@ clusters:
 	require.Equal(t, KafkaSASL{Kerberos: noKerberos}, dev.Kafka.SASL)
 }
 
-func TestListedSettingsIncludeThoseOfNamedClusters(t *testing.T) {
+func TestConfigEntriesIncludeTheOwnAndInheritedSettingsOfANamedCluster(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: hunter2}}\nclusters: {eu.1: {brokers: 'a:1'}}\n")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)
@@ -104,7 +104,7 @@ func TestErrorInTheSharedKafkaSectionIsReportedOnce(t *testing.T) {
 	require.Equal(t, 1, strings.Count(err.Error(), "soon"), err)
 }
 
-func TestIgnoringTheKafkaSectionAlsoIgnoresNamedClusters(t *testing.T) {
+func TestLoadSkipsNamedClustersIfToldToIgnoreTheKafkaSection(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, "clusters: {a: {brokers: 'x:1'}}"), Ignore: []string{"kafka"}})
 	require.NoError(t, err)
 	require.Empty(t, loaded.Clusters())
@@ -175,7 +175,7 @@ func TestClusterWithNoSASLOrAnotherUsernameDoesNotInheritThePassword(t *testing.
 
 // Users can load the output of "coordsvc config -o yaml" as a settings file. A prefix such as PLAINTEXT:// affects TLS and
 // SASL, so that output must keep the prefix.
-func TestListedSettingsKeepTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
+func TestPrintedConfigKeepsTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: p}}\nclusters: {a: {brokers: 'PLAINTEXT://a:1,b:1'}}")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)

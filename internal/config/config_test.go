@@ -101,7 +101,7 @@ func countLeafFields(t reflect.Type) (n int) {
 	return n
 }
 
-func TestSettingReportsItsFlagNameVariableNameSectionAndSummary(t *testing.T) {
+func TestSettingHasAFlagAnEnvVarASectionAndASummary(t *testing.T) {
 	s := find(table, "pool.max-connections-per-broker")
 	require.Equal(t, "pool-max-connections-per-broker", s.Flag())
 	require.Equal(t, "COORDSVC_POOL_MAX_CONNECTIONS_PER_BROKER", s.Env())
@@ -161,7 +161,7 @@ func TestFlagsOverrideTheEnvironmentWhichOverridesTheFile(t *testing.T) {
 	}
 }
 
-func TestEveryValueTypeLoadsFromFlagsEnvironmentAndFile(t *testing.T) {
+func TestSettingsLoadTheSameFromFlagsTheEnvironmentAndAFile(t *testing.T) {
 	want := func(t *testing.T, loaded *Loaded, err error) {
 		t.Helper()
 		require.NoError(t, err)
@@ -331,7 +331,7 @@ func TestLoadErrorsNameTheSettingItsSourceAndTheProblem(t *testing.T) {
 	}
 }
 
-func TestSyntaxErrorsNameTheLine(t *testing.T) {
+func TestYAMLSyntaxErrorIsOneLineThatNamesTheFile(t *testing.T) {
 	for _, text := range []string{"log:\n  level: [info\n", "log:\n\tlevel: info\n", "log:\n  level: \"info\n", "a: b: c\n", "log:\n  level: info\n format: json\n", "@"} {
 		t.Run(text, func(t *testing.T) {
 			file := writeFile(t, text)
@@ -358,15 +358,15 @@ func TestLoadReportsAllErrorsAtOnce(t *testing.T) {
 	}, strings.Split(err.Error(), "\n"))
 }
 
-func TestMissingRequiredSettingIsReportedUnlessTheFileIsUnreadable(t *testing.T) {
+func TestRequiredSettingIsReportedMissingOnlyIfItsSectionCouldBeRead(t *testing.T) {
 	_, err := Load(Sources{Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, "+
 		"for example kafka-1.example:9092,kafka-2.example:9092")
 	_, err = Load(Sources{Require: []string{"kafka.brokers"}, Environ: []string{"COORDSVC_KAFKA_BROKERS=a:1"}})
 	require.NoError(t, err)
 
-	// If the file or its kafka section can't be read, the required setting may be in there, so it is not reported as
-	// missing.
+	// If Load can't parse the file or its kafka section, Load can't tell whether the file sets kafka.brokers. So Load must
+	// not report that setting as missing.
 	for text, want := range map[string]string{
 		"kafka:\n  brokers: [a:1\n": "not valid YAML",
 		"kafka.brokers: a:1\n":      "a key cannot contain a dot",
@@ -501,7 +501,7 @@ func secretTable() ([]*Setting, *string, *int) {
 	), value, number
 }
 
-func TestSecretsAreNeverShown(t *testing.T) {
+func TestSecretSettingsAreRedactedInListingsAndErrors(t *testing.T) {
 	secrets, value, number := secretTable()
 	loaded, err := load(secrets, Sources{Environ: []string{"COORDSVC_TEST_PASSWORD=hunter2"}, Flags: parseFlags(t, secrets, "--test-pin=1234")})
 	require.NoError(t, err)

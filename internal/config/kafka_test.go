@@ -75,7 +75,7 @@ func TestKafkaTLSAndSASLErrorsNameTheInvalidSetting(t *testing.T) {
 
 // An editor or the echo command may add a byte order mark or a trailing newline to a secret. Load removes both, but keeps
 // spaces.
-func TestPasswordFromTheEnvironmentIsTrimmedAndValidated(t *testing.T) {
+func TestPasswordEnvVarIsValidatedAndStrippedOfBOMAndTrailingNewline(t *testing.T) {
 	for _, c := range []struct{ value, want string }{
 		{"hunter2", "hunter2"}, {"hunter2\n", "hunter2"}, {"hunter2\r\n", "hunter2"}, {"\ufeffhunter2", "hunter2"}, {" hunter2 ", " hunter2 "},
 	} {

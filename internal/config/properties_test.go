@@ -102,8 +102,9 @@ func TestPropertiesFileMayBeAPipe(t *testing.T) {
 	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", Password: "hunter2", Kerberos: noKerberos}, loaded.Kafka.SASL)
 }
 
-// A cluster with its own OAuth client must not inherit the username and password that belong to the shared client. The
-// second half checks that incomplete or conflicting OAuth and AWS settings are rejected.
+// The settings under "kafka" are shared by all clusters. But a cluster that sets its own OAuth client id
+// must not inherit the shared OAuth username and password. The test also checks that incomplete or
+// conflicting OAuth and AWS settings are rejected.
 func TestClusterWithItsOwnOAuthClientDoesNotInheritSharedCredentials(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, `
 kafka:
