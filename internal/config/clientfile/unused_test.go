@@ -71,7 +71,8 @@ func TestSupportedClientConfigsAreAppliedWithoutAWarning(t *testing.T) {
 }
 
 // These configs of the Java client, librdkafka, Strimzi and the MSK IAM library affect authentication or certificate
-// checks. coordsvc can't apply them as written here, so it must not ignore them silently.
+// checks. In each case, coordsvc doesn't support the config, its value, or its combination with the other configs. So
+// coordsvc must give a warning instead of ignoring the config silently.
 func TestEachUnsupportedSecurityConfigGetsOneWarning(t *testing.T) {
 	for start, lines := range map[string]string{
 		withTLS: `ssl.cipher.suites=A ssl.curves.list=A ssl.sigalgs.list=A ssl.provider=BCJSSE ssl.providers=fips security.providers=a.B
@@ -145,8 +146,8 @@ func TestConfigProviderErrorsDoNotShowPossibleSecrets(t *testing.T) {
 	}
 }
 
-// A suspicious password gets a warning, but is still used as Kafka's clients would read it, because a real password can
-// look like anything.
+// A suspicious password gets only a warning, because a real password can look like anything. coordsvc still uses the
+// password, and parses it as Kafka's clients do.
 func TestSuspiciousValuesAndMisspelledConfigsGetAWarning(t *testing.T) {
 	for _, tc := range []struct{ text, warning, password string }{
 		{withPlain + `sasl.password="hunter2"`, "line 3: sasl.password: the value has quotes around it", `"hunter2"`},
