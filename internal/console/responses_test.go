@@ -18,8 +18,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/console"
 )
 
-// A scriptedAPI builds its responses from one JSON object, and ignores the fields that a response type lacks. There are two
-// exceptions: ListClusters always returns one reachable cluster, and ListPartitions lists only the first broker.
+// A scriptedAPI is a fake console.API that decodes the same JSON object into each response. It ignores the JSON fields
+// that a response type lacks. There are two exceptions: ListClusters always returns one reachable cluster, and
+// ListPartitions lists only the first broker.
 type scriptedAPI struct {
 	console.API
 
@@ -154,7 +155,7 @@ func TestSuggestedCommandEscapesLeadingDashesAndCommas(t *testing.T) {
 	reply{status: page.Code, html: page.Body.String()}.requireText(t, http.StatusOK, `--strict '--ignore-topic=-d*' --rack 'a\,b' --rack=-c --server`)
 }
 
-func TestIncompleteChecksGetAWarningIconOnlyIfTheyNeedAttention(t *testing.T) {
+func TestSkippedCheckGetsAWarningIconIfAnACLOrKeysAreMissing(t *testing.T) {
 	for gap, colored := range map[string]bool{
 		`"kind":"SERVING"`:         false,
 		`"kind":"PARTITION_COUNT"`: false,

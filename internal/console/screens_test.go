@@ -18,7 +18,7 @@ import (
 
 func keys(list string) string { return "&keys=" + strings.ReplaceAll(list, " ", "&keys=") }
 
-func TestEachScreenShowsTheExpectedTextForTheDemoClusters(t *testing.T) {
+func TestConsoleShowsStatusAndAdviceForHealthyAndBrokenClusters(t *testing.T) {
 	t.Parallel()
 	c := startAsOnCall(t)
 	for path, want := range map[string][]string{
@@ -100,7 +100,7 @@ func TestEachScreenShowsTheExpectedTextForTheDemoClusters(t *testing.T) {
 	}
 }
 
-func TestScreensShowWhichBrokersAreDownOrCutOffFromTheCluster(t *testing.T) {
+func TestConsoleShowsWhichBrokersAreDownOrCutOffFromTheCluster(t *testing.T) {
 	t.Parallel()
 	c := client{t: t, site: consoletest.StartOutages(t)}.as(consoletest.OnCall)
 	for path, want := range map[string][]string{
@@ -127,7 +127,7 @@ func TestListOfIncompleteChecksStartsExpandedOnlyIfAnACLIsMissing(t *testing.T) 
 	}
 }
 
-func TestScreensExplainUnreachableClustersAndInvalidQueries(t *testing.T) {
+func TestConsoleShowsErrorsForUnreachableClustersAndInvalidQueries(t *testing.T) {
 	c := startAsOnCall(t)
 	for _, path := range []string{"lookup?", "lookup?keys=a", "explain?key=a", "brokers?", "ok-to-stop?nodeIds=2", "keys?"} {
 		c.get(path+"&cluster=gone").requireText(t, http.StatusServiceUnavailable,

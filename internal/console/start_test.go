@@ -151,7 +151,7 @@ func TestStartPageStillRendersIfOneRPCIsRefused(t *testing.T) {
 	}
 }
 
-func TestStartPageHidesNamesThatTheAccessPolicyForbids(t *testing.T) {
+func TestStartPageHidesGroupsAndTopicsThatTheCallerMayNotSee(t *testing.T) {
 	c := startAsOnCall(t)
 	const path = "lookup?cluster=healing"
 	page := c.get(path)
