@@ -24,7 +24,7 @@ func TestProxyIsDescribedWithItsURLAndTheVariableThatSetIt(t *testing.T) {
 	require.NotEmpty(t, Route("https://service"))
 }
 
-func TestProxyErrorsNeverShowTheUsernameOrPassword(t *testing.T) {
+func TestProxyErrorsOmitTheUsernameAndPassword(t *testing.T) {
 	transport := &http.Transport{DialContext: func(_ context.Context, _, address string) (net.Conn, error) {
 		return nil, &net.DNSError{Err: "no such host", Name: address, IsNotFound: true}
 	}}
