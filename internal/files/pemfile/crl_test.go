@@ -190,8 +190,8 @@ func revocationCases() map[string]revocationCase {
 		"delta alone":             {lists: one(delta), want: "is a delta CRL"},
 		"revoked in the base":     {lists: [][]listChange{{revokes}, {delta, newer}}, want: revoked},
 		"revoked for some reason": {lists: plainAnd(withScope(onlyStolen), revokes), want: revoked},
-		// OpenSSL rejects the broker's certificate in this case. coordsvc accepts it, because the CRL covers all
-		// certificates and all revocation reasons.
+		// The certificate's distribution point is for only some revocation reasons, and OpenSSL rejects the certificate.
+		// coordsvc accepts it, because the CRL itself covers all certificates and all reasons.
 		"plain list, point for some reasons": {lists: one(), point: slices.Concat(atA, pointIfStolen)},
 	}
 }

@@ -142,7 +142,8 @@ func TestCAFileIsAcceptedInCommonEncodingsAndLayouts(t *testing.T) {
 	require.ErrorContains(t, err, "line 1: the TRUSTED CERTIFICATE limits its use")
 }
 
-// A damaged certificate must never be skipped silently. If it has a BEGIN line, the error gives that line's number.
+// A damaged certificate must never be skipped silently. If the certificate has a BEGIN line, the error must give the
+// number of that line.
 func TestCAFileIsRejectedWhenDamagedOrInAnUnsupportedFormat(t *testing.T) {
 	a, b := issue(t, "a", nil, nil), issue(t, "b", nil, nil)
 	lines := strings.Count(a.pem, "\n")
