@@ -68,7 +68,7 @@ func (l *limitCounter) count(setting string) int {
 	return l.counts[setting]
 }
 
-func TestEveryLimitHasAMetricLabel(t *testing.T) {
+func TestLimitNamesOfTheServerMatchTheMetricLabels(t *testing.T) {
 	require.ElementsMatch(t, telemetry.Limits, []string{LimitCallsInFlight, LimitMemory, LimitMessageBytes, LimitWaitingKeys, LimitKeys})
 }
 
@@ -112,7 +112,7 @@ func TestCallsBeyondMaxCallsInFlightAreRefusedAsOverloaded(t *testing.T) {
 	require.Equal(t, 200, r.do(t, "GET", "/v1/brokers", "").status)
 }
 
-func TestCallsGetHalfTheProcessMemoryButAlwaysEnoughForTheLargestCall(t *testing.T) {
+func TestMemoryForCallsDefaultsToHalfTheProcessLimitButFitsTheLargestCall(t *testing.T) {
 	const MiB = 1 << 20
 	largest := DefaultConfig().largestCall()
 	require.EqualValues(t, 1024*MiB, chooseMemory(math.MaxInt64, largest))
@@ -468,8 +468,8 @@ func TestBodyTimeoutIsShorterWhenTheServerIsBusy(t *testing.T) {
 	}
 }
 
-// The default idle timeout must be longer than a load balancer's, which is 10 minutes at Google and 60 minutes in Envoy.
-// Otherwise the load balancer may reuse a connection that the server is closing.
+// The server's default idle timeout must be longer than that of a load balancer. Otherwise the load balancer may reuse a
+// connection that the server is closing. Google's load balancers wait 10 minutes, and Envoy waits 60 minutes.
 func TestIdleHTTPConnectionsAreClosedAfterTheIdleTimeout(t *testing.T) {
 	require.Greater(t, DefaultConfig().HTTPIdleTimeout, time.Hour)
 

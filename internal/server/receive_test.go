@@ -192,7 +192,7 @@ func FuzzCountField(f *testing.F) {
 
 // Each gRPC call has a timer that ends its stream if the request doesn't arrive in time. With fast and slow calls running at
 // once, no call may be refused before its own timeout has expired.
-func TestConcurrentGRPCCallsAreNeverRefusedAsTooSlowBeforeTheTimeout(t *testing.T) {
+func TestEachConcurrentGRPCCallGetsTheFullTimeoutToSendItsRequest(t *testing.T) {
 	t.Parallel()
 	const limit = 100 * time.Millisecond
 	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout = limit })

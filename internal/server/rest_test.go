@@ -39,9 +39,9 @@ import (
 
 const asJSON = "application/json"
 
-// A successful case has the exact response body in its "want" field. A failing case expects a google.rpc.Status with the
-// given reason, and with a message that contains every string in its "says" field. Responses to HEAD, and those with status
-// 204, must have no body.
+// If a case should succeed, its field "want" holds the exact response body. If a case should fail, the response must be a
+// google.rpc.Status with the case's reason. The status message must contain every string in the field "says". A response
+// to HEAD, or with status 204, must have no body.
 func TestRESTAnswersValidRequestsAndRejectsInvalidOnesWithAReason(t *testing.T) {
 	const (
 		ordersFound = `{"key":"orders","coordinator":{"nodeId":0,"host":"kafka-2.example","port":9092},"apiVersion":6,"answeredBy":"kafka-1.example:9092"}`
@@ -288,7 +288,7 @@ func requireViolation(t *testing.T, got httpResponse, field string) {
 
 // This test sends requests that Go's HTTP client would not send. net/http itself rejects the requests in the table, so only
 // their status codes are checked.
-func TestRESTHandlesMalformedAndUnusualRawHTTPRequests(t *testing.T) {
+func TestRESTRejectsMalformedHTTPButAcceptsUnusualValidRequests(t *testing.T) {
 	metrics := telemetry.NewMetrics(telemetry.Build{}, false)
 	r := start(t, &fakeService{}, func(c *Config) { c.Metrics = metrics })
 	for request, want := range map[string]int{
@@ -384,7 +384,7 @@ func TestBodySizeLimitAppliesWithoutContentLength(t *testing.T) {
 }
 
 // Some clients, such as Python's, send the whole body before they read the response. They must still receive the error.
-func TestClientGetsTheErrorAfterSendingAHugeRejectedBody(t *testing.T) {
+func TestRESTClientCanFinishSendingAHugeBodyAndThenReadTheRejection(t *testing.T) {
 	r := start(t, &fakeService{})
 	for path, reason := range map[string]string{"/v1/coordinators:find": "REQUEST_TOO_LARGE", "/v1/nothing": "NOT_FOUND"} {
 		c, err := net.Dial("tcp", r.HTTPAddr().String())
@@ -596,7 +596,7 @@ func TestOpenAPIIsServed(t *testing.T) {
 }
 
 // In addition to the documented methods, every path allows OPTIONS, and every GET path allows HEAD.
-func TestEachOpenAPIPathAllowsExactlyItsDocumentedMethods(t *testing.T) {
+func TestEachOpenAPIPathAllowsItsDocumentedMethodsPlusOPTIONSAndHEAD(t *testing.T) {
 	var doc struct {
 		Paths map[string]map[string]json.RawMessage
 	}

@@ -213,7 +213,7 @@ func TestNewRejectsAnInvalidConfig(t *testing.T) {
 	require.Error(t, err)
 }
 
-func TestDefaultConfigIsValidAndConsistent(t *testing.T) {
+func TestDefaultServerConfigIsValidAndGivesCallsTimeToFinishAtShutdown(t *testing.T) {
 	cfg := DefaultConfig()
 	require.NoError(t, cfg.validate())
 	require.Equal(t, 8*1024*1024, cfg.MaxMessageBytes)

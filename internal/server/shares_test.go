@@ -102,7 +102,7 @@ func TestCallsToAStalledClusterLeaveMemoryForOtherClusters(t *testing.T) {
 	s.requireAllFree(t, large+small)
 }
 
-func TestExpensiveCallsCannotCrowdOutPlainLookups(t *testing.T) {
+func TestStalledExplainCallsCannotCrowdOutPlainLookups(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.MaxCallsInFlight, c.Clusters = 16, anyClusters{} })
 	admitted, refusal := s.fill(t, request("stalled", 1, true))
 	require.Equal(t, 2, admitted)
