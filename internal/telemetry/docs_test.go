@@ -53,7 +53,8 @@ func families(t *testing.T) map[string]*dto.MetricFamily {
 	return all
 }
 
-// openLabels maps a label name to the text that docs/metrics.md shows in place of a generated list of the label's values.
+// openLabels maps a metric label's name to a description of its values. docs/metrics.md shows this description instead of
+// a generated list of values.
 var openLabels = map[string]string{
 	"node": "node id of the broker", "go_version": "Go version", "version": "coordsvc version", "commit": "Git commit", "certificate": "`server` for tls.cert-file, `kafka` for kafka.tls.cert-file",
 }

@@ -45,7 +45,7 @@ func exportSpan(t *testing.T, endpoint string) (log string, err error) {
 	return log, err
 }
 
-func TestCollectorCredentialIsNeverLogged(t *testing.T) {
+func TestCredentialEchoedByTheTraceCollectorIsKeptOutOfLogsAndErrors(t *testing.T) {
 	echo := func(status int) string {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			text := "not welcome: " + r.Header.Get("Authorization")
