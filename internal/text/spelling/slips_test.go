@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTypoCountIgnoresCaseAndSeparators(t *testing.T) {
+func TestEditDistanceIgnoresCaseAndSeparators(t *testing.T) {
 	const tooMany = -1
 	for pair, want := range map[[2]string]int{
 		{"ordres", "orders"}: 1, {"order", "orders"}: 1, {"Orders ", "orders"}: 0, {"\u200borders", "orders"}: 0, {"billing_daily", "billing-daily"}: 0,
