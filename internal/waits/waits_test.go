@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestUnfinishedWaitCanBeReportedAsTheLongestWait(t *testing.T) {
+func TestLongestRecordedWaitIncludesWaitsStillInProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		record := new(Record)
 		ctx := With(t.Context(), record)
@@ -23,7 +23,7 @@ func TestUnfinishedWaitCanBeReportedAsTheLongestWait(t *testing.T) {
 	})
 }
 
-func TestTimingAWaitIsANoOpWhenTheContextDoesNotTrackWaits(t *testing.T) {
+func TestWaitIsNotRecordedIfTheContextHasNoRecord(t *testing.T) {
 	Begin(t.Context(), Wait{Cause: Turn})()
 	require.Zero(t, Of(t.Context()).Longest())
 }
