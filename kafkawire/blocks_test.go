@@ -66,9 +66,9 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// To save allocations, the decoder allocates spare room for slices that it will decode later. It starts to do so only after
-// it has decoded minSharedElements elements. It then allocates a quarter as many elements as it has decoded so far (the taken
-// field), but no more than the rest of the message can contain.
+// To save allocations, the decoder cuts many short slices out of one larger block. It allocates spare room in a block only
+// after it has decoded minSharedElements elements, which the field "taken" counts. The size of a new block is then a
+// quarter of that count, but no more than the rest of the message can fill.
 func TestDecoderPreallocatesInProportionToTheMessageSize(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},

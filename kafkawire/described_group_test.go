@@ -20,8 +20,8 @@ type describedGroups struct {
 	Groups         []DescribedGroup
 }
 
-// groupsResponse converts m to the response type of the given API, and clears the fields that version v doesn't have.
-// Except for DescribeGroups, it also gives every group member an empty assignment.
+// groupsResponse converts m to the response type of the given API, and clears the fields that version v doesn't have. If
+// the API is not DescribeGroups, it also gives every group member an empty assignment.
 func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 	classic := key == APIKeyDescribeGroups
 	if classic && v == 0 {

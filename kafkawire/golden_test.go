@@ -146,7 +146,7 @@ func TestCompactLengthsAreEncodedCorrectlyAtVarintBoundaries(t *testing.T) {
 
 // A broker sends UNSUPPORTED_VERSION in the v0 format, whichever version of ApiVersions was requested. Kafka's schema
 // doesn't show this; see the doc comment of APIVersionsResponse.
-func TestAPIVersionsResponseWithUnsupportedVersionUsesV0Format(t *testing.T) {
+func TestUnsupportedVersionErrorFromApiVersionsAlwaysUsesTheV0Format(t *testing.T) {
 	for name, c := range map[string]struct {
 		body string
 		want []APIVersionRange

@@ -113,7 +113,7 @@ func TestEncodeAcceptsValidEdgeCases(t *testing.T) {
 }
 
 // A Metadata request can ask for all topics, no topics or a list of topics. Only v0 has no way to ask for no topics.
-func TestTopicSelectionOfAMetadataRequestSurvivesEncodeAndDecode(t *testing.T) {
+func TestMetadataRequestForAllSomeOrNoTopicsSurvivesARoundTrip(t *testing.T) {
 	for v := Version(0); v <= Supported(APIKeyMetadata).Max; v++ {
 		for _, want := range []MetadataRequest{
 			{AllTopics: true, AllowAutoTopicCreation: true},
