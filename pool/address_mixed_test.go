@@ -48,8 +48,9 @@ func oneTopic(name string, id byte) []kafkawire.MetadataTopic {
 	return []kafkawire.MetadataTopic{{Name: name, TopicID: [16]byte{id}}}
 }
 
-// The Metadata responses from two bootstrap addresses list different broker addresses, but have the same cluster id or
-// none. To decide whether there is one cluster or two, the pool compares the advertised listeners, node ids and topics.
+// Two bootstrap addresses return Metadata responses that have no broker address in common. The cluster ids don't tell the
+// responses apart, because the ids are equal or missing. To decide whether there is one cluster or two, the pool compares
+// the advertised listeners, node ids and topics.
 func TestDisjointBrokerListsAloneAreNotReportedAsDifferentClusters(t *testing.T) {
 	const (
 		both   = "IN://east:9092, OUT://WEST:9092"
@@ -100,7 +101,7 @@ func TestDisjointBrokerListsAloneAreNotReportedAsDifferentClusters(t *testing.T)
 	}
 }
 
-func TestBootstrapBrokersCountAsOneClusterWhileANewTopicPropagates(t *testing.T) {
+func TestBrokersThatBrieflyDisagreeOnANewTopicAreNotMistakenForTwoClusters(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := []*kafkatest.Stub{bootstrapBroker{topics: oneTopic("new", 1)}.start(t, network, "east:9092"), bootstrapBroker{}.start(t, network, "west:9092")}
 		time.AfterFunc(comparePause/2, func() {
@@ -116,7 +117,7 @@ func TestBootstrapBrokersCountAsOneClusterWhileANewTopicPropagates(t *testing.T)
 	})
 }
 
-func TestReportOfTwoClustersEndsWhenTheSeparateBrokerJoinsOrStops(t *testing.T) {
+func TestMixedClustersWarningClearsWhenTheOutsideBrokerJoinsOrStops(t *testing.T) {
 	for name, end := range map[string]func(east, west *kafkatest.Stub){
 		"the broker joins": func(east, west *kafkatest.Stub) { west.SetBrokers(east.Broker(), west.Broker()) },
 		"the broker stops": func(_, west *kafkatest.Stub) { west.Down() },

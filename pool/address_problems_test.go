@@ -117,7 +117,7 @@ func TestPoolWithBootstrapAddressesOfTwoClustersUsesOnlyOneCluster(t *testing.T)
 	})
 }
 
-func TestSilentAddressDelaysOnlyTheFirstCallToCheckBootstrap(t *testing.T) {
+func TestCheckBootstrapWaitsForAHungAddressOnlyOnce(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := twoClusters(t, network)
 		stubs[1].Pause()
@@ -271,7 +271,7 @@ func TestErrorForUnreachableAdvertisedAddressesSuggestsAWorkingAddressMap(t *tes
 	})
 }
 
-func TestAddressProblemIsReportedOnlyWhenADownBrokerStaysInMetadata(t *testing.T) {
+func TestAdvertisedAddressIsBlamedOnlyIfAnUnreachableBrokerStaysInMetadata(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, identifiableConfig(network))
 		stubs[1].Down()
@@ -302,7 +302,7 @@ func TestTLSVerifiesTheOriginalHostNameOfAMappedAddress(t *testing.T) {
 	require.Equal(t, "alias:9092", addr)
 }
 
-func TestAddressProblemMentionsAHungBrokerOnlyWhenDialsTimeOut(t *testing.T) {
+func TestUnreachableAddressWarningSuspectsAHungBrokerOnlyIfDialsTimeOut(t *testing.T) {
 	for _, timesOut := range []bool{true, false} {
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
 			stubs := kafkatest.NewStubs(t, 3, identifiableConfig(network))

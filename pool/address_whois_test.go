@@ -91,8 +91,8 @@ func TestAddressLeadingToTheWrongBrokerIsDetectedWithoutDescribeConfigs(t *testi
 }
 
 func TestCoordinatorChangesAreNotMistakenForAWrongBrokerAddress(t *testing.T) {
-	// With this function, broker 1 serves the groups that broker 2 coordinates, as if it had not yet noticed that they
-	// have moved. That makes it look like broker 2.
+	// keeps makes broker 1 serve the groups that broker 2 coordinates, as if broker 1 had not yet noticed that the groups
+	// have moved. Broker 1 then looks like broker 2.
 	keeps := func(node, coordinator int32) kafkawire.ErrorCode { return serveOwnGroups(node+1, coordinator) }
 	for name, code := range map[string]func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode{
 		"leaders move": func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode {
@@ -126,7 +126,7 @@ func TestCoordinatorChangesAreNotMistakenForAWrongBrokerAddress(t *testing.T) {
 	}
 }
 
-func TestDeniedNodeIDCheckIsNotRepeatedOnOtherBrokers(t *testing.T) {
+func TestPoolStopsVerifyingNodeIDsAfterOneBrokerDeniesPermission(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := brokersDenyingConfigs(t, network, denyGroups)
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))

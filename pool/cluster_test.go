@@ -378,7 +378,7 @@ func TestAcquireDialsBrokersUntilOneSupportsTheRequiredAPIVersion(t *testing.T) 
 
 // One caller is waiting for the only broker with FindCoordinator v6. A later caller that accepts any version must get the
 // other broker without waiting.
-func TestCallerWaitingForANewerBrokerDoesNotBlockOtherCallers(t *testing.T) {
+func TestCallerWaitingForABrokerWithANewerAPIVersionDoesNotBlockOthers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		stubs[1].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 6})
@@ -400,9 +400,9 @@ func TestCallerWaitingForANewerBrokerDoesNotBlockOtherCallers(t *testing.T) {
 	})
 }
 
-// lookupsAt makes the given number of lookups, and returns how many of them reach the stub. The pool sometimes occupies the
-// stub's idle connection for a millisecond, to check that it is still open. Without the sleep between lookups, they could
-// all happen during that millisecond, and so all go to other brokers.
+// lookupsAt makes the given number of lookups, and returns how many of them reach the stub. It sleeps between lookups,
+// because the pool sometimes occupies the stub's idle connection for a millisecond to check that it is still open. Without
+// the sleep, all lookups could happen during that millisecond, and would go to other brokers.
 func lookupsAt(t *testing.T, c *Cluster, stub *kafkatest.Stub, lookups int) int {
 	t.Helper()
 	stub.Forget()
@@ -460,7 +460,7 @@ func TestUnresponsiveBrokerIsAvoidedUntilItRecovers(t *testing.T) {
 }
 
 // The pool normally avoids a broker after a timeout. If there is no other broker, the next lookup must still go to it.
-func TestSoleBrokerIsUsedAgainImmediatelyAfterATimeout(t *testing.T) {
+func TestSoleBrokerServesTheNextLookupAfterATimeout(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -501,9 +501,9 @@ func TestBrokerThatAnswersPingsButFailsLookupsIsAvoided(t *testing.T) {
 	})
 }
 
-// A broker restart fails four lookups at once. The pool counts them as one failure, so it uses the broker again as soon as
-// it can reconnect.
-func TestSimultaneousLookupFailuresCountOnlyOnceAgainstABroker(t *testing.T) {
+// A broker restart makes four lookups fail at once. The pool must count them as one failure, and use the broker again as
+// soon as a new connection succeeds.
+func TestBrokerIsUsedAgainSoonAfterItsRestartFailsSeveralLookups(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -535,7 +535,8 @@ func TestSimultaneousLookupFailuresCountOnlyOnceAgainstABroker(t *testing.T) {
 	})
 }
 
-// franz-go's fake cluster implements the Kafka protocol independently, so it can reveal mistakes that our own stubs share.
+// franz-go's fake cluster implements the Kafka protocol independently. So it can reveal a mistake that both the pool and
+// our own stub brokers make.
 func TestLookupsWorkOnEachBrokerOfTheFranzGoFakeCluster(t *testing.T) {
 	fake := kafkatest.Fake(t, 3)
 	c := newCluster(t, nil, fake.ListenAddrs()[:1])
@@ -606,7 +607,7 @@ func TestPoolClosesIdleConnectionsToABrokerAfterLosingAConnectionToIt(t *testing
 
 // After a broker has closed one connection, the pool stops reusing the other connections to that broker, including those
 // that callers are holding.
-func TestBorrowedConnectionIsClosedOnReleaseAfterAnotherIsLost(t *testing.T) {
+func TestConnectionIsClosedOnReleaseIfItsBrokerDroppedAnotherConnection(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.First(1, kafkatest.Hangup))

@@ -23,7 +23,7 @@ func TestDefaultConfigHasTheExpectedValues(t *testing.T) {
 	require.NotNil(t, cfg.Logger)
 }
 
-func TestNewClusterValidatesEachConfigField(t *testing.T) {
+func TestNewClusterRejectsInvalidAddressesTimeoutsAndLimits(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*Config)
 		want   string // a part of the error message, or "" if the config is valid

@@ -454,8 +454,8 @@ type badDecoder struct {
 
 func (badDecoder) Decode([]byte, kafkawire.Version) error { panic("no answer is expected here") }
 
-// An expiringConn cancels a context just before the nth call to SetDeadline takes effect. The field named end holds the
-// cancel function, and calls are counted only once that field is set.
+// An expiringConn is a connection that cancels a context during the nth call to SetDeadline, just before the new deadline
+// is set. It starts to count the calls when the test stores the context's cancel function in the field "end".
 type expiringConn struct {
 	net.Conn
 	end     func()
@@ -477,9 +477,9 @@ func (c *expiringConn) SetDeadline(t time.Time) error {
 	return c.Conn.SetDeadline(t)
 }
 
-// Canceling a context aborts an exchange by setting a deadline in the past. If the exchange is setting its own deadline at
-// that moment, it must not undo the cancellation.
-func TestCancelDuringSetDeadlineStillAbortsTheExchange(t *testing.T) {
+// Canceling a context aborts a request by setting the connection's deadline to a time in the past. The request may be
+// setting its own read or write deadline at the same moment. That deadline must not undo the cancellation.
+func TestCancellationThatRacesWithSetDeadlineStillAbortsTheRequest(t *testing.T) {
 	for n, name := range []string{"write deadline", "read deadline"} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -528,7 +528,7 @@ func TestBlockedWriteFailsAfterHalfTheRequestTimeout(t *testing.T) {
 	})
 }
 
-func TestFailedExchangeClosesTheConnectionOnlyIfARequestWasSent(t *testing.T) {
+func TestFailedRequestClosesTheConnectionOnlyIfTheRequestWasSent(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

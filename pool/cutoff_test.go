@@ -13,7 +13,8 @@ import (
 const (
 	// alias is a bootstrap address that no broker advertises. It leads to the first broker.
 	alias = "bootstrap:9092"
-	// noticeWithin is long enough for the pool to get Metadata from every broker, and to notice a change in their lists.
+	// noticeWithin is long enough for the pool to get Metadata from every broker, and to notice if the broker list in any
+	// response has changed.
 	noticeWithin = 3*refreshInterval + pingInterval
 )
 
@@ -42,9 +43,9 @@ func formCluster(stubs ...*kafkatest.Stub) {
 	}
 }
 
-// The last Metadata from the bootstrap address still lists the stopped broker. That alone must not make the pool conclude
-// that the broker behind the address is cut off from the cluster.
-func TestBrokerShutdownDoesNotMakeABootstrapAddressLookCutOff(t *testing.T) {
+// Broker 3 stops, but the last Metadata response from the bootstrap address still lists it. The bootstrap address leads to
+// broker 1. The pool must not conclude from that old response alone that broker 1 is cut off from the cluster.
+func TestBootstrapBrokerIsNotReportedAsIsolatedWhenAnotherBrokerStops(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()
 		formCluster(stubs[:2]...)
@@ -76,7 +77,7 @@ func TestBootstrapAddressIsAvoidedWhenItsBrokerIsCutOffFromTheCluster(t *testing
 	})
 }
 
-func TestStaleMetadataDoesNotMakeARestartedBrokerLookCutOff(t *testing.T) {
+func TestStaleMetadataDoesNotMakeARestartedBrokerLookIsolated(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()
 		formCluster(stubs[:2]...)

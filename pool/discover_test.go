@@ -338,9 +338,9 @@ func TestBrokerIsDroppedIfTheOtherBrokersNoLongerListIt(t *testing.T) {
 	})
 }
 
-// The two brokers with the lowest latency are cut off from the cluster together, as in a rack failure. They would return
-// stale coordinators, so the pool must drop them although they still list each other.
-func TestEvenTheFastestBrokersAreDroppedWhenTheOthersStopListingThem(t *testing.T) {
+// The two brokers with the lowest latency are cut off from the other three, as in a rack failure. The two brokers still
+// list each other in Metadata. The pool must drop both anyway, because they would return stale coordinators.
+func TestPoolDropsItsFastestBrokersIfTheOtherBrokersStopListingThem(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 5, kafkatest.StubConfig{Network: network})
 		for i, s := range stubs {
@@ -357,8 +357,9 @@ func TestEvenTheFastestBrokersAreDroppedWhenTheOthersStopListingThem(t *testing.
 	})
 }
 
-// All three brokers respond, and each omits a different broker from its Metadata.
-func TestBrokerIsKeptIfOnlyOneOtherBrokerOmitsIt(t *testing.T) {
+// A broker's metadata may be stale, so the pool drops a healthy broker only once two brokers omit it from Metadata. Here
+// each of the three brokers omits a different broker, so the pool must keep all three.
+func TestPoolKeepsABrokerThatIsMissingFromOnlyOneBrokersMetadata(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))

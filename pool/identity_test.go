@@ -137,7 +137,7 @@ func TestBusyPoolStopsUsingAnAddressThatMovesToAnotherCluster(t *testing.T) {
 	})
 }
 
-func TestNodeIDOfAnAddressIsUpdatedEvenWithoutDiscovery(t *testing.T) {
+func TestPoolUpdatesTheNodeIDOfAReassignedAddressEvenWithDiscoveryOff(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...), withoutDiscovery)
@@ -161,8 +161,9 @@ func TestNodeIDOfAnAddressIsUpdatedEvenWithoutDiscovery(t *testing.T) {
 	})
 }
 
-// Without Metadata, the pool never learns a cluster id. After an outage, it must not wait for an id before it concludes
-// that it still has the same cluster, or MaySwitch would stay true forever.
+// After an outage, the pool normally uses the cluster id to confirm that it is still connected to the same cluster. A
+// broker without the Metadata API never reports a cluster id. The pool must not wait for one, or Cluster.MaySwitch would
+// stay true forever.
 func TestPoolRecoversFromAnOutageWhenTheBrokerLacksTheMetadataAPI(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})

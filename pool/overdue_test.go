@@ -88,7 +88,7 @@ func requireOverdue(t *testing.T, err error, text string) *OverdueError {
 	return overdue
 }
 
-func TestOnlyOneRequestIsLeftBlockedWhileZooKeeperIsDown(t *testing.T) {
+func TestPoolSendsOnlyOneDescribeConfigsRequestWhileZooKeeperIsDown(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		var callers sync.WaitGroup
 		for n := range 9 {
@@ -125,7 +125,7 @@ func TestDescribeLogDirsIsNotSentAgainToABrokerThatHasYetToAnswerIt(t *testing.T
 
 // The pool can't tell a lost response from a blocked broker thread, so it keeps holding back further requests. The error
 // must tell the user how to get out of that state.
-func TestErrorSaysHowToRecoverWhenALostResponseBlocksLaterRequests(t *testing.T) {
+func TestErrorSuggestsARestartOrRerunIfAnUnansweredRequestBlocksLaterOnes(t *testing.T) {
 	const (
 		heldBack  = "coordsvc is holding the request back, because the broker has not responded to an earlier request (ListTransactions)"
 		zooKeeper = "ZooKeeper is probably down: a broker has not responded to a request that needs it"
@@ -157,7 +157,7 @@ func TestErrorSaysHowToRecoverWhenALostResponseBlocksLaterRequests(t *testing.T)
 	}
 }
 
-func TestLookupsCanTakeTheConnectionOfABlockedRequest(t *testing.T) {
+func TestLookupTakesTheConnectionFromARequestThatWaitsForZooKeeper(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		recalled := make(chan error, 2)
 		for broker := range 2 { // the first request is sent, and the second is queued behind it
@@ -180,7 +180,7 @@ func TestLookupsCanTakeTheConnectionOfABlockedRequest(t *testing.T) {
 	}, oneConnection)
 }
 
-func TestLostZooKeeperRequestsAreRetriedWithGrowingBackoff(t *testing.T) {
+func TestDescribeConfigsIsRarelyResentAfterDisconnectsWhileZooKeeperIsDown(t *testing.T) {
 	t.Parallel()
 	inOutage(t, func(t *testing.T, o *outage) {
 		for range 24 * 60 / 10 { // a day in which brokers close the connections every ten minutes
@@ -193,7 +193,7 @@ func TestLostZooKeeperRequestsAreRetriedWithGrowingBackoff(t *testing.T) {
 	}, withoutDiscovery, func(cfg *Config) { cfg.Bootstrap = cfg.Bootstrap[:2] })
 }
 
-func TestBackgroundZooKeeperRequestsResumeOnlyAfterAForegroundOneSucceeds(t *testing.T) {
+func TestBackgroundRequestsResumeAfterAZooKeeperOutageOnceAUserRequestSucceeds(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		background := OneHandler(t.Context())
 		requireOverdue(t, o.describeConfigs(background, 0), "ZooKeeper is probably down")
@@ -209,9 +209,10 @@ func TestBackgroundZooKeeperRequestsResumeOnlyAfterAForegroundOneSucceeds(t *tes
 	})
 }
 
-// After a request that needs ZooKeeper is lost, the pool holds back background requests that need it too, until ZooKeeper
-// is known to work. A broker can reject a topic without asking ZooKeeper, so a rejection proves nothing.
-func TestOnlyAResponseWithTopicConfigsProvesThatZooKeeperIsUp(t *testing.T) {
+// A request loses its connection while the broker is waiting for ZooKeeper. The pool then refuses background requests that
+// need ZooKeeper, until a response proves that ZooKeeper works. An error for a topic is no such proof, because a broker
+// can reject a topic without asking ZooKeeper.
+func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,
 		"a refused topic": {{Name: "orders", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}},
@@ -235,7 +236,7 @@ func TestOnlyAResponseWithTopicConfigsProvesThatZooKeeperIsUp(t *testing.T) {
 	}
 }
 
-func TestCLICommandNeverRetriesALostZooKeeperRequest(t *testing.T) {
+func TestOneHandlerOptionStopsRetriesOfALostRequestWhileZooKeeperIsDown(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
 		o.dropConnections()
@@ -245,7 +246,7 @@ func TestCLICommandNeverRetriesALostZooKeeperRequest(t *testing.T) {
 	}, func(cfg *Config) { cfg.OneHandler = true })
 }
 
-func TestZooKeeperRequestsContinueAfterABrokerRestart(t *testing.T) {
+func TestLostConnectionPausesBackgroundDescribeConfigsOnlyTemporarily(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		o.end.Open()
 		o.stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Hangup)
@@ -260,7 +261,8 @@ func TestZooKeeperRequestsContinueAfterABrokerRestart(t *testing.T) {
 	})
 }
 
-// A caller holds a connection while it waits behind another request, so the wait must be short.
+// The second DescribeConfigs call has to wait for the first, which is blocked inside a broker. The second caller holds a
+// connection while it waits, so it must give up soon.
 func TestCallerQueuedBehindABlockedZooKeeperRequestFailsQuickly(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		first := make(chan error)
@@ -275,7 +277,7 @@ func TestCallerQueuedBehindABlockedZooKeeperRequestFailsQuickly(t *testing.T) {
 	})
 }
 
-func TestFrozenBrokerDoesNotBlockZooKeeperRequestsToOtherBrokers(t *testing.T) {
+func TestDescribeConfigsTimeoutAtAFrozenBrokerIsNotBlamedOnZooKeeper(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		o.end.Open()
 		o.stubs[0].Pause()
@@ -284,7 +286,7 @@ func TestFrozenBrokerDoesNotBlockZooKeeperRequestsToOtherBrokers(t *testing.T) {
 	})
 }
 
-func TestZooKeeperRequestsResumeWhenTheBlockedBrokerLeaves(t *testing.T) {
+func TestDescribeConfigsWorksAgainAfterAHungBrokerLeavesAZooKeeperCluster(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		o.stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Silent)
 		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")

@@ -173,8 +173,8 @@ func logsTo(b *bytes.Buffer) func(*Config) {
 	}
 }
 
-// An error quotes the response of a server that is not Kafka. If that server has received the password, the response may
-// contain it.
+// If a server responds in a protocol other than Kafka's, the pool quotes the response in its error. The server may have
+// echoed the SASL password, so the pool must redact the password in the quote.
 func TestPasswordEchoedByANonKafkaServerIsRedacted(t *testing.T) {
 	page := kafkatest.Raw([]byte("HTTP/1.1 400 " + strings.Repeat("x", 60) + testPassword + "\r\n\r\n"))
 	for _, api := range []kafkawire.APIKey{kafkawire.APIKeySaslAuthenticate, kafkawire.APIKeyFindCoordinator} {
@@ -192,7 +192,8 @@ func TestPasswordEchoedByANonKafkaServerIsRedacted(t *testing.T) {
 	}
 }
 
-// A SASL listener gives no reason: it just closes a connection that sends a request without authenticating.
+// If a client sends a request without authenticating, a SASL listener closes the connection and returns no error. So the
+// pool has to guess the cause.
 func TestErrorSuggestsSASLIfTheListenerRequiresIt(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
@@ -307,7 +308,7 @@ func TestRejectedCredentialsAreRetriedWithBackoff(t *testing.T) {
 }
 
 // The pool must not start a second login while a slow one is in progress, because repeated failures can lock the account.
-func TestLoginsDoNotOverlapIfTheBrokerIsSlowToRejectThem(t *testing.T) {
+func TestPoolTriesOneLoginAtATimeIfTheBrokerIsSlowToRejectThem(t *testing.T) {
 	for name, greets := range map[string]kafkatest.Handler{"slow login": nil, "slow login and ApiVersions": kafkatest.After(time.Second, kafkatest.Default)} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {

@@ -160,8 +160,9 @@ func TestConnectionIsReplacedIfReauthenticationIsRejected(t *testing.T) {
 	})
 }
 
-// A token that is about to expire gets only a short session. The renewal must use the new token that has replaced it.
-func TestTokenIsReadAtEachAuthentication(t *testing.T) {
+// A broker grants only a short SASL session for a token that is about to expire. When the pool renews the session, it must
+// read the token again, because a new token may have replaced the old one.
+func TestSASLReauthenticationUsesTheLatestOAuthToken(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		sasl := &kafkatest.SASL{Users: map[string]string{"old": "svc", "new": "svc"}, Session: 5 * time.Second}
@@ -201,7 +202,7 @@ func TestCloseSucceedsDuringAReauthentication(t *testing.T) {
 	})
 }
 
-func TestConnectionWithAnExpiringSessionCanBeRetiredAndReplaced(t *testing.T) {
+func TestRetiringAConnectionWithAnExpiringSASLSessionYieldsAFreshOne(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RequireSASL(&kafkatest.SASL{Users: testUsers(), Session: time.Minute})

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// startWithPassword starts a pool that has the bootstrap names a and b, and logs in with SASL/PLAIN. It returns once the
-// pool has closed its first connections to these names as idle.
+// startWithPassword starts a pool that logs in with SASL/PLAIN. Its bootstrap host names are "a" and "b".
+// startWithPassword then waits until the pool has closed its first connections to these hosts for being idle.
 func (m *movingNames) startWithPassword(t *testing.T, password func() (string, error)) *kafkatest.SASL {
 	t.Helper()
 
@@ -88,7 +88,7 @@ func TestBootstrapChecksBackOffAfterARejectedLogin(t *testing.T) {
 	}
 }
 
-func TestBootstrapChecksResumeSoonAfterEachPasswordRotation(t *testing.T) {
+func TestBootstrapAddressesAreUpAgainSoonAfterEachPasswordRotation(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		var password atomic.Pointer[string]
 		password.Store(new(testPassword))
@@ -106,7 +106,7 @@ func TestBootstrapChecksResumeSoonAfterEachPasswordRotation(t *testing.T) {
 	})
 }
 
-func TestRejectedLoginsDuringABackoffDoNotEscalateIt(t *testing.T) {
+func TestLoginBackoffStaysAtTwoMinutesIfMoreLoginsAreRejectedDuringIt(t *testing.T) {
 	l := logins{haveWorked: true}
 	for second := range 30 {
 		l.beginPause(int64(second+1) * int64(time.Second))
@@ -115,7 +115,7 @@ func TestRejectedLoginsDuringABackoffDoNotEscalateIt(t *testing.T) {
 	require.EqualValues(t, 30*time.Second+2*time.Minute, l.refusedUntil)
 }
 
-func TestBootstrapChecksBackOffLongerIfTheKDCRejectsTheLogin(t *testing.T) {
+func TestBootstrapAddressChecksBackOffLongerForKDCThanForBrokerRejections(t *testing.T) {
 	for name, c := range map[string]struct {
 		token string
 		err   error
@@ -199,7 +199,7 @@ func TestBootstrapChecksBackOffIfTheBrokerDisconnectsDuringLogin(t *testing.T) {
 	}
 }
 
-func TestBootstrapChecksBackOffIfTheTokenIssuerRejectsTheClient(t *testing.T) {
+func TestBootstrapAddressChecksBackOffIfTheTokenIssuerRejectsTheClient(t *testing.T) {
 	refusal := errors.New("invalid_client")
 
 	for _, failure := range []error{refusal, &LoginOutageError{Service: "the token endpoint", Err: errors.New("503")}} {

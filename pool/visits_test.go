@@ -62,7 +62,8 @@ func (m *movingNames) point(name string, targets ...string) {
 	m.dials[name+":9092"] = 0
 }
 
-// dialsTo returns how often the pool has dialed the given host names since the last call to point for each name.
+// dialsTo returns the total number of times that the pool has dialed the given host names. The method movingNames.point
+// resets a name's count.
 func (m *movingNames) dialsTo(names ...string) (dials int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -88,8 +89,8 @@ func (m *movingNames) resolve(addr string) string {
 	return targets[turn%len(targets)]
 }
 
-// startPool starts a pool whose bootstrap addresses are all the names that were passed to point. It returns before the
-// pool's first periodic check of these addresses.
+// startPool starts a pool. Its bootstrap addresses are all the host names that the test has set up with the method point.
+// startPool returns before the pool's first periodic check of these addresses.
 func (m *movingNames) startPool(t *testing.T, adjust ...func(*Config)) {
 	t.Helper()
 
@@ -139,7 +140,7 @@ func (m *movingNames) requireNoProblemFor(t *testing.T, d time.Duration) {
 	}
 }
 
-func TestBootstrapAddressIsReportedWhileItLeadsToAnotherCluster(t *testing.T) {
+func TestPoolReportsAProblemWhileABootstrapAddressPointsToAnotherCluster(t *testing.T) {
 	for want, end := range map[string]func(*movingNames){
 		"id-east": func(m *movingNames) { m.point("a", eastAddr) },
 		"id-west": func(m *movingNames) { m.east.Down() },
@@ -205,9 +206,10 @@ func TestClusterChangeIsDetectedWithManySlowBootstrapAddresses(t *testing.T) {
 	})
 }
 
-// If a periodic check of a bootstrap address reaches another cluster, a second check must confirm it. The checks of address
-// b time out, reach the other cluster, and reach ours, in turn. The earlier timeout must not count as the confirmation.
-func TestTimeoutFollowedByOneWrongClusterIDIsNotReportedAsAClusterChange(t *testing.T) {
+// One periodic check that reaches another cluster is not enough to conclude that a bootstrap address has moved there. A
+// timeout just before that check must not count as confirmation. Here, the checks of the host name "b" cycle through three
+// outcomes: a timeout, the other cluster (west), and the pool's own cluster (east).
+func TestPoolReportsNoClusterChangeAfterATimeoutAndOneWrongClusterID(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
@@ -219,7 +221,7 @@ func TestTimeoutFollowedByOneWrongClusterIDIsNotReportedAsAClusterChange(t *test
 	})
 }
 
-func TestDeadOrPartlyMovedBootstrapAddressesAreNotAClusterChange(t *testing.T) {
+func TestNoClusterMoveIsReportedIfBootstrapAddressesAreDownOrOnlySomeMoved(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b, down []string
 	}{
@@ -272,7 +274,7 @@ func TestCorrectingTheBootstrapAddressesEndsTheWarningAboutTwoClusters(t *testin
 	})
 }
 
-func TestBootstrapChecksAreRareAndLeaveNoConnectionsOrLogs(t *testing.T) {
+func TestPoolProbesBootstrapAddressesRarelyWithoutLoggingOrLeakingConnections(t *testing.T) {
 	for name, test := range map[string]struct {
 		prepare  func(*movingNames)
 		min, max int
@@ -302,13 +304,13 @@ func TestBootstrapChecksAreRareAndLeaveNoConnectionsOrLogs(t *testing.T) {
 	}
 }
 
-func TestBootstrapChecksIgnoreTheBrokerListOfAStaleBroker(t *testing.T) {
+func TestPoolIgnoresAStaleBrokerListWhenItRechecksABootstrapAddress(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		// Let the first connections expire. If a check stored the stale broker list, a ping on them would replace that
-		// list, and hide the bug.
+		// Wait until the pool has closed its first connections to the bootstrap addresses. A ping on one of those connections
+		// would fetch the current broker list. The test would then not notice if a bootstrap check had stored the stale list.
 		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")
@@ -321,7 +323,7 @@ func TestBootstrapChecksIgnoreTheBrokerListOfAStaleBroker(t *testing.T) {
 	})
 }
 
-func TestPanicInABootstrapCheckIsRecordedAsAnError(t *testing.T) {
+func TestPanicWhileProbingABootstrapAddressIsRecordedAsAnError(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		var panics atomic.Bool
 		m.startWithPassword(t, func() (string, error) {

@@ -80,7 +80,7 @@ func TestWaitingForOneBrokerDoesNotBlockCallersOfOtherBrokers(t *testing.T) {
 	})
 }
 
-func TestTryAcquireDoesNotWait(t *testing.T) {
+func TestTryAcquireReturnsNilIfNoConnectionIsIdle(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
@@ -167,7 +167,7 @@ func TestAcquireForUsesTheNewAddressOfABrokerThatMoved(t *testing.T) {
 	})
 }
 
-func TestLeaseNegotiatesAVersionForEachAPI(t *testing.T) {
+func TestConnectionUsesTheHighestCommonAPIVersionOrReportsThatNoneExists(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		apis, err := kafkatest.ReleaseAPIs("2.8.2")
 		require.NoError(t, err)
@@ -209,8 +209,8 @@ func TestRequestForAnUnsupportedAPIFailsAndKeepsTheConnection(t *testing.T) {
 	})
 }
 
-// The pool avoids a broker whose response is overdue, but here that applies to both brokers. A retry must still go to the
-// broker that it has not tried yet, which is the one that Want.Avoid doesn't list.
+// The pool normally avoids a broker whose response is overdue, but here both brokers have an overdue response. Want.Avoid
+// lists the broker that was already tried, and the pool must still choose the other broker for the retry.
 func TestRetryGoesToAnUntriedBrokerEvenIfAllBrokersAreSlow(t *testing.T) {
 	for name, idle := range map[string]bool{"with idle connections": true, "with a dial": false} {
 		for tried := range 2 {
