@@ -145,7 +145,7 @@ func TestLargeLookupAsksBrokersAboutOnlyAFewKeysPerPartition(t *testing.T) {
 
 // An authorizer may deny one key and allow other keys of the same partition, so one key's result doesn't apply to the
 // others.
-func TestLargeCallSendsEveryKeyIfBrokersHaveAnAuthorizer(t *testing.T) {
+func TestBulkLookupAsksKafkaAboutEveryKeyIfACLsAreEnabled(t *testing.T) {
 	withPartitionedCluster(t, "4.4.0", func(p *partitionedCluster) {
 		p.authorizer, p.denied = kafkawire.ErrClusterAuthorizationFailed, "group-777"
 		require.Equal(t, 1000, p.findAndCountSent(kafkawire.KeyTypeGroup, manyKeys(1000)))
@@ -155,7 +155,7 @@ func TestLargeCallSendsEveryKeyIfBrokersHaveAnAuthorizer(t *testing.T) {
 
 // The brokers may use another hash function than Apache Kafka, or another partition count than Metadata reports. The
 // Finder then can't derive one key's coordinator from another key's.
-func TestLargeCallSendsEveryKeyIfBrokersPartitionKeysDifferently(t *testing.T) {
+func TestFinderAsksKafkaForEachKeyIfBrokersHashKeysInAnUnexpectedWay(t *testing.T) {
 	for name, partition := range map[string]func(string) int32{
 		"another hash function":    func(key string) int32 { return int32(len(key)+int(key[len(key)-1])) % partitionCount },
 		"one partition fewer":      func(key string) int32 { return partitionOf(key, partitionCount-1) },

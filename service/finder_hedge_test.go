@@ -20,9 +20,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// The Finder sends a key again if a broker is slow, but it still accepts the first broker's response until the deadline.
-// Otherwise a lookup would fail if all brokers are slow.
-func TestSlowResponseIsAcceptedUntilTheDeadline(t *testing.T) {
+// If a broker is slow, the Finder sends the key again. But the Finder still accepts the response to the original request
+// until the call's deadline. Otherwise a lookup would fail if all brokers are slow.
+func TestLookupSucceedsIfASlowBrokerRespondsBeforeTheDeadline(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
 		for _, release := range []string{"0.8.2.2", "2.4.1", "4.4.0"} {
 			for name, call := range map[string]struct {
@@ -36,8 +36,8 @@ func TestSlowResponseIsAcceptedUntilTheDeadline(t *testing.T) {
 			} {
 				t.Run(fmt.Sprintf("%d of %s, %s", brokers, release, name), func(t *testing.T) {
 					inSimulation(t, brokers, release, service.FinderConfig{}, func(r *rig) {
-						// This handler delays the requests that start with key-0. With several brokers, it also delays
-						// every request that has more than one key.
+						// This handler delays each request whose first key is key-0. With several brokers, it also delays every
+						// request that has more than one key.
 						slowly := func(q *kafkatest.Request) {
 							if q.Keys[0] == "key-0" || brokers > 1 && len(q.Keys) > 1 {
 								kafkatest.After(call.takes, kafkatest.Default)(q)
@@ -66,7 +66,7 @@ func TestSlowResponseIsAcceptedUntilTheDeadline(t *testing.T) {
 }
 
 // A call gets results only from requests that were sent after the call began, because an older result may be stale.
-func TestLookupIgnoresALateResponseToARequestSentBeforeItBegan(t *testing.T) {
+func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 1, release, service.FinderConfig{}, func(r *rig) {
@@ -82,7 +82,8 @@ func TestLookupIgnoresALateResponseToARequestSentBeforeItBegan(t *testing.T) {
 				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// Delay the second response by 1 ms. Otherwise it could reach the first call before the first response does.
+				// Delay the response to the second request by 1 ms. Otherwise the first call, which waits for the same key, could
+				// get that response instead of the response to the first request.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)
@@ -139,9 +140,9 @@ func TestLookupMovesToAnotherBrokerIfTheWriteBlocks(t *testing.T) {
 	})
 }
 
-// An old broker answers one key at a time. If it doesn't finish before the deadline, the call still gets the results that
-// have arrived. If it stops responding, the remaining keys go to another broker.
-func TestPartialResultsOfASlowOldBrokerAreReturned(t *testing.T) {
+// A broker before Kafka 3.0 answers one key at a time. If the broker doesn't finish before the deadline, the call still
+// gets the results that have arrived. If the broker stops responding, the remaining keys go to another broker.
+func TestLookupKeepsResultsAlreadyReceivedFromASlowBrokerWithoutBatching(t *testing.T) {
 	const gap = 30 * time.Millisecond
 	slowly := kafkatest.After(gap, kafkatest.Default)
 	for name, c := range map[string]struct {
@@ -241,8 +242,8 @@ func TestFindReturnsAtItsDeadlineEvenIfTheWriteBlocks(t *testing.T) {
 	})
 }
 
-// Each broker responds so slowly that the key has already been sent to the next broker. At the deadline, the caller must
-// still get the error code from those late responses.
+// Each broker returns an error code, but so late that the Finder has already sent the key to the next broker too. At the
+// deadline, the caller must still get that error code instead of a timeout.
 func TestLateKafkaErrorIsReturnedInsteadOfATimeout(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
@@ -445,9 +446,9 @@ func TestBrokersAreNotAvoidedForErrorsDuringACoordinatorElection(t *testing.T) {
 	})
 }
 
-// An old broker answers one key at a time, and never answers the third key. The call must get the first two results,
-// however short its timeout is.
-func TestEarlierResultsAreKeptIfAnOldBrokerHangsOnAKey(t *testing.T) {
+// An old broker answers one key at a time, and never answers the third key. The call must get the first two results, even
+// with a timeout as short as 50 ms.
+func TestLookupReturnsPartialResultsIfAnOldBrokerHangsOnOneKey(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
 		for _, limit := range []time.Duration{50 * time.Millisecond, 500 * time.Millisecond, time.Second, 3 * time.Second} {
 			t.Run(fmt.Sprint(brokers, limit), func(t *testing.T) {

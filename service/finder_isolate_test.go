@@ -63,8 +63,8 @@ func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 func TestKeysThatBrokersNeverAnswerDoNotFailTheRestOfALookup(t *testing.T) {
 	for _, bad := range badKeyReactions {
 		for _, c := range []struct{ keys, bad int }{{64, 1}, {64, 3}, {64, 8}, {5000, 2}} {
-			// To find the bad keys, the Finder splits the 64 keys into 8 batches. If every batch has a bad key and has to
-			// time out, the call's 5 s are over before the search ends. So skip that case.
+			// Skip the case of 8 bad keys that get no response. To find the bad keys, the Finder splits the 64 keys into 8
+			// batches. Here every batch would have a bad key and time out, so the Finder would need more than the call's 5 s.
 			if c.bad == 8 && bad.name == "silent" {
 				continue
 			}
@@ -88,7 +88,7 @@ func TestKeysThatBrokersNeverAnswerDoNotFailTheRestOfALookup(t *testing.T) {
 
 // Each lookup of the key "poison" makes a broker close the connection. The pool must not conclude that the brokers are
 // down.
-func TestRepeatedLookupsOfABadKeyDoNotStallOtherCalls(t *testing.T) {
+func TestOtherLookupsStayFastWhileOneKeyMakesBrokersCloseConnections(t *testing.T) {
 	t.Parallel()
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(time.Millisecond, kafkatest.At("poison", kafkatest.Hangup)))
@@ -152,7 +152,7 @@ func TestCallsWithManyBadKeysDoNotFailOtherCalls(t *testing.T) {
 
 // After two closed connections, the Finder suspects a bad key and retries the keys in small batches, one batch at a time.
 // If one of these batches gets no response, it must not hold up the others for long.
-func TestHungRequestDoesNotStallTheSearchForAKeyThatBreaksConnections(t *testing.T) {
+func TestLookupFinishesQuicklyIfARetryHangsAfterTwoClosedConnections(t *testing.T) {
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var seen atomic.Int64
 		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
@@ -171,8 +171,9 @@ func TestHungRequestDoesNotStallTheSearchForAKeyThatBreaksConnections(t *testing
 	})
 }
 
-// The brokers close their connections, and then answer new connections with HTTP. All keys must fail with
-// NOT_A_KAFKA_BROKER long before the deadline, even if the Finder has begun to search for a bad key.
+// The brokers close their connections, and then answer new connections with HTTP. The Finder may suspect that one of the
+// keys makes the brokers disconnect, and begin to search for that key. Even so, all keys must fail with NOT_A_KAFKA_BROKER
+// long before the deadline.
 func TestLookupFailsPromptlyIfBrokersAnswerWithHTTPAfterAReconnect(t *testing.T) {
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
@@ -189,9 +190,10 @@ func TestLookupFailsPromptlyIfBrokersAnswerWithHTTPAfterAReconnect(t *testing.T)
 	})
 }
 
-// After two closed connections, the Finder suspects a bad key and retries with a short timeout. The brokers are merely
-// slow, so the Finder must raise that timeout and find all keys, even if the first retry happens to get a quick response.
-func TestKeysAreFoundOnSlowBrokersAfterTwoLostConnections(t *testing.T) {
+// The brokers close the connection on the first two requests. The Finder then suspects that one of the keys is the cause,
+// and retries with a short timeout. In fact the keys are fine, and the brokers are slow. The Finder must raise the timeout
+// and find all keys, even if its first retry gets a quick response.
+func TestLookupSucceedsIfBrokersCloseTwoConnectionsAndThenRespondSlowly(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, takes := range []time.Duration{300 * time.Millisecond, 1500 * time.Millisecond} {
 			for _, quick := range []int64{0, 1} {
@@ -217,8 +219,9 @@ func TestKeysAreFoundOnSlowBrokersAfterTwoLostConnections(t *testing.T) {
 	}
 }
 
-// The brokers are so slow that the Finder resends the key twice, and then suspects it of breaking requests. The first
-// broker responds after all, so the next call for the key must run without delay.
+// The brokers respond so slowly that the Finder counts two requests as lost, and suspects that the key is the cause. When
+// the late response to the first request arrives, the Finder must drop that suspicion. The next call for the key must then
+// run without delay.
 func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
@@ -235,9 +238,9 @@ func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
 }
 
 // The first broker takes 1.5 s to send an invalid response, and the second broker doesn't respond. The Finder now suspects
-// a bad key, which normally means a timeout of 0.25 s. But it has seen that brokers are slow, so it must wait longer for
-// the third response.
-func TestRetryAfterTwoFailuresWaitsLongEnoughForASlowBroker(t *testing.T) {
+// that the key causes the failures, so it would normally wait only 0.25 s for the third response. Here it must wait
+// longer, because the first response has shown that the brokers are slow.
+func TestThirdLookupAttemptWaitsLongEnoughForASlowBroker(t *testing.T) {
 	const takes = 1500 * time.Millisecond
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var seen atomic.Int64

@@ -32,7 +32,7 @@ func (n *line) takeKeys(most int, broker string) []string {
 	return keys
 }
 
-func TestBatchesAlternateBetweenSmallAndLargeCalls(t *testing.T) {
+func TestRequestBatchesTakeKeysFromSmallAndLargeLookupsInTurn(t *testing.T) {
 	n := newLine(3, 4)
 	require.Equal(t, []string{"short-0", "short-1"}, n.takeKeys(2, ""))
 	require.Equal(t, []string{"long-0", "long-1"}, n.takeKeys(2, ""))
@@ -41,7 +41,7 @@ func TestBatchesAlternateBetweenSmallAndLargeCalls(t *testing.T) {
 	require.Empty(t, n.takeKeys(2, ""))
 }
 
-func TestKeyOfALargeCallCanMoveToTheQueueForSmallCalls(t *testing.T) {
+func TestKeyMovedToTheQueueForSmallLookupsIsSentOnlyFromThatQueue(t *testing.T) {
 	n := newLine(1, 4)
 	n.moveToShortQueue(n.keys["long-3"])
 	require.Equal(t, []string{"short-0", "long-3"}, n.takeKeys(10, ""))
@@ -50,7 +50,7 @@ func TestKeyOfALargeCallCanMoveToTheQueueForSmallCalls(t *testing.T) {
 	require.Empty(t, n.keys)
 }
 
-func TestBatchForABrokerSkipsKeysThatWereAlreadySentToThatBroker(t *testing.T) {
+func TestLookupBatchOmitsKeysAlreadySentToTheSameBroker(t *testing.T) {
 	n := newLine(3, 0)
 	n.keys["short-1"].tried = []string{"a:1"}
 	require.Equal(t, []string{"short-0", "short-2"}, n.takeKeys(10, "a:1"))
@@ -58,7 +58,7 @@ func TestBatchForABrokerSkipsKeysThatWereAlreadySentToThatBroker(t *testing.T) {
 }
 
 // Copying the queue for each batch would allocate 9 GB for 64 calls of 10,000 keys.
-func TestTakingABatchDoesNotCopyTheQueue(t *testing.T) {
+func TestDequeuingABatchOfKeysDoesNotCopyTheQueue(t *testing.T) {
 	const keys, most = 100_000, 500
 	n := newLine(0, keys)
 	n.keys["long-0"].tried = []string{"a:1"}
@@ -72,8 +72,9 @@ func TestTakingABatchDoesNotCopyTheQueue(t *testing.T) {
 	require.Equal(t, []string{"long-0"}, n.takeKeys(most, "b:1"))
 }
 
-// A key that is suspected of breaking requests has a limit on the size of its batch, in the field atMost.
-func TestBatchRespectsTheMaximumBatchSizeOfEachOfItsKeys(t *testing.T) {
+// If the requests that contain a key are lost repeatedly, the Finder suspects that key and sends it in smaller batches.
+// The field atMost holds the largest batch size that is allowed for the key.
+func TestKeyWithABatchSizeLimitIsNotPutInALargerBatch(t *testing.T) {
 	n := newLine(6, 0)
 	for i, atMost := range []int{8, 3, 8, 1, 8, 8} {
 		n.keys[fmt.Sprint("short-", i)].atMost = atMost
@@ -83,7 +84,7 @@ func TestBatchRespectsTheMaximumBatchSizeOfEachOfItsKeys(t *testing.T) {
 	require.Equal(t, []string{"short-4", "short-5"}, n.takeKeys(10, ""))
 }
 
-func TestBatchEndsWhenItsKeysExceedTheByteLimit(t *testing.T) {
+func TestLookupBatchTakesNoMoreKeysOnceItExceeds256KiB(t *testing.T) {
 	n := &line{keys: map[string]*lookup{}}
 	long := string(make([]byte, kafkawire.MaxKeyLength-1))
 	for i := range 20 {
@@ -140,7 +141,7 @@ func TestAbandoningManyCallsForTheSameKeyIsFast(t *testing.T) {
 
 // One call keeps waiting for a queued key, while 1,000 other calls ask for the same key and give up. The queue must not
 // keep those calls or their results in memory.
-func TestAbandonedCallsAreFreedWhileAnotherCallWaitsForTheSameKey(t *testing.T) {
+func TestLookupQueueDropsCanceledCallsThatShareAKeyWithAWaitingCall(t *testing.T) {
 	f, p := finderWithoutBatches(t)
 	stays := newCall(t.Context(), []string{"hot"})
 	require.True(t, f.begin(p, stays))

@@ -276,8 +276,8 @@ func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBro
 	return errors.Join(append(wrong, r.checkListBrokers(), r.close())...)
 }
 
-// checkOddBrokerAvoided checks that the misbehaving broker delayed the calls only briefly, and that the healthy brokers got
-// requests if any key failed.
+// checkOddBrokerAvoided checks that the misbehaving broker delayed the calls only briefly. If any key failed, it also
+// checks that the healthy brokers received at least one lookup.
 func (r *oddRig) checkOddBrokerAvoided(longest, total time.Duration, failed bool) error {
 	var wrong []error
 	if most := r.request + r.dial + grace; longest > most {
@@ -343,8 +343,9 @@ func TestOddBrokersOnSockets(t *testing.T) {
 	require.Eventually(t, func() bool { return countOpenFiles(t) <= before }, 5*time.Second, 10*time.Millisecond, "file descriptors have leaked")
 }
 
-// tryOnSockets runs either the hostile brokers, which try to exhaust the client's memory, or all other misbehaving
-// brokers. The last argument limits how many cases run in parallel.
+// tryOnSockets tests misbehaving brokers on real sockets, with at most atOnce cases in parallel. If hostile is true, it
+// tests a sample of the brokers that try to exhaust the client's memory (see isSampled). Otherwise it tests the brokers
+// that are not hostile, except the one that refuses connections.
 func tryOnSockets(t *testing.T, hostile bool, atOnce int) {
 	turns := make(chan struct{}, atOnce)
 	var wg sync.WaitGroup

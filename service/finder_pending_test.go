@@ -36,18 +36,19 @@ func (r *rig) findInBackground(wg *sync.WaitGroup, keys ...string) {
 // linger is how long a batch waits for more keys if the Finder is busy.
 const linger = 500 * time.Microsecond
 
-// lingerAbove is the number of waiting keys above which the Finder counts as busy, so that a batch waits for more keys.
+// lingerAbove is one of the Finder's conditions for delaying a batch to collect more keys: calls must be waiting for more
+// than this many keys.
 const lingerAbove = 16
 
-// waitHalfALinger sleeps for half of the time that a batch may wait for more keys. Afterward, only the batches that don't
-// wait have been sent.
+// waitHalfALinger sleeps for half of the linger time. When it returns, a batch that the Finder sends without delay has
+// gone out. A new batch that is waiting for more keys has not.
 func (r *rig) waitHalfALinger() {
 	time.Sleep(linger / 2)
 	synctest.Wait()
 }
 
-// warmConnections runs a lookup on the given number of connections, so that the next lookups start without delay. Otherwise
-// the pool would first have to open a connection, or check that an idle connection is still alive.
+// warmConnections runs concurrent lookups that use the given number of connections, so that later lookups start without
+// delay. Otherwise the pool would first have to open a connection, or check that an idle connection is still alive.
 func (r *rig) warmConnections(connections int) {
 	r.withResponsesHeld(func(wg *sync.WaitGroup) {
 		for i := range connections {
@@ -82,8 +83,8 @@ func TestBatchIsDelayedOnlyWhenMoreThan16KeysArePending(t *testing.T) {
 		check()
 		check()
 
-		// Slow responses make the Finder send the same keys twice. If it miscounted those keys, it would still consider
-		// itself busy afterward, and the last check would fail.
+		// Slow responses make the Finder send the same keys twice. That must not leave its count of waiting keys too high.
+		// Otherwise the Finder would keep delaying batches, and the check below would fail.
 		r.onLookup(kafkatest.After(2*time.Second, kafkatest.Default))
 		r.requireFound(r.find(10*time.Second, keysOf(50, "slow")...))
 		time.Sleep(10 * time.Second)
@@ -93,7 +94,7 @@ func TestBatchIsDelayedOnlyWhenMoreThan16KeysArePending(t *testing.T) {
 
 // A busy Finder delays a batch briefly to collect more keys. 17 pending lookups of the same key make the Finder busy, just
 // as 17 different keys do.
-func TestDuplicateKeysCountTowardTheThresholdForDelayingABatch(t *testing.T) {
+func TestFinderDelaysABatchUnderLoadEvenIfAllLookupsHaveTheSameKey(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)
 		r.withResponsesHeld(func(wg *sync.WaitGroup) {
@@ -155,8 +156,8 @@ func TestKeysForOldBrokersAreSpreadOverAllConnections(t *testing.T) {
 	}
 }
 
-// Old brokers take one key per request. A single-key call should wait for at most one batch of a large call, which is
-// PipelineWindow requests.
+// Old brokers accept only one key per request, so the Finder sends a large call in batches of up to PipelineWindow
+// requests. A single-key call should have to wait for at most one such batch.
 func TestLargeCallToOldBrokersDoesNotStarveSingleKeyCalls(t *testing.T) {
 	inSimulation(t, 3, "2.8.2", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
@@ -190,7 +191,7 @@ func TestLargeCallToOldBrokersDoesNotStarveSingleKeyCalls(t *testing.T) {
 
 // The Finder splits a large call into many batches. They must not all wait for a connection at once, because the pool
 // rejects any waiters beyond MaxWaiters.
-func TestLargeCallSucceedsEvenIfOnlyOneCallerMayWaitForAConnection(t *testing.T) {
+func TestLookupOfManyBatchesSucceedsEvenIfThePoolAllowsOnlyOneWaiter(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 2, release, service.FinderConfig{ChunkKeys: 10}, func(r *rig) {

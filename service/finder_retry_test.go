@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-func TestRetryDecisionDependsOnTheErrorAndOnEarlierAttempts(t *testing.T) {
+func TestLookupRetriesTemporaryErrorsAndGivesUpOnPermanentOnes(t *testing.T) {
 	code := func(c kafkawire.ErrorCode) *LookupError { return &LookupError{Contract: ContractOfCode(c)} }
 	own := func(r Reason) *LookupError { return failure(r, "") }
 	doubted := code(kafkawire.ErrGroupAuthorizationFailed)
@@ -65,8 +65,8 @@ func TestRetryDecisionDependsOnTheErrorAndOnEarlierAttempts(t *testing.T) {
 	}
 }
 
-// It can happen that only one broker knows the coordinator, so the retries for a key must try all brokers before they
-// return to any.
+// Sometimes only one broker knows a key's coordinator. So the Finder must ask every broker about the key before it asks
+// any broker a second time.
 func TestRetriesTryEveryBrokerBeforeRepeatingABroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := kafkatest.NewNetwork()

@@ -113,7 +113,8 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 				kafka := newOldKafka(t, c.brokers, slowRoundTrip)
 				kafka.meanCallTime(c.callers, 3, c.keys) // lets the pool measure the latency of each broker
 
-				// The pool sometimes needs a connection for itself, which costs one of the calls another round trip.
+				// Average over many calls. The pool sometimes uses a connection for a request of its own, which delays one call by
+				// a round trip.
 				const calls = 60
 				roundTrips := float64(kafka.meanCallTime(c.callers, calls, c.keys)) / float64(slowRoundTrip)
 				t.Logf("%.3f round trips", roundTrips)
@@ -125,7 +126,7 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 
 // One of three brokers takes 100 ms per key. If the Finder spread the 100 keys evenly over the 12 connections, each would
 // get up to 9 keys, and a call would take 920 ms, including the 20 ms round trip.
-func TestSlowOldBrokerGetsFewerKeys(t *testing.T) {
+func TestOneSlowBrokerAddsLittleDelayToLookupsOnOldKafkaVersions(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
 		// usualTime is how long a call takes if each connection to the slow broker gets only the minimum batch of 4 keys.
@@ -146,8 +147,8 @@ func TestSlowOldBrokerGetsFewerKeys(t *testing.T) {
 	}
 }
 
-// If round trips are fast, an extra round trip costs less than waiting for the slowest of several large batches. So the
-// Finder leaves some keys in the queue for whichever connection is free first.
+// On a low-latency network, an extra round trip costs less than waiting for the slowest of several large batches. So the
+// Finder sends smaller batches, and leaves the remaining keys in the queue for whichever connection is free first.
 func TestBatchesForOldBrokersShrinkOnALowLatencyNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kafka := newOldKafka(t, 1, 200*time.Microsecond)

@@ -74,9 +74,9 @@ func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T
 	}
 }
 
-// The broker has lost the SASL sessions of all open connections, and slowly returns ILLEGAL_SASL_STATE for one key after
-// another. A key gets only one retry after that error. So even the first keys to fail must be retried on a new connection,
-// and not on another connection whose session is lost.
+// The broker has lost the SASL sessions of all open connections. On those connections, it answers each lookup with
+// ILLEGAL_SASL_STATE after a delay. A key gets only one retry after that error, so the retry must use a new connection.
+// That holds even for the first keys to fail, when the other old connections have not yet returned an error.
 func TestLookupSucceedsAfterAnOldBrokerLosesItsSASLSessions(t *testing.T) {
 	inSimulation(t, 1, "2.8.2", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(30*time.Millisecond, kafkatest.Default))

@@ -13,7 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// alterBrokers changes the brokers in each Metadata response.
+// alterBrokers returns an Alter function that calls change on each Metadata response. The broker list is copied first, so
+// change may modify the list in place.
 func alterBrokers(change func(m *kafkawire.MetadataResponse)) func(int32, kafkawire.Response) {
 	return func(_ int32, resp kafkawire.Response) {
 		if m, ok := resp.(*kafkawire.MetadataResponse); ok {
@@ -23,7 +24,7 @@ func alterBrokers(change func(m *kafkawire.MetadataResponse)) func(int32, kafkaw
 	}
 }
 
-func TestCallsNoticeBootstrapAddressesThatBelongToDifferentClusters(t *testing.T) {
+func TestResultsAreFlaggedIfBootstrapAddressesBelongToDifferentClusters(t *testing.T) {
 	t.Parallel()
 	var bootstrap []string
 	for _, id := range []string{"first", "second"} {
@@ -82,8 +83,9 @@ func TestCallsReportTwoBrokersThatAdvertiseTheSameAddress(t *testing.T) {
 	require.False(t, verdict.GetWaitingHelps())
 }
 
-// coordsvc can learn from the broker configs which broker responds at an address, but the configs of the simulated brokers
-// have no broker id. So the identical group lists are the only sign that two addresses lead to the same broker.
+// Broker 2 returns the same groups as broker 1, as if both addresses led to the same broker. The identical lists are the
+// only sign of that problem here. coordsvc could also compare the broker ids in the brokers' configs, but the simulated
+// brokers don't report an id there.
 func TestListKeysIsIncompleteIfTwoBrokersReturnTheSameGroups(t *testing.T) {
 	var first []kafkawire.ListedGroup
 	listed := make(chan struct{})
@@ -127,7 +129,7 @@ func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorSe
 	}}), groups
 }
 
-func TestListedGroupsRevealThatTwoBrokersHaveSwappedAddresses(t *testing.T) {
+func TestListKeysAndExplainReportBrokersWithSwappedAdvertisedAddresses(t *testing.T) {
 	const problem = `broker 1 advertises \S+, but this address leads to broker 2`
 
 	t.Run("keys", func(t *testing.T) {
@@ -178,7 +180,7 @@ func TestResponsesSayWhichACLIsNeededToVerifyBrokerAddresses(t *testing.T) {
 	require.Equal(t, "DESCRIBE_CONFIGS", refused.GetGaps()[0].GetMissingAcl().GetOperation())
 }
 
-func TestOkToStopNoticesTwoBootstrapClustersThatHaveTheSameClusterID(t *testing.T) {
+func TestOkToStopReturnsUnknownIfBootstrapAddressesMixTwoClustersWithOneID(t *testing.T) {
 	var bootstrap []string
 	for _, scene := range []string{"staging", "scratch"} {
 		brokers, err := democluster.Start(democluster.Scene(scene))

@@ -25,8 +25,9 @@ import (
 // The package service/internal/partitions derives the state of a broker from what coordsvc has observed. These tests
 // simulate broker faults, and check that real calls arrive at the right state.
 
-// blockHandlerThreads simulates a broker whose request handler threads are stuck. It drops all requests except
-// ApiVersions, because on a SASL listener a network thread answers that request for a new connection.
+// blockHandlerThreads simulates a broker whose request handler threads are stuck. It drops all requests
+// except ApiVersions. A real broker can still answer ApiVersions on a new SASL connection, because a network
+// thread handles that request.
 func (l *link) blockHandlerThreads(node int32) {
 	l.loseRequests(func(addr string, key kafkawire.APIKey) bool {
 		return addr == brokerAddr(node) && key != kafkawire.APIKeyAPIVersions
@@ -245,7 +246,7 @@ func TestIsWholeAdvisesALongerTimeoutIfAllConnectionsAreBusy(t *testing.T) {
 	}
 }
 
-func TestIsWholeSummaryStartsWithTheCrashedBroker(t *testing.T) {
+func TestIsWholeNamesACrashedBrokerInItsHeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Layout{Brokers: 3, Crashed: []int32{2}, Lagging: map[int32][]int32{43: {1, 3}}}
 		whole := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).whole
@@ -375,8 +376,8 @@ func TestListKeysAdvisesRestartingCoordsvcIfListTransactionsHangs(t *testing.T) 
 	})
 }
 
-// Broker 2 refuses connections for a while, but is back before the last calls begin. Those calls read Metadata after the
-// broker has returned, so they must trust its ISRs and report a healthy cluster.
+// Broker 2 refuses connections during the first round of calls, but is back before the second round. The second round
+// reads Metadata after the broker has returned, so it must trust the ISRs in that Metadata and report a healthy cluster.
 func TestClusterIsHealthyAgainSoonAfterABrokerReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)

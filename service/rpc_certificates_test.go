@@ -113,7 +113,7 @@ func TestIsWholeReportsThatARenewedCertificateIsRevoked(t *testing.T) {
 	})
 }
 
-func TestCertificateExpiryIsNotReportedUnlessAHandshakeFails(t *testing.T) {
+func TestExpiredBrokerCertificateIsIgnoredIfNoNewHandshakeRejectsIt(t *testing.T) {
 	for name, tc := range map[string]struct {
 		client     *tls.Config
 		change     func(*testing.T, *expiredCluster)

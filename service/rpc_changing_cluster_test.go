@@ -113,14 +113,14 @@ func (c *changingCluster) responses() map[string]int {
 
 const (
 	heldFor = 4500 * time.Millisecond
-	// changeAfter is how long the method hold waits before it changes the cluster, so that the responses that aren't delayed
-	// still show the old state.
+	// changeAfter is the time from the first delayed response until the cluster changes. It lets the other responses arrive
+	// first, so that they show the old state.
 	changeAfter = 900 * time.Millisecond
 )
 
-// hold delays the responses of one kind (see kindOfResponse) until 4.5 seconds after the first of them, and changes the
-// cluster during that time. If the kind is brokerList, only one response per broker is delayed. The returned channel
-// receives the time of the change.
+// hold delays the responses of one kind (see kindOfResponse), and changes the cluster while they are delayed. The delay
+// starts with the first such response, and ends 4.5 seconds later for all of them. If the kind is brokerList, only one
+// response per broker is delayed. The returned channel receives the time of the change.
 func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time {
 	changedAt := make(chan time.Time, 1)
 	var until time.Time
@@ -229,9 +229,9 @@ var (
 	longTimeout  = durationpb.New(30 * time.Second)
 )
 
-// TestClusterChangesDuringACall delays one kind of response at a time, and changes the cluster in the meantime. A harmful
-// change must prevent a safe or healthy result, unless the call ends right after the change. After a harmless change, the
-// result must still be safe or healthy.
+// TestClusterChangesDuringACall delays one kind of response at a time, and changes the cluster in the meantime. After a
+// harmless change, the result must still be safe or healthy. After a harmful change, the call must report a problem. It
+// may miss a harmful change only if it ends within setup.bound of that change.
 func TestClusterChangesDuringACall(t *testing.T) {
 	t.Parallel()
 	for _, setup := range []struct {
@@ -279,8 +279,8 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					answeredAt := time.Now()
 					age := answeredAt.Sub(<-changedAt)
 
-					// If broker 2 was the only broker to return its broker list in time, the call has no other broker to
-					// read Metadata from. So a fault on broker 2 may make the whole call fail.
+					// This case delays the Metadata responses that list the brokers. If only broker 2 responded in time, the call
+					// has no other broker to read Metadata from. So a fault on broker 2 may make the whole call fail.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return

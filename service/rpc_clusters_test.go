@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestRequestedNameSelectsAClusterOrGivesAHelpfulError(t *testing.T) {
+func TestClusterIsChosenByNameAndUnknownNamesAreRejected(t *testing.T) {
 	for _, c := range []struct {
 		names, requested, want, says string
 	}{
@@ -44,7 +44,7 @@ func TestRequestedNameSelectsAClusterOrGivesAHelpfulError(t *testing.T) {
 	}
 }
 
-func TestErrorsNameTheCluster(t *testing.T) {
+func TestLookupErrorsStartWithTheClusterName(t *testing.T) {
 	refusing, stub := serviceOver(t)
 	stub.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
 		resp := r.DefaultAnswer().(*kafkawire.FindCoordinatorResponse)

@@ -14,8 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// classicGroupOf returns a cluster with the stable classic group "g", whose only member is assigned two partitions of
-// "sales". The map gives the partition count of each topic, and the function edits the group in each response.
+// classicGroupOf returns a cluster layout with the stable classic group "g". The group's only member is
+// assigned two partitions of "sales". The parameter sizes gives the partition count of each topic, and
+// change edits the group in each response.
 func classicGroupOf(sizes map[string]int32, change func(*kafkawire.DescribedGroup)) democluster.Layout {
 	layout := withGroup("classic/consumer", "Stable", assigned(memberAssignment{}))
 	for name, size := range sizes {
@@ -97,7 +98,7 @@ func TestExplainGivesAdviceForUnassignedPartitions(t *testing.T) {
 	}
 }
 
-func TestExplainReportsASkippedCheckIfAGroupHasOver100Topics(t *testing.T) {
+func TestExplainMarksItsResultIncompleteIfAGroupHasOver100Topics(t *testing.T) {
 	for count, gaps := range map[int]int{100: 0, 101: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			layout := classicGroupOf(map[string]int32{"sales": 2}, func(g *kafkawire.DescribedGroup) {

@@ -197,7 +197,7 @@ func TestExplainFindsOffsetsBlockedByAnOpenTransaction(t *testing.T) {
 	}
 }
 
-func TestExplainSkipsTheOffsetCheckWithOver500GroupsOrACrashedFollower(t *testing.T) {
+func TestExplainFetchesNoOffsetsForOver500GroupsOrIfAFollowerHasCrashed(t *testing.T) {
 	t.Parallel()
 	var reads atomic.Int32
 	count := onOffsets(func(*kafkawire.FetchedOffset) { reads.Add(1) })
@@ -331,7 +331,7 @@ func TestExplainGivesAdviceForPermanentlyLostBrokers(t *testing.T) {
 	require.Empty(t, allDown.GetLastResort().GetCommand(), "no replica is running, so Kafka could not elect a leader")
 }
 
-func TestAdviceForLostBrokersSaysToRestoreTheQuorumFirst(t *testing.T) {
+func TestLastResortAdviceSaysToRestoreALostControllerQuorumFirst(t *testing.T) {
 	t.Parallel()
 	layout := democluster.Scene("outage")
 	layout.Voters = []int32{1, 2, 9}

@@ -54,7 +54,8 @@ func questionOf[Request, Response any](req Request, method func(*CoordinatorServ
 	return func(t *testing.T, s *CoordinatorService) string {
 		resp, err := Call(t.Context(), s, req, method)
 		if err != nil {
-			// On some clusters, an error is the right result: the only broker can't be stopped, or the topic doesn't exist yet.
+			// Some errors are expected: OkToStop refuses to consider a cluster's only broker, and __consumer_offsets may not
+			// exist yet.
 			require.Contains(t, []codes.Code{codes.InvalidArgument, codes.NotFound}, status.Code(err), "%v", err)
 			return err.Error()
 		}

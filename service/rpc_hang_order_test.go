@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A response that is already in flight when the broker hangs arrives during the next call. That response doesn't prove
-// that the broker still works, so the call must list a hang among the possible causes.
-func TestIsWholeSuspectsAHungBrokerEvenIfAnEarlierRequestIsAnswered(t *testing.T) {
+// A broker sends a response and then hangs. The response arrives after an IsWhole call has begun, but doesn't prove that
+// the broker still works. So IsWhole must list a hang among the possible causes.
+func TestIsWholeSuspectsAHangEvenIfAResponseFromBeforeTheHangArrives(t *testing.T) {
 	for name, c := range map[string]struct {
 		roundTrip time.Duration
 		hang      func(*link, int32)

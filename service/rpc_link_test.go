@@ -168,7 +168,8 @@ func (l *link) dial(ctx context.Context, network, addr string) (net.Conn, error)
 	return c, nil
 }
 
-// A linkConn delivers each write a round trip later. The writer does not wait, so requests can be in flight together.
+// A linkConn is a connection that delays each write by the link's round-trip time. Write returns at once, so several
+// requests can be in flight together.
 type linkConn struct {
 	net.Conn
 

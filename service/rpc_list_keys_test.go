@@ -32,8 +32,8 @@ type groupBroker struct {
 	reads  int
 }
 
-// newGroupBroker returns a groupBroker that lists the given groups. Its broker leads partition 0 of __consumer_offsets,
-// and each additional argument adds a partition with that leader.
+// newGroupBroker returns a groupBroker whose stub broker lists the given groups. The stub broker leads partition 0 of
+// __consumer_offsets. Each node id in leaders adds one more partition, with that node as its leader.
 func newGroupBroker(t *testing.T, names []string, leaders ...int32) *groupBroker {
 	t.Helper()
 	topic := kafkawire.MetadataTopic{Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{{Leader: 1}}}
@@ -103,7 +103,7 @@ func withoutListCache(ctx context.Context) context.Context {
 
 // A key that exists during the whole listing must appear on exactly one page, even if other keys are created and deleted
 // between pages.
-func TestPagesListEachKeyOnceWhileOtherKeysComeAndGo(t *testing.T) {
+func TestPagesOfListKeysContainEachKeyOnceWhileOthersAreAddedAndDeleted(t *testing.T) {
 	b := newGroupBroker(t, nil)
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(1, seed))
@@ -145,7 +145,7 @@ func TestLaterPagesReuseTheGroupListOfTheFirstPage(t *testing.T) {
 	require.Equal(t, []int{2, 2}, []int{first.readCount(), instances[1].readCount()})
 }
 
-func TestConcurrentListingsShareOneCachedGroupList(t *testing.T) {
+func TestOverlappingPaginatedListingsKeepOnlyOneGroupListInMemory(t *testing.T) {
 	b, reserved := newGroupBroker(t, []string{"a", "b"}), 0
 	ctx := WithReserve(WithoutLinger(t.Context()), func(int64) func() {
 		reserved++
@@ -165,7 +165,7 @@ func TestConcurrentListingsShareOneCachedGroupList(t *testing.T) {
 	require.Equal(t, 3, b.readCount())
 }
 
-func TestPagesHaveFewerKeysIfTheKeysAreLong(t *testing.T) {
+func TestListKeysSplitsVeryLongKeysAcrossSeveralPages(t *testing.T) {
 	var all []string
 	for i := range 100 {
 		all = append(all, fmt.Sprintf("%030000d", i))
@@ -234,7 +234,7 @@ func TestListKeysFiltersBySubstringAndState(t *testing.T) {
 
 // Each cluster has two keys that the caller may not see, and the clusters differ only in those keys. The responses must be
 // identical, including the page tokens.
-func TestPagesDoNotRevealKeysThatTheCallerMayNotSee(t *testing.T) {
+func TestListKeysPagesRevealOnlyTheCountOfKeysHiddenFromTheCaller(t *testing.T) {
 	ctx := WithKeyFilter(withoutListCache(t.Context()), func(key string) bool { return strings.HasPrefix(key, "m") })
 	one := newGroupBroker(t, []string{"a1 Stable", "b1 Stable", "m1 Stable", "m11 Stable", "m2 Empty"})
 	other := newGroupBroker(t, []string{"m1 Stable", "m11 Stable", "m2 Empty", "y Empty", "z Empty"})

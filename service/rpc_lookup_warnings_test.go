@@ -64,8 +64,8 @@ func TestLookupWarnsIfTheCoordinatorBecomesUnreachable(t *testing.T) {
 	}
 }
 
-// coordsvc often can't reach the advertised addresses although its callers can. So if coordsvc has never reached a broker,
-// that doesn't mean the broker is down.
+// The brokers' advertised addresses are often reachable for coordsvc's callers, but not for coordsvc itself. So a broker
+// that coordsvc has never reached is not necessarily down.
 func TestLookupDoesNotWarnAboutACoordinatorThatWasNeverReachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
@@ -122,7 +122,7 @@ func TestFirstLookupIgnoresAFencedBrokerWithStaleMetadata(t *testing.T) {
 	}
 }
 
-func TestRunningServiceAvoidsABrokerWhileItIsFenced(t *testing.T) {
+func TestLookupsAvoidABrokerOnlyWhileItIsFenced(t *testing.T) {
 	for name, choice := range addressChoices {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -158,9 +158,9 @@ func TestRunningServiceAvoidsABrokerWhileItIsFenced(t *testing.T) {
 	}
 }
 
-// A lookup first checks whether its result came from a broker with stale metadata, and then builds the response. If the
-// pool notices the fenced broker between these steps, it is too late to ask another broker, and the response gets no
-// warning.
+// A lookup ends with two steps: replaceIfStale checks whether a result came from a broker with stale metadata, and respond
+// builds the response. In this test, the broker is fenced between these steps. By then it is too late to ask another
+// broker, and the response must have no warning.
 func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool
@@ -175,7 +175,7 @@ func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
 	})
 }
 
-// This imitates the watch command, which repeats a lookup, when its only bootstrap address is that of the fenced broker.
+// The test repeats a lookup, as the watch command does. The only bootstrap address is that of broker 2, which is fenced.
 func TestLookupsFindTheNewCoordinatorIfTheBootstrapBrokerIsFenced(t *testing.T) {
 	var fenced atomic.Bool
 	fenced.Store(true)
@@ -205,8 +205,8 @@ func TestLookupWarnsIfOnlyAFencedBrokerIsReachable(t *testing.T) {
 	})
 }
 
-// In a large cluster, the pool's pings don't fetch the broker list, so only broker discovery can notice that a broker is
-// fenced.
+// The pool notices a fenced broker because the other brokers omit it from Metadata. In a large cluster, the pool normally
+// pings with ApiVersions instead of Metadata, so it has to rely on its periodic Metadata refresh.
 func TestLookupsAvoidAFencedBrokerInALargeCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool

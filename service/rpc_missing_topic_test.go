@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestOkToStopChecksWhetherAMissingInternalTopicIsOnlyHidden(t *testing.T) {
+func TestOkToStopIsUnknownIfAMissingInternalTopicCouldBeHidden(t *testing.T) {
 	t.Parallel()
 
 	const slowLink = 300 * time.Millisecond

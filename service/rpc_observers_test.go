@@ -63,7 +63,7 @@ func TestIsWholeWarnsWhenItTreatsAQuorumObserverAsAController(t *testing.T) {
 	}
 }
 
-func TestOkToStopWarnsWhenItTreatsAQuorumObserverAsAController(t *testing.T) {
+func TestOkToStopWarnsIfItAssumesThatANodeIsANonVotingController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := serviceWithObservers(t)
 		for node, warns := range map[int32]bool{1: false, 4: true, 8: false} {

@@ -121,7 +121,7 @@ func TestMissingTopicIsNotBlamedOnACLsIfBrokersLackDescribeACLs(t *testing.T) {
 
 // If a broker sends an invalid response or throttles coordsvc, OkToStop can't finish its check. But the broker did
 // respond, so the result must not call it unresponsive.
-func TestInvalidOrThrottledResponseIsNotReportedAsNoResponse(t *testing.T) {
+func TestInvalidOrThrottledResponseDoesNotMarkTheBrokerUnresponsive(t *testing.T) {
 	invalid := func(r *kafkatest.Request) { r.ReplyAs(r.CorrelationID, 0, new(kafkawire.SaslHandshakeResponse)) }
 	throttles := func(r *kafkatest.Request) {
 		r.Reply(&kafkawire.OffsetFetchResponse{GroupID: "orders", ThrottleMillis: 30_000})

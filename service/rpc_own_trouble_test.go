@@ -105,8 +105,8 @@ func TestSlowNetworkIsNotReportedAsAnOutage(t *testing.T) {
 	}
 }
 
-// The test repeats the call 150 times, because the pool assigns connections to requests at random. If coordsvc gave up too
-// early on a connection that is still logging in, only about one call in 40 would fail.
+// coordsvc must not give up too early on a connection that is still logging in. Such a bug would fail only about one call
+// in 40, because the pool assigns connections to requests at random. So the test repeats the call 150 times.
 func TestFirstOkToStopCallWaitsLongEnoughForSlowLogins(t *testing.T) {
 	t.Parallel()
 	for range 150 {

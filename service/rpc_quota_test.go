@@ -18,9 +18,9 @@ import (
 
 const namesQuota = `the broker at broker-\d:9092 is throttling coordsvc because of a client quota`
 
-// withQuota runs a test on three brokers, and gives it two flags. While the flag throttle is set, each response of the
-// given API has a throttle time of 20 seconds. If that API is FindCoordinator, its requests get no response while the flag
-// silent is set.
+// withQuota runs a test on three brokers. api must be FindCoordinator or Metadata. The test controls the brokers with two
+// booleans. While throttle is true, each response of that API has a throttle time of 20 seconds. While silent is true,
+// FindCoordinator requests get no response; silent has no effect if api is Metadata.
 func withQuota(t *testing.T, api kafkawire.APIKey, test func(t *testing.T, c *trio, throttle, silent *atomic.Bool)) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute) // lets broker requests that outlive their calls finish

@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestAllCallsGiveTheSameAdviceIfTwoOfThreeBrokersAreDown(t *testing.T) {
+func TestExplainAndBothVerdictsGiveTheSameAdviceIfTwoOfThreeBrokersAreDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("frozen")
 		layout.Topics = []democluster.Topic{democluster.Orders, {Name: "scratch", Partitions: 12, Replicas: []int32{1, 2}, MinInSync: 1}}
@@ -161,8 +161,8 @@ func dropFirstBroker(m *kafkawire.MetadataResponse) {
 	}
 }
 
-// On a slow network, the call times out before coordsvc has finished retrying DescribeQuorum. The errors that have arrived
-// by then must still count.
+// On a slow network, the call times out while coordsvc is still retrying DescribeQuorum. IsWhole must report a quorum
+// problem anyway, based on the errors from the earlier attempts.
 func TestIsWholeReportsAQuorumErrorEvenIfItsRetriesTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLink(t, democluster.Scene("migration-frozen"), 250*time.Millisecond).service(t)

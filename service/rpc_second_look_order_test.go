@@ -14,9 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// newClusterWithBystander returns a cluster with an extra broker 4. That broker has only one topic, whose replicas are on
-// brokers 4 and 3. The next call takes a second for its first read of the cluster. The given delay starts just before that
-// read ends, so it affects the second read, with which the call confirms its verdict.
+// newClusterWithBystander returns a cluster with an extra broker 4. That broker hosts only one topic, whose replicas are
+// on brokers 4 and 3. The test's call reads the cluster twice, to confirm its verdict. The first read takes one second.
+// The given delay takes effect just before that read ends, so it affects the second read.
 func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) time.Duration) *changingCluster {
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
@@ -35,8 +35,8 @@ func broker4Hangs(node int32, _ string) time.Duration {
 	return 0
 }
 
-// broker4HangsOnISRRead lets broker 4 return its broker list first, so that coordsvc chooses it for reading the ISRs.
-// Broker 4 then hangs on that request.
+// broker4HangsOnISRRead returns the delay for each request. Broker 4 is the first to return its broker list, because the
+// other brokers are delayed. So coordsvc chooses broker 4 for reading the ISRs, and broker 4 hangs on that request.
 func broker4HangsOnISRRead(node int32, kind string) time.Duration {
 	switch {
 	case node != 4:
@@ -111,7 +111,7 @@ func TestConcurrentCallsEachRereadTheISRsBeforeGivingAVerdict(t *testing.T) {
 	})
 }
 
-func TestVerdictMeetsAShortDeadlineEvenIfRereadingTheISRsIsSlow(t *testing.T) {
+func TestCallsReportNotConfirmedBeforeTheDeadlineIfRereadingTheISRsIsSlow(t *testing.T) {
 	const (
 		deadline  = 200 * time.Millisecond
 		firstRead = 100 * time.Millisecond // leaves about 40 ms, because the call first waits 50 ms to share this read

@@ -67,7 +67,7 @@ func withWaitingCommits(resp kafkawire.Response) {
 	}
 }
 
-func TestShareCoordinatorThatCannotBeCheckedIsNotReportedAsFailing(t *testing.T) {
+func TestSharePartitionsAreListedAsHealthyIfCheckingTheirCoordinatorFails(t *testing.T) {
 	type changes []func(kafkawire.Response)
 	const calls, brokers = 3, 3
 	for name, c := range map[string]struct {

@@ -74,7 +74,7 @@ func (o *zooKeeperOutage) lookUp(t *testing.T, keyType coordsvcv1.KeyType, first
 	return resp.GetResults()[1].GetError()
 }
 
-func TestHealthPollingSendsOnlyOneBlockingRequestWhileZooKeeperIsDown(t *testing.T) {
+func TestHealthPollingLeavesOnlyOneRequestHangingWhileZooKeeperIsDown(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
 		go o.WatchKeyPartitions(t.Context(), 30*time.Second)
 		time.Sleep(20 * time.Minute)
@@ -88,7 +88,7 @@ func TestHealthPollingSendsOnlyOneBlockingRequestWhileZooKeeperIsDown(t *testing
 	})
 }
 
-func TestHealthPollingDoesNotRepeatABlockedRequestAfterADisconnect(t *testing.T) {
+func TestHealthPollingSendsOnlyOneRequestThatHangsWhileZooKeeperIsDown(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
 		go o.WatchKeyPartitions(t.Context(), 30*time.Second)
 		for range 5 {
@@ -131,8 +131,9 @@ func TestLookupThatNeedsANewInternalTopicReportsThatZooKeeperIsDown(t *testing.T
 	})
 }
 
-// A lookup that would create __transaction_state gets no response, which suggests that ZooKeeper is down. Other brokers
-// list the topic, but coordsvc keeps reporting ZOOKEEPER_SILENT until the broker that received the lookup lists it too.
+// One broker never responds to a lookup that would create __transaction_state, which suggests that ZooKeeper
+// is down. coordsvc must keep reporting ZOOKEEPER_SILENT until that broker lists the topic, even though the
+// other brokers already list it.
 func TestZooKeeperCountsAsDownWhileATopicCreationSeemsStuck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var receiver atomic.Value // the address of the broker whose lookup was dropped
