@@ -28,7 +28,7 @@ func (s *fakeCluster) ignoreFirstDescribeConfigs(t *testing.T) context.Context {
 	return ctx
 }
 
-func TestClusterViewAsksAgainWhenDescribeConfigsGoesUnanswered(t *testing.T) {
+func TestInspectorResendsAnUnansweredDescribeConfigsRequest(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		ctx := s.ignoreFirstDescribeConfigs(t)

@@ -54,7 +54,7 @@ func (s *fakeCluster) removeTopics() {
 }
 
 // The group "g1" belongs to partition 2 of __consumer_offsets, whose leader is broker 3.
-func TestExplainDiagnosesEachKindOfCoordinatorProblem(t *testing.T) {
+func TestExplainTellsCoordinatorProblemsApart(t *testing.T) {
 	offline := kafkawire.MetadataPartition{Partition: 2, Leader: kafkawire.NoNode, Replicas: []int32{3}, ISR: []int32{3}, OfflineReplicas: []int32{3}}
 	returns := func(s *fakeCluster, c kafkawire.Coordinator) {
 		for _, stub := range s.stubs {
@@ -201,7 +201,7 @@ func TestExplainCountsFencedBrokersTowardTheReplicationFactor(t *testing.T) {
 	require.Equal(t, TopicMissing, all[0].Finding)
 }
 
-func TestHiddenOffsetsTopicIsAssumedToExistWhenABrokerServesTheGroup(t *testing.T) {
+func TestOffsetsTopicHiddenByACLsIsAssumedToExistIfABrokerServesTheGroup(t *testing.T) {
 	s := newFakeCluster(t)
 	s.topics[1] = kafkawire.MetadataTopic{Name: "__consumer_offsets", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
 	for _, stub := range s.stubs {
@@ -244,8 +244,8 @@ func TestExplainSuggestsBrokerDiscoveryForAnUnknownCoordinatorAddress(t *testing
 	require.Contains(t, all[0].Coordinator.Advice, "turn on kafka.discover-brokers")
 }
 
-// Before Kafka 4.0, an unanswered OffsetFetch may be blocking a broker thread, and each repetition could block another.
-// coordsvc can't tell this from a response that a proxy has lost.
+// Before Kafka 4.0, an unanswered OffsetFetch may be blocking a broker thread, and each retry could block another thread.
+// A proxy may also simply have lost the response, but coordsvc can't tell the two cases apart.
 func TestExplainDoesNotRepeatAnUnansweredOffsetFetch(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

@@ -9,9 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Calls share one DescribeLogDirs request to find the topics that Metadata hides. Here an ACL starts hiding "salaries"
-// between two Metadata snapshots, so the call with the newer snapshot must not reuse the earlier result.
-func TestLogDirsResultIsNotReusedForANewerTopicList(t *testing.T) {
+// coordsvc finds the topics that ACLs hide by comparing DescribeLogDirs with a Metadata snapshot, and calls share the
+// result. Here an ACL starts hiding "salaries" between two snapshots. The call with the newer snapshot must not reuse the
+// result for the older one.
+func TestCachedDescribeLogDirsResultIsNotUsedWithNewerMetadata(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		dir := kafkawire.LogDir{Topics: []kafkawire.LogDirTopic{{Name: "orders"}, {Name: "salaries"}}}

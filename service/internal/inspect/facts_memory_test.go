@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A request that several calls share stays in flight after the calls have timed out. Their Metadata snapshot then no
-// longer counts toward the memory limit, so the request must not keep it from being garbage collected.
+// A request that several calls share stays in flight after the calls have timed out. Once the calls have ended, the
+// Metadata snapshot that they used no longer counts toward the memory limit. So the request must not prevent garbage
+// collection of the snapshot.
 func TestUnansweredRequestDoesNotKeepTheMetadataSnapshotInMemory(t *testing.T) {
 	for key, read := range map[kafkawire.APIKey]func(context.Context, *Inspector, *snapshot) error{
 		kafkawire.APIKeyDescribeLogDirs: func(ctx context.Context, i *Inspector, s *snapshot) error {

@@ -64,8 +64,9 @@ func TestCompactMetadataDecodingMatchesTheRegularDecoder(t *testing.T) {
 	}
 }
 
-// Decoding Metadata into the compact form must not allocate more than the memory limit estimates for it. The test uses the
-// worst case: topics with one partition and one replica need the most memory per byte of the response.
+// Package reads estimates how much memory a response needs. Decoding Metadata into the compact form must
+// stay within that estimate. The test uses the worst case: topics with one partition and one replica need
+// the most memory per byte of the response.
 func TestCompactMetadataDecodingAllocatesLittle(t *testing.T) {
 	for _, v := range []kafkawire.Version{1, 9, internalTopicsByName} {
 		for _, nameLength := range []int{5, 17, 33} {

@@ -195,7 +195,8 @@ func TestReassignmentsAreListedOnlyIfAReplicaIsOutOfSync(t *testing.T) {
 	})
 }
 
-// Brokers only forward DescribeQuorum to the controllers. If no response comes, lookups must keep using these brokers.
+// A broker forwards DescribeQuorum to the controllers, so a missing response doesn't mean that the broker is unhealthy.
+// Lookups must keep using that broker.
 func TestUnansweredDescribeQuorumDoesNotMarkBrokersUnhealthy(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
@@ -235,7 +236,7 @@ func TestLaggingQuorumVotersAreFoundByCatchUpTimeOrElseByOffset(t *testing.T) {
 	require.Equal(t, []int32{2}, withoutTimes.Lagging)
 }
 
-func TestNodeLookupMatchesHostNamesAndRejectsUnknownIDs(t *testing.T) {
+func TestNodesAreFoundByHostNameAndUnknownNodeIDsAreRejected(t *testing.T) {
 	f := &Facts{
 		View: &View{Brokers: []int32{1, 2, 3}, Evidence: new(partitions.Evidence), addresses: []kafkawire.MetadataBroker{
 			{NodeID: 1, Host: "kafka-1.eu.example", Port: 9092}, {NodeID: 2, Host: "10.0.0.2", Port: 9092}, {NodeID: 3, Host: "::1", Port: 9092},
@@ -256,10 +257,10 @@ func TestNodeLookupMatchesHostNamesAndRejectsUnknownIDs(t *testing.T) {
 	require.ErrorContains(t, f.CheckNode(9), "If node 9 is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
-// coordsvc reads each broker's default min.insync.replicas from the broker configs, in parallel. If that is denied, it
-// asks each broker for a topic's configs instead. With ZooKeeper those requests go one at a time, which takes too long for
-// 30 brokers.
-func TestBrokerDefaultsThatTakeTooLongToReadAreReportedAsUnchecked(t *testing.T) {
+// coordsvc reads the default min.insync.replicas from the configs of all brokers in parallel. If Kafka denies access to
+// the broker configs, coordsvc asks each broker for a topic's configs instead. With ZooKeeper, coordsvc requests topic
+// configs from one broker at a time, which takes too long for 30 brokers.
+func TestDefaultMinInSyncReplicasIsReportedAsUncheckedIfReadingItTimesOut(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
 		kafkawire.ErrNone:                       {},
 		kafkawire.ErrClusterAuthorizationFailed: {Text: lateText, Failed: true, late: true},

@@ -94,8 +94,8 @@ func (s *fakeCluster) setGroups(stub *kafkatest.Stub, code kafkawire.ErrorCode, 
 	})
 }
 
-// setProbeErrors makes a broker answer OffsetFetch, which checks whether it serves a partition, with each of the given
-// error codes in turn. After the last code, the requests succeed.
+// setProbeErrors makes a broker answer OffsetFetch with each of the given error codes in turn. After the last code, the
+// requests succeed. coordsvc sends OffsetFetch as a probe, to check whether a coordinator serves its partition.
 func (s *fakeCluster) setProbeErrors(stub *kafkatest.Stub, codes ...kafkawire.ErrorCode) {
 	stub.On(kafkawire.APIKeyOffsetFetch, func(r *kafkatest.Request) {
 		resp := &kafkawire.OffsetFetchResponse{GroupID: "probe"}
@@ -174,7 +174,7 @@ func (s *fakeCluster) view(t testing.TB) (*Inspector, *View) {
 	return i, view
 }
 
-func TestViewOfAHealthyClusterDescribesItsBrokersAndInternalTopics(t *testing.T) {
+func TestInspectorReportsTheBrokersAndInternalTopicsOfAHealthyCluster(t *testing.T) {
 	_, view := newFakeCluster(t).view(t)
 	require.Equal(t, partitions.Nodes{1, 2, 3}, view.Brokers)
 	require.Empty(t, view.Gaps)
@@ -198,7 +198,7 @@ func TestTopicsAreRequestedByNameOnlyWithMetadataV10OrLater(t *testing.T) {
 	}
 }
 
-func TestClusterViewReportsWhatItCouldNotCheckAndWhy(t *testing.T) {
+func TestInspectorReportsWhatItCouldNotCheckAndWhy(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*fakeCluster)
 		want   []string
@@ -293,7 +293,9 @@ func TestGroupsAreCountedPerPartition(t *testing.T) {
 	require.Empty(t, notSeen)
 	require.Equal(t, map[int32]uint32{0: uint32(len(inPartition[0])), 1: uint32(len(inPartition[1])), 2: uint32(len(inPartition[2]))}, keys)
 
-	// If a broker lists groups of partitions that it doesn't lead, it must be using a different partition count.
+	// Broker 1 now lists groups of a partition that it doesn't lead. That can happen while leaders move, or
+	// after the partition count has changed. These groups must be reported as a gap (something that coordsvc
+	// could not check), and not counted.
 	s.setGroups(s.stubs[0], kafkawire.ErrNone, inPartition[1][1:]...)
 	keys, notSeen = s.count(t, i, view, 5*time.Second)
 	require.Zero(t, keys[0])
@@ -302,7 +304,7 @@ func TestGroupsAreCountedPerPartition(t *testing.T) {
 }
 
 // For about a second after it starts, a broker answers ListGroups with an empty list and no error, even if it has groups.
-func TestEmptyGroupListIsTrustedOnlyIfTheBrokerServesItsPartitions(t *testing.T) {
+func TestEmptyGroupListIsReportedAsIncompleteIfTheBrokerIsNotReady(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		i, view := s.view(t)
@@ -372,7 +374,7 @@ func TestConcurrentCallsShareOneListGroupsRequest(t *testing.T) {
 
 // Each call first reads the topic configs, which takes 200 ms here. Although the ten calls may finish that step at
 // different times, they must share one ListGroups request per broker.
-func TestConcurrentBrokerSurveysShareOneListGroupsRequestPerBroker(t *testing.T) {
+func TestConcurrentCallsShareOneListGroupsRequestPerBroker(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		const calls = 10
 		s := newFakeCluster(t)

@@ -11,8 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Broker 2 leads a partition, but names broker 3 as the coordinator. Either the leadership has just moved, and the
-// partition counts as not checked, or broker 2 uses a different partition count, and the partition is healthy.
+// Broker 2 is listed as the leader of a partition, but names broker 3 as the coordinator. The test covers two causes. If
+// the leadership has just moved, the partition must count as not checked. If broker 2 is still the leader, it is hashing
+// keys with a different partition count, and the partition must count as healthy.
 func TestHealthCheckDistinguishesALeaderChangeFromAWrongPartitionCount(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
