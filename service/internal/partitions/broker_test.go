@@ -79,7 +79,7 @@ func (c condition) diagnose(reply Reply, quorum Hearing) (b Broker, advice strin
 	return b, b.Advice + e.Outage(nil).Advice()
 }
 
-func TestBrokerStateAndAdviceMatchEachFailureScenario(t *testing.T) {
+func TestBrokerFailuresAreDiagnosedWithAStateACauseAndAdvice(t *testing.T) {
 	for _, c := range conditions {
 		for _, reply := range c.replies {
 			b, advice := c.diagnose(reply, c.quorum)
@@ -91,7 +91,7 @@ func TestBrokerStateAndAdviceMatchEachFailureScenario(t *testing.T) {
 
 // If coordsvc can't read the controller quorum, different broker failures look the same and get the same advice. That
 // advice must be harmless for each of those failures.
-func TestAdviceAvoidsHarmfulRestartsEvenIfTheQuorumIsUnreadable(t *testing.T) {
+func TestNoHarmfulBrokerRestartIsAdvisedEvenIfTheQuorumStateIsUnknown(t *testing.T) {
 	for _, c := range conditions {
 		for _, reply := range c.replies {
 			for _, quorum := range []Hearing{c.quorum, QuorumUnknown, QuorumSilent} {
@@ -103,7 +103,7 @@ func TestAdviceAvoidsHarmfulRestartsEvenIfTheQuorumIsUnreadable(t *testing.T) {
 	}
 }
 
-func TestUnreachableBrokerCountsAsStartingUpOnlyIfItFetchesFromTheQuorum(t *testing.T) {
+func TestUnreachableBrokerCountsAsStartingOnlyIfItFetchesTheMetadataLog(t *testing.T) {
 	for quorum, want := range map[Hearing]bool{QuorumHears: true, QuorumCatchingUp: true, QuorumLost: false, QuorumOmits: false, QuorumUnknown: false, QuorumSilent: false} {
 		require.Equal(t, want, Observation{Reply: ReplyUnreachable, Quorum: quorum}.Broker().IsStarting(), quorum)
 	}

@@ -52,7 +52,7 @@ func TestSharePartitionKeysAreNormalizedBeforeHashing(t *testing.T) {
 	}
 }
 
-func TestKeyHasNoPartitionUnlessThePartitionCountIsPositive(t *testing.T) {
+func TestPartitionOfAKeyIsMinusOneIfThePartitionCountIsZeroOrNegative(t *testing.T) {
 	require.EqualValues(t, -1, Of(kafkawire.KeyTypeGroup, "orders", 0))
 	require.EqualValues(t, -1, Of(kafkawire.KeyTypeGroup, "orders", -3))
 }

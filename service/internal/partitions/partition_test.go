@@ -26,7 +26,7 @@ func readPartition(t *testing.T, v kafkawire.Version, p kafkawire.MetadataPartit
 	return list[0]
 }
 
-func TestNextLeaderAndCommitFailuresArePredictedForABrokerStop(t *testing.T) {
+func TestPartitionPredictsItsLeaderAndAvailabilityIfBrokersStop(t *testing.T) {
 	three := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2, 3}}
 	alone := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2}, ISR: []int32{2}}
 	behind := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{2, 1}}
