@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func TestExplainGivesTheExpectedMessageAdviceAndCommand(t *testing.T) {
+func TestExplainTurnsAFindingIntoAMessageAdviceAndACommand(t *testing.T) {
 	group := &inspect.Topic{Name: "__consumer_offsets", MinInSync: 2, Partitions: make([]partitions.Partition, 50), Evidence: new(partitions.Evidence)}
 	group.Evidence.Set(2, partitions.Broker{State: partitions.BrokerDown})
 	at := func(node int32, code kafkawire.ErrorCode) *inspect.Found {
@@ -83,7 +83,7 @@ func topicWith(states map[int32]partitions.BrokerState) *inspect.Topic {
 	return t
 }
 
-func TestAdviceForTooFewInSyncReplicasDependsOnTheCause(t *testing.T) {
+func TestAdviceForTooFewInSyncReplicasGivesTheFixForEachCause(t *testing.T) {
 	p := &partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}
 	require.Equal(t, "Start broker 3.", tooFewAdvice(topicWith(map[int32]partitions.BrokerState{3: partitions.BrokerDown}), p))
 	require.Equal(t, "Broker 3 is cut off from the controllers. Check the network between broker 3 and the controllers.",
