@@ -13,7 +13,7 @@ import (
 
 // Concurrent calls must leave an eighth of the memory free for Kafka's responses. Of the 80 bytes, they may reserve 70,
 // so only seven of the ten calls succeed.
-func TestConcurrentCallsCannotReserveTheLastEighthOfTheMemoryLimit(t *testing.T) {
+func TestConcurrentCallsLeaveAnEighthOfTheMemoryLimitFree(t *testing.T) {
 	m := NewMemory(80)
 	admitted := 0
 	for range 10 {
@@ -35,9 +35,9 @@ func TestSingleCallMayReserveAllMemory(t *testing.T) {
 	}
 }
 
-// A MemoryError with Need > Max is permanent, which means that a retry can't succeed. While other calls are holding memory,
-// the error is permanent only if the refused reservation alone exceeds the limit.
-func TestMemoryErrorIsPermanentUnlessOtherCallsMayHaveCausedIt(t *testing.T) {
+// A MemoryError is permanent if Need > Max: a retry can't succeed. If no other call holds memory, Need is the refused
+// reservation plus what the call already holds. Otherwise Need is only the refused reservation.
+func TestMemoryErrorIsPermanentIfTheCallIsAloneOrOneReservationIsTooLarge(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
 		isFinal      bool
@@ -54,8 +54,8 @@ func TestMemoryErrorIsPermanentUnlessOtherCallsMayHaveCausedIt(t *testing.T) {
 	}
 }
 
-// For one API call, coordsvc may send the same request to two brokers, and cancel the slower request. If that request was
-// waiting for memory, the call must go on. Only a wait that times out fails the call.
+// For one API call, coordsvc may send the same request to two brokers, and cancel the slower request. If that request is
+// canceled while it waits for memory, the call must go on. If the wait times out instead, the call must fail.
 func TestCancelingABrokerRequestThatWaitsForMemoryDoesNotFailTheAPICall(t *testing.T) {
 	const timeout = time.Second
 
