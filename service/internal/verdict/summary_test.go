@@ -89,8 +89,8 @@ func TestSummaryGivesTheHeadlineCauseEffectsAndNextAction(t *testing.T) {
 	}
 }
 
-// The report's main problem is that topic "b" has a single replica. Broker 4, which is down and may be hung, is only the
-// second problem, but the advice about that broker must not be cut short.
+// The report has two problems. The main one is that topic "b" has a single replica. The other is that broker 4 is down and
+// may be hung. The summary must still include both sentences of the advice about broker 4.
 func TestAdviceToStartABrokerAlsoSaysToRestartItIfHung(t *testing.T) {
 	j := newJudge(topic("a", "24", "2", 1), topic("b", "2", "2", 1))
 	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, Remedy: partitions.StartOrRestart})

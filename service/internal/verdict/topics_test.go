@@ -21,8 +21,9 @@ func nodes(digits string) (list []int32) {
 	return list
 }
 
-// topic returns a change that adds a user topic with one partition. The first in-sync replica is the leader, unless its id
-// is above 3, which stands for a broker that is down. A minInSync of 0 means that ACLs hide the topic's configs.
+// topic returns a change that adds a user topic with one partition. The first broker in inSync is the leader. Broker ids
+// above 3 stand for brokers that are down, so if inSync starts with such an id, the partition has no leader. A minInSync
+// of 0 means that ACLs hide the topic's configs.
 func topic(name, replicas, inSync string, minInSync int32) change {
 	return func(c *cluster) {
 		p := kafkawire.MetadataPartition{Leader: nodes(inSync)[0], Replicas: nodes(replicas), ISR: nodes(inSync)}
@@ -77,7 +78,7 @@ var (
 	noACL    = inspect.Cause{Text: "grant coordsvc DESCRIBE on CLUSTER", MissingACL: inspect.ACL{Operation: "DESCRIBE"}}
 )
 
-func TestOkToStopVerdictDependsOnTheReplicasOfUserTopics(t *testing.T) {
+func TestOkToStopIsNotSafeIfAUserTopicWouldGoOfflineOrLoseWrites(t *testing.T) {
 	const (
 		accept     = ", or add --ignore-topic a to accept the risk."
 		waitForOne = "Wait until replicas on broker 1 are back in sync."
@@ -120,9 +121,10 @@ func TestOkToStopVerdictDependsOnTheReplicasOfUserTopics(t *testing.T) {
 	})
 }
 
-// Tiered storage keeps its metadata in __remote_log_metadata, which Kafka doesn't mark as internal. As with the internal
-// topics, only a pattern that starts with two underscores may ignore this topic, so that "*" can't do so by accident.
-func TestIgnoringTheTieredStorageTopicNeedsADoubleUnderscorePattern(t *testing.T) {
+// Tiered storage keeps its metadata in __remote_log_metadata, which Kafka doesn't mark as internal. --ignore-topic must
+// still treat it like an internal topic, which matches only patterns that start with two underscores. Otherwise "*" would
+// ignore the topic by accident.
+func TestIgnoreTopicPatternNeedsTwoUnderscoresToMatchRemoteLogMetadata(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"
 		offline = notSafe + `1 partition of topic "` + name + `" would go offline.`
@@ -299,7 +301,7 @@ func TestClusterIsUnhealthyWhenABrokerIsDownOrAReplicaOrVoterLags(t *testing.T) 
 	})
 }
 
-func TestReportListsTheWorstAffectedTopicsFirst(t *testing.T) {
+func TestOkToStopListsTheWorstAffectedTopicsFirst(t *testing.T) {
 	var changes []change
 	for n := range 30 {
 		changes = append(changes, topic(fmt.Sprint("lag-", n), "231", "23", 1))
@@ -320,8 +322,9 @@ func TestSuggestedIgnoreTopicFlagOmitsNamesWithSpecialCharacters(t *testing.T) {
 	}
 }
 
-// coordsvc's authorization policy can hide a topic's name from the caller. An --ignore-topic pattern must then give the
-// same result whether or not it matches, or the caller could guess the name. Only "*" may ignore the topic.
+// coordsvc's authorization policy can hide a topic's name from the caller. The caller must not be able to guess that name
+// by trying --ignore-topic patterns. So a pattern that matches the hidden topic gives the same result as a pattern that
+// doesn't. The exception is "*", which does ignore the topic.
 func TestIgnorePatternsDoNotRevealHiddenTopicNames(t *testing.T) {
 	ask := func(pattern string) *Report {
 		return judge(broker2, topic("secret", "2", "2", 1), ignoreTopics(pattern), func(c *cluster) {

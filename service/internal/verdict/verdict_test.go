@@ -49,7 +49,7 @@ func newJudge(changes ...change) *Judge {
 	return judgeOf(&c.Facts, c.options)
 }
 
-// judgeOf returns a Judge for the facts. It first marks a broker as down if it has a replica but is missing from
+// judgeOf returns a Judge for the facts. Before that, it marks as down each broker that has a replica but is missing from
 // facts.Brokers.
 func judgeOf(facts *inspect.Facts, options Options) *Judge {
 	facts.Evidence = cmp.Or(facts.Evidence, new(partitions.Evidence))
@@ -145,7 +145,7 @@ const unknown = "coordsvc cannot tell whether it is safe to stop broker 2, becau
 
 var broker2 = []int32{2}
 
-func TestStopVerdictReflectsTheStateOfCoordinatorPartitions(t *testing.T) {
+func TestOkToStopSaysWhetherGroupsWouldKeepAWorkingCoordinator(t *testing.T) {
 	const accept = ", or add --ignore-topic __consumer_offsets to accept the risk."
 	checkReports(t, map[string]reportCase{
 		"everything works": {judge([]int32{2, 2}), Safe, "", false,
@@ -234,7 +234,7 @@ func TestReportSaysWhatAStopWouldDoToEachCoordinatorPartition(t *testing.T) {
 	}, rows(inSync(1, 2), lastReplicaIsDown))
 }
 
-func TestReportListsWhatCouldNotBeCheckedAndWhy(t *testing.T) {
+func TestOkToStopListsWhatItCouldNotCheckAndWhy(t *testing.T) {
 	require.Equal(t, "[whether broker 1 is healthy: connection refused groups in __consumer_offsets-2: Kafka can't list them while this partition has no leader]",
 		fmt.Sprint(judge(broker2, lastReplicaIsDown, func(c *cluster) { c.Evidence.Set(1, silent) }).Gaps))
 }
