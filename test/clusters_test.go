@@ -117,7 +117,7 @@ func TestUnresponsiveClustersDoNotBlockAHealthyCluster(t *testing.T) {
 	waiting.Wait()
 }
 
-func TestServerConnectsToFiftyClustersQuicklyAndWithLittleMemory(t *testing.T) {
+func TestServerConnectsToFiftyClustersUsingLessThan100MiB(t *testing.T) {
 	brokers := map[string][]string{}
 	for i := range 50 {
 		brokers[fmt.Sprint("cluster-", i)] = []string{kafkatest.NewStub(t, kafkatest.StubConfig{}).Addr()}

@@ -81,9 +81,9 @@ func TestCostOfRESTIsAtMostTwiceThatOfGRPC(t *testing.T) {
 	}
 }
 
-// TestCostOfRejectingACall prints how much CPU time the server needs to reject a call, including time in the kernel. It sets no
-// limit on that time.
-func TestCostOfRejectingACall(t *testing.T) {
+// This test prints how much CPU time the server needs to reject a call, including time in the kernel. It sets no limit on
+// that time.
+func TestCostOfRejectingACallIsPrintedAsCPUTime(t *testing.T) {
 	onlyIfMeasuring(t)
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) {}) // never respond
@@ -95,8 +95,8 @@ func TestCostOfRejectingACall(t *testing.T) {
 	var inside sync.WaitGroup
 	inside.Go(func() {
 		client := full.client(t)
-		// This server allows only one call in flight, and this call must be that one. Retry, because one of the
-		// ListBrokers calls below may be in flight for a moment.
+		// This server allows only one call in flight, and GetCoordinator must occupy that slot. Retry if the call is refused,
+		// because a ListBrokers call below may have the slot for a moment.
 		refused := true
 		for refused {
 			_, err := client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "k", Timeout: durationpb.New(30 * time.Second)})
@@ -205,7 +205,7 @@ func (p *process) cpu(t *testing.T) time.Duration {
 
 // The kubelet waits only one second for a readiness probe, so a slow response would take a healthy instance out of
 // service.
-func TestCostOfReadinessProbeIsUnderASecondUnderLoad(t *testing.T) {
+func TestCostOfReadinessProbeUnderLoadIsBelowASecondAtP99(t *testing.T) {
 	onlyIfMeasuring(t)
 	require.Less(t, probeUnderLoad(t), time.Second)
 }

@@ -79,8 +79,8 @@ func TestDocumentedCommandsRunSuccessfully(t *testing.T) {
 	require.NotContains(t, got, `"error"`)
 }
 
-// The test checks that coordsvc accepts the example settings files in docs/login.md, except for one whose keytab is
-// missing here.
+// coordsvc must accept the example settings files in docs/login.md. The Kerberos example is an exception, because it names
+// a keytab that the test doesn't create.
 func TestDocumentedLoginSettingsAreValid(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/login.md")

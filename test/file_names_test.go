@@ -18,8 +18,8 @@ var (
 	fenced    = regexp.MustCompile("(?s)```.*?```")
 	// placeholder matches a part of a file name that is written in angle brackets, for the reader to fill in.
 	placeholder = regexp.MustCompile(`<\w+>`)
-	// goFileName matches a path or a glob pattern with the extension of a Go file. It also matches all of a host name
-	// like pkg.go.dev, so that the test can recognize and skip it.
+	// goFileName matches a path or a glob pattern with the extension of a Go file. In a host name such as pkg.go.dev, the
+	// match includes ".dev", so that the test can tell the host name from a file name.
 	goFileName = regexp.MustCompile(`[\w/*.-]*[\w*]\.go(\.dev)?\b`)
 )
 

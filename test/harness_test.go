@@ -239,7 +239,7 @@ type asker struct {
 	ask  func(t testing.TB, q question) []row
 }
 
-// askers returns an asker for each interface. The gRPC and REST askers call the service p. The command-line asker
+// askers returns one asker for each interface. The gRPC and REST askers call the service p. The command-line asker
 // connects directly to Kafka, using bootstrap and flags.
 func askers(t testing.TB, p *process, bootstrap []string, flags ...string) []asker {
 	t.Helper()

@@ -105,8 +105,8 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	require.NotEmpty(t, resp.GetNotSeen())
 }
 
-// aclDeniesOneTopic hides a topic whose only replica is on broker 2. Metadata omits the topic without an error, but
-// ok-to-stop must still report that it could not check a topic.
+// aclDeniesOneTopic uses an ACL to hide one topic from coordsvc. The topic's only replica is on broker 2. Metadata omits
+// the topic without an error, but ok-to-stop must still report that it could not check a topic.
 func aclDeniesOneTopic(t *testing.T, admin, user operator) {
 	admin.placeTopic("salaries", []int32{2})
 	admin.addACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLResourceTypeTopic, "salaries", kmsg.ACLOperationDescribe)

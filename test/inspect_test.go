@@ -55,7 +55,7 @@ func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 }
 
 // The internal topics have only one replica here, so the groups of a stopped broker have no coordinator.
-func TestKafkaOkToStopAndExplainHandleInternalTopicsWithOneReplica(t *testing.T) {
+func TestKafkaOkToStopIsNotSafeIfInternalTopicsHaveOneReplica(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2.4.1", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
@@ -127,8 +127,9 @@ func onlyReplicaStops(t *testing.T, cluster *kafkatest.Cluster) {
 	require.Equal(t, "COORDINATOR_NOT_AVAILABLE", o.explainAll(group)[0].GetError().GetReason())
 }
 
-// brokerLoadsManyGroups restarts broker 2 with 100,000 groups. For a moment, the broker returns an empty list of groups
-// without an error, and then it needs seconds to load them. Meanwhile, ok-to-stop must say that its count is incomplete.
+// brokerLoadsManyGroups restarts broker 2 while it coordinates 100,000 groups. For a moment, the broker returns an empty
+// list of groups without an error, and then it needs seconds to load them. Until ok-to-stop can count all groups, it must
+// say that its count of groups is incomplete.
 func brokerLoadsManyGroups(t *testing.T, cluster *kafkatest.Cluster) {
 	const groups = 100_000
 	require.NoError(t, cluster.Broker(2).Restart(t.Context()))

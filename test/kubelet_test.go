@@ -23,8 +23,8 @@ import (
 
 const (
 	probePage = "../docs/startup-probe.md"
-	// These values appear in the script in docs/startup-probe.md: two addresses in the host/port form of bash's
-	// /dev/tcp, and how long the script waits for a healthy cluster.
+	// The next three constants appear in the script in docs/startup-probe.md. The two addresses have the host/port form of
+	// bash's /dev/tcp. timerOnPage is how long the script waits for a healthy cluster.
 	coordsvcOnPage = "coordsvc.kafka-tools.svc/8080"
 	brokerOnPage   = "127.0.0.1/9092"
 	timerOnPage    = 600 * time.Second
@@ -120,7 +120,8 @@ type probeRun struct {
 	failures int
 }
 
-// start runs the probe until it passes, reaches its failure threshold, or the test ends.
+// start runs the probe in the background, and returns at once. The probe repeats until it passes, it reaches its failure
+// threshold, or the test ends.
 func (p startupProbe) start(t *testing.T) *probeRun {
 	run := &probeRun{t: t, ended: make(chan struct{})}
 	t.Cleanup(func() { <-run.ended })

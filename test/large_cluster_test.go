@@ -21,8 +21,9 @@ import (
 
 func TestListingManyGroupsFetchesThemFromKafkaOnlyOnce(t *testing.T) { listAndExplain(t, 10_000, 6, 4) }
 
-// TestCostOfListsAndExplanations puts limits on the memory and the broker traffic that "make bench-lists" measures.
-func TestCostOfListsAndExplanations(t *testing.T) {
+// This test limits the memory and the broker traffic that are needed to list and explain 100,000 groups. Run it with make
+// bench-rest.
+func TestCostOfListingAndExplainingGroupsStaysUnder200MiB(t *testing.T) {
 	onlyIfMeasuring(t)
 	require.Less(t, listAndExplain(t, 100_000, 100, 64), 200<<20)
 }

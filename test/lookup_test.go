@@ -203,7 +203,8 @@ func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 		}
 		asked.Wait()
 
-		// If the lookups created a topic, wait for it here. The broker that e.want queries may not know the topic yet.
+		// If the lookups created an internal topic, wait until that topic is ready. e.want gets the expected results directly
+		// from one broker, which may not know the topic yet.
 		if e.reason(keyType.api) == "" {
 			require.NoError(t, cluster.Warm(t.Context(), keyType.number))
 		}

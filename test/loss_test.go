@@ -72,8 +72,9 @@ func (o *oracle) watch(ctx context.Context) {
 	}
 }
 
-// record adds a broker's response to the history. If a key has a new coordinator, the exact time of the change is
-// unknown, so record assumes the earliest possible time: the oldest of the live brokers' latest polls.
+// record adds a broker's response to the history. If a key has a new coordinator, the exact time of the change is unknown,
+// so record assumes the earliest possible time. To find that time, it looks at when each live broker was last polled, and
+// takes the oldest of these times.
 func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -141,8 +142,8 @@ func (o *oracle) agrees(key string, node int32, asked, answered time.Time) bool 
 	return false
 }
 
-// An unconfirmedResult is a lookup result that the oracle's history didn't confirm when it arrived. The test checks the
-// result again at the end, when the history is complete.
+// An unconfirmedResult is a lookup result that didn't match the oracle's history of coordinators when it arrived. The test
+// checks the result again at the end, when the history is complete.
 type unconfirmedResult struct {
 	key             string
 	node            int32
@@ -289,7 +290,8 @@ func (l *lossTest) ask(ctx context.Context, caller int) {
 }
 
 // lose takes a broker down with the function "away", and waits until its keys have moved to other brokers. It then
-// verifies the effect on the callers with "check", and restores the broker with "back", if that function is not nil.
+// verifies the effect on the callers with "check", and restores the broker with "back". Finally, it waits until coordsvc
+// uses the broker again. If "away" already restarts the broker, "back" may be nil.
 func (l *lossTest) lose(t *testing.T, b *kafkatest.Broker, how string, away, back func(*kafkatest.Broker) error, check func(*testing.T, string)) {
 	t.Helper()
 	require.Positive(t, l.oracle.coordinates(b.ID), "broker %d coordinates no key, so losing it proves nothing", b.ID)
@@ -381,8 +383,8 @@ func (l *lossTest) countDials(t *testing.T) {
 	made := strings.Count(l.service.logged(), `"msg":"connected"`)
 	refused := strings.Count(l.service.logged(), `"msg":"cannot connect to the broker"`)
 	t.Logf("%d connections made, %d dials failed; brokers were down for %.0f s in total and came back %d times", made, refused, l.down.Seconds(), l.returns)
-	// The pool may open maxConnections to each broker at the start, and again whenever a broker returns. The factor of 2
-	// allows each connection to be lost and replaced once.
+	// The pool may open maxConnections connections to each broker at the start, and as many again to a broker that comes
+	// back. The factor of 2 allows each connection to be lost and replaced once.
 	require.LessOrEqual(t, made, 2*maxConnections*(len(l.cluster.Brokers())+l.returns))
 	// The dial backoff starts at 100 ms and doubles up to 1 s, with 20% jitter. That allows four quick dials per outage,
 	// and then at most one dial every 0.8 s.

@@ -70,13 +70,13 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 	return resp.StatusCode, text
 }
 
-// droppable is the margin, in bytes, by which the peak RSS may exceed a container's limit. Without it, a late garbage
-// collection would fail the tests. The margin is safe because the RSS includes the binary's code (about three times the
-// margin), which the kernel evicts from memory before it kills a container.
+// droppable is the margin, in bytes, by which the peak RSS may exceed a container's memory limit. Without a margin, a late
+// garbage collection would fail the tests. The margin is safe because the RSS includes the binary's code, which the kernel
+// evicts from memory before it kills a container. That code is about three times as large as the margin.
 const droppable = 8 << 20
 
-// TestCostOfManyCalls checks, for several mixes of calls, that the process stays within the memory limit of its container.
-func TestCostOfManyCalls(t *testing.T) {
+// This test checks, for several mixes of calls, that the process stays within the memory limit of its container.
+func TestCostOfManyCallsStaysWithinTheContainerMemoryLimit(t *testing.T) {
 	onlyIfMeasuring(t)
 	addrs, groups := largeCluster(t, 3, 30_000, 200_000)
 	settings := "clusters:\n"
@@ -173,9 +173,9 @@ func peakOfCommand(t *testing.T, args ...string) (stdout, stderr string, peak in
 	}
 }
 
-// TestCostOfHalfAMillionGroups checks that the memory that docs/scaling.md recommends for 500,000 groups is enough, and
-// that coordsvc stays within smaller limits too.
-func TestCostOfHalfAMillionGroups(t *testing.T) {
+// This test checks that the memory that docs/scaling.md recommends for 500,000 groups is enough, and that coordsvc stays
+// within smaller limits too.
+func TestCostOfListingHalfAMillionGroupsStaysWithinTheMemoryLimit(t *testing.T) {
 	onlyIfMeasuring(t)
 	const groups = 500_000
 	addrs, names := largeCluster(t, 1, groups, 0)

@@ -20,7 +20,7 @@ import (
 
 // When a broker hangs, people open the console, and its pages then wait for that broker. These pages must not use up the
 // memory that ok-to-stop, is-whole and explain need.
-func TestChecksSucceedWhileConsolePagesWaitForAHungBroker(t *testing.T) {
+func TestOkToStopIsWholeAndExplainRespondWhileConsolePagesWaitForAHungBroker(t *testing.T) {
 	hang := make(chan struct{})
 	groups := democluster.Names(60_000)
 	sick, err := democluster.Start(democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {
@@ -41,8 +41,8 @@ func TestChecksSucceedWhileConsolePagesWaitForAHungBroker(t *testing.T) {
 	var open sync.WaitGroup
 	defer open.Wait()
 	defer close(hang)
-	// Open the pages one after the other, because simultaneous pages would share the group lists of the responsive brokers.
-	// This way, each page holds its own copy, which takes more memory.
+	// Open the pages one after the other, so that they use as much memory as possible. Each page then holds its own copy of
+	// the group lists from the responsive brokers. Pages that were opened at the same time would share one copy.
 	for n := range 10 {
 		open.Go(func() {
 			status, page := service.rest(t, "/console/keys?cluster=sick&timeout=30s", nil)

@@ -22,8 +22,8 @@ import (
 func TestAuthPolicyHidesForbiddenClustersAndKeys(t *testing.T) {
 	t.Parallel()
 	groups := []string{"orders-1", "secret-group", "Orders-2"}
-	// For an unknown group id, explain suggests a similar one. The end of this test checks that the service caches the
-	// suggestion, which it does only if there are many groups.
+	// For an unknown group id, explain suggests a similar id. The service caches the suggestion only if the cluster has many
+	// groups. Add enough groups, because the end of this test checks that cache.
 	for n := range 5_000 {
 		groups = append(groups, fmt.Sprint("secret-", n))
 	}

@@ -46,9 +46,9 @@ const (
 
 // releases lists the expected results for each Kafka version. The table in docs/protocol.md must match this list.
 //
-// Kafka has no ApiVersions before 0.10: 0.8.2 closes the connection, and 0.9.0 never responds. To these brokers, coordsvc
-// sends only FindCoordinator v0, which supports only groups. TRANSACTION needs v1 (KIP-98), several keys per request need
-// v4 (KIP-699), and SHARE needs v6 (KIP-932). Kafka 3.9 accepts SHARE keys, but never has a coordinator for them.
+// Kafka has no ApiVersions before 0.10: 0.8.2 closes the connection, and 0.9.0 never responds. On these brokers, coordsvc
+// uses v0 of FindCoordinator, which supports only groups. TRANSACTION needs v1 (KIP-98), several keys per request need v4
+// (KIP-699), and SHARE needs v6 (KIP-932). Kafka 3.9 accepts SHARE keys, but never has a coordinator for them.
 var releases = []release{
 	{version: "0.8.2.2", highest: 0, transaction: unsupportedType, share: unsupportedType},
 	{version: "0.9.0.1", highest: 0, transaction: unsupportedType, share: unsupportedType, dialTimeout: time.Second},
@@ -87,8 +87,8 @@ func (r *release) reason(t coordsvcv1.KeyType) string {
 	}
 }
 
-// timeout returns the timeout for lookups of the key type, or 0 for the default. The timeout is short if the type never
-// gets a coordinator, because such a lookup retries until its time is up.
+// timeout returns the timeout for lookups of the key type, or 0 for the default. If this Kafka version never has a
+// coordinator available for the key type, a lookup retries until it times out. The timeout is short in that case.
 func (r *release) timeout(t coordsvcv1.KeyType) time.Duration {
 	if r.reason(t) == notAvailable {
 		return time.Second
@@ -240,7 +240,7 @@ func expectationsFor(t *testing.T, version string) release {
 
 // The list "releases" has hard-coded lookup results for each Kafka version. The test empties that list, so that
 // expectationsFor has to derive the results, as it does for an unlisted version.
-func TestDerivedLookupExpectationsMatchTheHardCodedOnes(t *testing.T) {
+func TestExpectedResultsComputedFromAKafkaVersionMatchTheHardCodedTable(t *testing.T) {
 	written := releases
 	defer func() { releases = written }()
 	releases = nil

@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// stoppedGroups describes a streams group and a share group, both without members. They need extra steps in a repair,
-// because kafka-consumer-groups.sh doesn't list them. The streams group reads "payments", and uses "orders" as its
-// repartition topic. The share group reads "orders", and exists only in tests that truncate that topic.
+// stoppedGroups describes a streams group and a share group, both without members. kafka-consumer-groups.sh doesn't list
+// such groups, so the repairs in docs/repairs.md need extra steps for them. The streams group reads "payments", and uses
+// "orders" as its repartition topic. The share group reads "orders", and exists only in tests that truncate "orders".
 type stoppedGroups struct {
 	streams, share string
 	// After the repair, both groups' offsets in "orders" must be within these bounds.
@@ -87,8 +87,9 @@ func (in *incident) commitForStreams(topic string, offset int64) {
 	in.eventually("a commit", func() bool { return in.commitTo(in.t.Context(), topic, in.stopped.streams, offset) == nil })
 }
 
-// advanceStoppedGroups sets the offsets of the streams group and the share group beyond the end of the out-of-sync replica
-// of "orders". The parameter cut is an upper bound for that replica's end offset.
+// advanceStoppedGroups moves the offsets of the streams group and the share group on "orders" past the last record that
+// staleBroker has. The parameter cut is the topic's end offset from just after staleBroker stopped, so that broker's log
+// ends at or before cut.
 func (in *incident) advanceStoppedGroups(cut int64) {
 	if in.stopped == nil {
 		return

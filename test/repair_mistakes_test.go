@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// saveTooLittle gives wrong log directories, or too few hosts, to the repair step that saves the leader epochs. Each time,
-// the step must fail, and the leader election that comes next must fail too.
+// saveTooLittle makes operator mistakes in the repair step that saves the leader epochs. It runs the step with a wrong log
+// directory, and then with too few hosts. After each mistake, both this step and the following leader election must fail.
 func (in *incident) saveTooLittle(hosts string) {
 	firstHost, _, _ := strings.Cut(hosts, "\n")
 	for host := range strings.Lines(hosts) {
@@ -37,8 +37,8 @@ func (in *incident) saveTooLittle(hosts string) {
 	in.term.write("before.json", "{}") // simulates a leftover file, which the next run of the step must overwrite
 }
 
-// saveAfterElection checks that repeating the step that saves the leader epochs doesn't change the saved epochs once the
-// election is over.
+// saveAfterElection runs after the leader election, and repeats the manual's step that saves the leader epochs. The epochs
+// that were saved before the election must not change.
 func (in *incident) saveAfterElection() {
 	saved := in.term.read("before.json")
 	require.Contains(in.t, saved, "orders-0")

@@ -33,10 +33,11 @@ const (
 // TestKafkaRepairs damages a cluster, and follows the steps of docs/repairs.md while producers and consumers are running.
 // Afterward, each consumer must have read every record that is in its topic.
 //
-// A note on the shell function streams_offsets in docs/repairs.md, which exports the offsets of streams groups: it uses
-// kafka-consumer-groups.sh, because kafka-streams-groups.sh omits repartition topics. It passes each group by name, because
-// --all-groups omits streams groups. It also passes a made-up group, because the export of a single group doesn't include
-// the group's name.
+// The shell function streams_offsets in docs/repairs.md exports the offsets of streams groups. It works around three limits
+// of Kafka's tools:
+//   - kafka-streams-groups.sh omits repartition topics, so the function uses kafka-consumer-groups.sh.
+//   - The flag --all-groups omits streams groups, so the function passes each group by name.
+//   - The export of a single group lacks the group's name, so the function also passes a made-up group.
 func TestKafkaRepairs(t *testing.T) {
 	t.Parallel()
 	repairs := []struct {
@@ -67,8 +68,8 @@ func TestKafkaRepairs(t *testing.T) {
 	}
 }
 
-// replaceBroker follows the repair for a permanently lost broker, but deliberately leaves the producers running. The
-// other repairs that share these steps stop the producers as documented.
+// replaceBroker follows the documented repair for a permanently lost broker. It deliberately leaves all producers running,
+// although the manual says to stop some of them. replaceDisk and retireBroker stop those producers as documented.
 func replaceBroker(t *testing.T, version string) *incident {
 	in := newIncident(t, kafkatest.Options{Version: version})
 	in.takePartitionsOffline(in.loseBroker)
@@ -149,8 +150,8 @@ type incident struct {
 	// forgetsProducers makes the test leave all producers running, although the manual says to stop some of them.
 	forgetsProducers bool
 
-	// The test repeats these two steps later: one saves the leader epochs, and the other finds groups with offsets that
-	// are too high.
+	// saveStep and findStep are steps of docs/repairs.md that the test runs again later. saveStep saves the leader epochs,
+	// and findStep finds the groups whose offsets are too high.
 	saveStep step
 	findStep step
 }
@@ -254,9 +255,9 @@ func (in *incident) awaitRecords(n int64) {
 	}
 }
 
-// takePartitionsOffline stops staleBroker so that its replicas fall behind, calls the function damage to destroy replicas
-// on lostBroker, and restarts staleBroker. Afterward, "orders" and the first partition of __consumer_offsets have only an
-// out-of-sync replica, and "scratch" has no replica at all.
+// takePartitionsOffline leaves three partitions without a leader. It stops staleBroker so that its replicas fall behind,
+// calls the given function to destroy replicas on lostBroker, and restarts staleBroker. Afterward, the topic "orders" and
+// the first partition of __consumer_offsets have only an out-of-sync replica. The topic "scratch" has no replica at all.
 func (in *incident) takePartitionsOffline(damage func()) {
 	in.reassign(offsetsTopic, lostBroker, staleBroker)
 	in.eventually("the reassignment", func() bool { return len(in.partition(offsetsTopic).Replicas) == 2 && in.replicasInSync() })
@@ -312,8 +313,8 @@ func (in *incident) moveToSecondDisk(topics ...string) {
 	}
 }
 
-// changeLeaderAgain makes the replacement broker the leader of "orders". That adds a leader epoch that starts far beyond
-// the offset at which the log was truncated, and the repair must not confuse the two offsets.
+// changeLeaderAgain makes the replacement broker the leader of "orders". The new leader epoch starts far beyond the offset
+// at which the log was truncated. The repair must not mistake the start of this epoch for the truncation offset.
 func (in *incident) changeLeaderAgain() {
 	in.eventually("the new replicas", in.replicasInSync)
 	in.term.run(`kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --topic orders --partition 0`)
@@ -322,8 +323,9 @@ func (in *incident) changeLeaderAgain() {
 	in.awaitRecords(10)
 }
 
-// letProducersOvertake simulates an operator who pauses between two steps. It waits until each running producer has
-// filled its topic beyond the offsets that were committed before the damage, which hides that the log was truncated.
+// letProducersOvertake simulates an operator who pauses between two repair steps. It waits until each running producer has
+// written past the highest offset that a consumer of its topic had reached before the damage. The consumers' offsets are
+// then in range again, so they no longer reveal that the log was truncated.
 func (in *incident) letProducersOvertake() {
 	for topic, p := range in.producers {
 		if p.running() && in.partition(topic).Leader >= 0 {

@@ -33,10 +33,10 @@ import (
 // TestRollout simulates Kubernetes rolling updates of coordsvc, with the timings of the rendered Helm chart. No call may
 // fail, whether it goes through the normal Service or the headless one. Run the test with make test-rollout.
 //
-// For each old Pod, the simulation starts a new Pod, probes it until it is ready, and waits for minReadySeconds. It then
-// removes the old Pod from the Services while preStop runs, sends SIGTERM, and sends SIGKILL if the grace period ends.
-// DNS responses are five seconds old, which is CoreDNS's TTL. As in grpc-go, clients resolve at most every thirty
-// seconds.
+// For each old Pod, the simulation starts a new Pod, probes the new Pod until it is ready, and waits for minReadySeconds.
+// The simulation then removes the old Pod from the Services while preStop runs, and sends SIGTERM. It sends SIGKILL if the
+// grace period ends. DNS returns the Pods that were ready five seconds ago, because that is CoreDNS's TTL. As in grpc-go,
+// clients query DNS at most once every thirty seconds.
 func TestRollout(t *testing.T) {
 	file := os.Getenv("COORDSVC_CHART_RENDERED")
 	if file == "" {
@@ -281,8 +281,9 @@ func (c *rollingCluster) rest(t *testing.T, once bool) func(context.Context, []s
 	}
 }
 
-// grpcClient returns a function that looks up keys over gRPC. Without a service config, the client connects through the
-// Service. Otherwise, it resolves the Pods' addresses through the headless Service.
+// grpcClient returns a function that looks up keys over gRPC. If serviceConfig is empty, each connection goes to a random
+// ready Pod, as it would through a Kubernetes Service. Otherwise the client uses that gRPC service config, and resolves
+// the Pods' addresses as it would through a headless Service.
 func (c *rollingCluster) grpcClient(t *testing.T, target, serviceConfig string) func(context.Context, []string) error {
 	t.Helper()
 	options := []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}

@@ -38,9 +38,9 @@ func codeOf(status int) codes.Code {
 	return codes.Unknown
 }
 
-// The test makes 5,000 concurrent calls, 80% over gRPC and 20% over REST, while Kafka doesn't respond. That is more than
-// limits.max-calls-in-flight allows. Each call must either be rejected or time out, and memory must stay bounded. Once
-// Kafka responds again, calls must succeed.
+// The test makes 5,000 concurrent calls (1,000 with the race detector), 80% over gRPC and 20% over REST, while Kafka
+// doesn't respond. That is more than limits.max-calls-in-flight allows. Each call must either be rejected or time out, and
+// memory must stay bounded. Once Kafka responds again, calls must succeed.
 func TestServiceShedsLoadWhileKafkaHangsAndThenRecovers(t *testing.T) {
 	heavy(t)
 	const (

@@ -55,8 +55,8 @@ func TestKafkaStartupProbe(t *testing.T) {
 	}
 }
 
-// restartBehind restarts a broker, and throttles replication so that the broker lags until the test raises the rate. As
-// in a Pod, the probe starts together with the broker. The function returns once the broker responds.
+// restartBehind restarts a broker, and throttles replication so that the broker lags until the test raises the rate. It
+// starts the startup probe together with the broker, as Kubernetes does. It returns once the broker responds.
 func restartBehind(t *testing.T, w *workload, broker *kafkatest.Broker, probe startupProbe) *probeRun {
 	t.Helper()
 	w.o.throttle(slowReplication)
@@ -118,8 +118,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	run.requireWaitsFor(responses, saysSilent, 1)
 	require.NoError(t, inSync(survivor.Addr(), 3), "Kafka must still list the killed broker as in sync")
 
-	// If coordsvc reported a healthy cluster too early, the probe might still pass late, because its script also waits
-	// for the broker's port. So check the leader as soon as coordsvc reports a healthy cluster.
+	// Check the leader as soon as coordsvc reports a healthy cluster, not when the probe passes. The probe's script also
+	// waits for the broker's port, and that wait could hide a report that came too early.
 	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probePatience, 10*time.Millisecond, "%s", responses)
 	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
 	run.requirePasses()

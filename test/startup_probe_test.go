@@ -55,7 +55,8 @@ func openPort(t *testing.T, addr string) string {
 	return listener.Addr().String()
 }
 
-// The broker's port is open all the time, so only coordsvc can make the probe wait.
+// The startup probe waits for two things: coordsvc must report a healthy cluster, and the broker's port must be open. Here
+// the port is open all the time, so only coordsvc can make the probe wait.
 func TestStartupProbeWaitsUntilTheClusterIsHealthy(t *testing.T) {
 	t.Parallel()
 	cluster := startStaging(t)
@@ -78,8 +79,9 @@ func TestStartupProbeWaitsUntilTheClusterIsHealthy(t *testing.T) {
 	require.Positive(t, responses.count(saysHealthy))
 }
 
-// A single healthy result can be wrong. If a crashed broker returns during a call, coordsvc can combine that broker's
-// response with Metadata from before Kafka noticed the crash. Only the next call then finds the lagging replicas.
+// A single healthy result can be wrong. Suppose that a broker crashes and comes back during a call. coordsvc may then
+// combine the broker's response with Metadata from before Kafka noticed the crash. That call reports a healthy cluster,
+// and only the next call finds the lagging replicas.
 func TestStartupProbeNeedsConsecutiveHealthyResults(t *testing.T) {
 	t.Parallel()
 	var calls atomic.Int64
@@ -170,7 +172,7 @@ func TestStartupProbeIsNotFooledByTextEchoedInTheResponse(t *testing.T) {
 
 // The probe searches the entire response for the text "whole":true, so no other field of the response may be named
 // "whole".
-func TestOnlyOneResponseFieldHasTheNameThatTheStartupProbeGrepsFor(t *testing.T) {
+func TestIsWholeResponseHasOnlyOneJSONFieldNamedWhole(t *testing.T) {
 	var matches []protoreflect.FullName
 	var visit func(protoreflect.MessageDescriptor)
 	visit = func(message protoreflect.MessageDescriptor) {

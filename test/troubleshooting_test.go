@@ -57,10 +57,10 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 	require.Subset(t, alerts, alertName.FindAllString(string(page), -1))
 }
 
-// A reader who follows a link from a message lands in the middle of docs/repairs.md. Each linked section must therefore
-// state its conditions, and link to "Before you begin". The section on restoring the quorum is exempt, because that repair
-// comes first.
-func TestRepairGuideSectionsLinkedFromMessagesHavePreconditions(t *testing.T) {
+// coordsvc's messages link to sections of docs/repairs.md, so readers skip the top of that page. Each linked section must
+// therefore have a "Conditions" paragraph that links to "Before you begin". The section on restoring the quorum is exempt,
+// because "Before you begin" itself sends readers there.
+func TestRepairInstructionsThatAdviceLinksToStateTheirPreconditions(t *testing.T) {
 	source, err := os.ReadFile("../service/internal/partitions/repairs.go")
 	require.NoError(t, err)
 	links := regexp.MustCompile(`repairs \+ "#([a-z-]+)`).FindAllStringSubmatch(string(source), -1)

@@ -16,9 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// The test limits the time and memory that OkToStop needs for 200,000 partitions that each have a lagging replica. The
-// simulated brokers run in the test's process, so their memory doesn't count.
-func TestCostOfOkToStopOnALargeCluster(t *testing.T) {
+// The test checks how much time and memory OkToStop needs for 200,000 partitions that each have a lagging replica. Only
+// the memory of the coordsvc process counts. The simulated brokers run in the test's own process.
+func TestCostOfOkToStopOn200000PartitionsIsUnder3SecondsAnd100MiB(t *testing.T) {
 	onlyIfMeasuring(t)
 	const topics, partitionsEach = 20_000, 10
 	var reads atomic.Int32

@@ -64,8 +64,8 @@ func loopBreaksNothing(t *testing.T, o operator) {
 	w.verify(t)
 }
 
-// loopBreaksWrites checks that the restart loop makes writes fail if ok-to-stop ignores all topics. It relies on the slow
-// replication throttle that eachStateHasItsVerdict has set.
+// loopBreaksWrites checks that the restart loop from docs/rolling-restart.md makes writes fail if ok-to-stop ignores all
+// topics. It needs slow replication, so it must run after eachStateHasItsVerdict, which sets the throttle.
 func loopBreaksWrites(t *testing.T, o operator) {
 	w := newWorkload(o, "orders")
 	code, restarted, output := runLoop(t, w, "--ignore-topic '*'")
@@ -75,8 +75,8 @@ func loopBreaksWrites(t *testing.T, o operator) {
 }
 
 // runLoop runs the systemctl restart loop from docs/rolling-restart.md while the workload is writing. It replaces two
-// programs that the loop calls: coordsvc gets extra flags, and ssh restarts a test broker so that it is a megabyte
-// behind.
+// programs that the loop calls. The replacement for coordsvc adds flags. The replacement for ssh stops a test broker,
+// writes a megabyte that the broker misses, and starts the broker again.
 func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int32, output string) {
 	t.Helper()
 	restarts := httptest.NewServer(http.HandlerFunc(func(reply http.ResponseWriter, r *http.Request) {
@@ -176,13 +176,13 @@ func eachStateHasItsVerdict(t *testing.T, o operator) {
 // If min.insync.replicas exceeds the replica count, offset commits fail before Kafka 3.7. Later versions cap the config at
 // the replica count, so commits succeed. On both sides of that change, "coordsvc explain" must correctly report whether
 // commits work.
-func TestKafkaExplainHandlesMinISRAboveTheReplicaCount(t *testing.T) {
+func TestKafkaExplainSaysMinISRAboveTheReplicaCountFailsCommitsOnlyOnOldVersions(t *testing.T) {
 	t.Parallel()
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			// Run this test whenever KAFKA_VERSIONS lists 3.7.2. The Makefile's list omits 3.6.2 and 3.7.0, so requiring
-			// those versions would skip the test.
+			// Require 3.7.2, although the test starts 3.6.2 and 3.7.0. The Makefile's KAFKA_VERSIONS lists neither of these two
+			// versions, so requiring them would skip the test.
 			kafkatest.RequireReal(t, "3.7.2")
 			o := newOperator(t, kafkatest.Start(t, kafkatest.Options{Version: version, Partitions: 1, Properties: map[string]string{minISRConfig: "2"}}))
 			code, text := o.run("lookup", "g1")

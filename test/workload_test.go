@@ -41,8 +41,9 @@ func newWorkload(o operator, topic string) *workload {
 	return w
 }
 
-// Level and Log implement kgo.Logger. The client retries a write that gets NOT_ENOUGH_REPLICAS, so the error shows only
-// in its log. If franz-go stops logging the error, loopBreaksWrites fails.
+// Level and Log implement kgo.Logger, so that the workload can detect NOT_ENOUGH_REPLICAS. The producer retries a write
+// that gets this error, so the error appears only in the producer's log. If franz-go ever stops logging the error, the
+// check in loopBreaksWrites will fail.
 func (*workload) Level() kgo.LogLevel { return kgo.LogLevelDebug }
 
 func (w *workload) Log(_ kgo.LogLevel, _ string, pairs ...any) {
