@@ -66,7 +66,7 @@ func signedIn(t *testing.T, path string) *tab {
 	return b
 }
 
-func TestConsoleCanBeUsedWithOnlyTheKeyboard(t *testing.T) {
+func TestConsoleLookupCanBeDoneWithOnlyTheKeyboard(t *testing.T) {
 	b := signedIn(t, "/console")
 	for _, want := range []string{"Skip to the answer", "Cluster", "Overview", "Brokers", "Keys", "Sign out", "API", "keys"} {
 		b.do(chromedp.KeyEvent(kb.Tab))

@@ -35,7 +35,7 @@ func TestLongTableScrollsToTheRightPlaceAfterAReloadOrAnAnchorLink(t *testing.T)
 	b.await(`scrollY > 0 && document.querySelector("tr:target").checkVisibility()`)
 }
 
-func TestLongTableAppearsIfTheScriptFailsToLoad(t *testing.T) {
+func TestConsoleStillShowsALongTableIfItsJavaScriptFailsToLoad(t *testing.T) {
 	b := signedIn(t, "/console")
 	call(b, network.SetBlockedURLs, network.SetBlockedURLsParams{URLPatterns: []*network.BlockPattern{{URLPattern: b.root + "/console/console.js", Block: true}}})
 	b.open("/console/" + views["keys-30"])
