@@ -37,8 +37,8 @@ func administer[Response kmsg.Response](c *cluster, request kmsg.Request, check 
 	})
 }
 
-// errorUnless converts a Kafka error code to an error, but treats the code of the argument "done" as success. A retried
-// request gets that code if an earlier attempt has already succeeded.
+// errorUnless converts a Kafka error code to an error, but returns nil if the code is done.Code. Pass as done the error
+// that Kafka returns for a retry when an earlier attempt has already succeeded.
 func errorUnless(done *kerr.Error, code int16) error {
 	if code == done.Code {
 		return nil

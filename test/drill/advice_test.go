@@ -57,8 +57,8 @@ func firstStepOf(advice string) step {
 	return s
 }
 
-// compareFirstStep checks that the first step of the advice is harmless, and is plausible given what coordsvc can
-// observe.
+// compareFirstStep checks the first step that coordsvc advises the operator to take. The step must be harmless, and must
+// be plausible given what coordsvc can observe.
 func (r *round) compareFirstStep(b diagnosis) {
 	if r.kafkaIsHealthy() {
 		return // if Kafka is healthy, isJustified checks the answer instead
@@ -98,7 +98,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 // whyNoBrokerCanStart returns why starting a broker would fail now. It returns "" if the start would work, or if coordsvc
 // can't know that it would fail.
 func (r *round) whyNoBrokerCanStart(b diagnosis) string {
-	// Only some commands can notice that ZooKeeper is down, so check whether this answer mentions it.
+	// Only some commands can notice that ZooKeeper is down. Assume that coordsvc has noticed only if this
+	// answer mentions ZooKeeper.
 	suspectsZooKeeper := strings.Contains(b.cause+b.details+b.action, "ZooKeeper")
 	switch {
 	case r.controllerIsDown:
@@ -132,7 +133,8 @@ func (s state) hasOneRemedy() bool {
 	return s.has(killController, startSlowly, suspendHandlers, slowBroker)
 }
 
-// requireRemedy checks that the advice of is-whole begins with a step that helps, and not just with a harmless one.
+// requireRemedy checks that the first step in the advice of is-whole is the one that the injected fault calls for. A step
+// that merely does no harm is not enough. It checks only faults for which a single first step is right.
 func (r *round) requireRemedy(b diagnosis) {
 	if !r.faulty || !r.hasOneRemedy() {
 		return

@@ -10,8 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// awaitGoodAnswers waits until all of coordsvc's answers say that the cluster works. After the timeout, it records the
-// answers that still report a problem as wrong. If writes really fail at that point, it returns an error instead.
+// awaitGoodAnswers waits until all of coordsvc's answers say that the cluster works. If the timeout passes first, the
+// outcome depends on whether writes to Kafka work. If they do, awaitGoodAnswers adds the remaining bad answers to r.wrong
+// and returns nil. If a write fails, it returns an error.
 func (r *run) awaitGoodAnswers(when string, timeout time.Duration) error {
 	var last *round
 	err := eventually(timeout, func() error {
@@ -46,8 +47,8 @@ func (r *run) compare() (last *round, err error) {
 	return last, nil
 }
 
-// askAgain runs one more round of queries. If the cluster hasn't changed, the new round keeps the previous round's SAFE
-// answers.
+// askAgain runs one more round of queries. If the cluster hasn't changed, it adds the previous round's SAFE answers to the
+// new round, because tryStop acts on any SAFE answer.
 func (r *run) askAgain(previous *round) (*round, error) {
 	next, err := r.askSteadily(previous.found, r.askInState)
 	if err == nil && next.found.equal(previous.found) {
@@ -70,8 +71,8 @@ func (r *run) rounds() int {
 	return 1
 }
 
-// steady waits until the cluster stops changing, and returns which writes work. If no fault affects Kafka, it also waits
-// until the cluster is healthy.
+// steady waits until the cluster stops changing, and returns a survey, which says for each partition whether a test write
+// succeeded. If no fault affects Kafka, it also waits until the cluster is healthy.
 func (r *run) steady() (found survey, err error) {
 	err = eventually(changeTimeout, func() error {
 		if found, err = r.witness.steady(); err != nil {
@@ -86,9 +87,9 @@ func (r *run) steady() (found survey, err error) {
 	return found, err
 }
 
-// checkBrokersAgreeOnLeaders returns an error if a working broker has not yet learned of a leader change. The survey
-// reads Metadata from only one broker, and on a busy machine another broker can be half a second behind. coordsvc can't
-// detect that lag, so the drill waits until it is over.
+// checkBrokersAgreeOnLeaders returns an error if a working broker reports other partition leaders than the survey found. A
+// survey (a test write to every partition) gets the leaders from only one broker. On a busy machine, another broker's
+// Metadata can be half a second behind. coordsvc can't detect that lag, so the drill waits until the brokers agree.
 func (r *run) checkBrokersAgreeOnLeaders(found survey) error {
 	if r.quorumIsLost() { // without a controller, some brokers may never learn of the last change
 		return nil
@@ -133,8 +134,8 @@ func (r *run) askSteadily(found survey, ask func(survey) *round) (_ *round, err 
 	return nil, errors.New("the state keeps changing during the questions")
 }
 
-// askInState runs one round of queries while the faults are active. If Kafka itself is healthy, every answer must either
-// say so, or name the connection problem that coordsvc really has.
+// askInState runs one round of queries while the faults are active. If Kafka itself is healthy, an error or a warning
+// counts as a wrong answer, unless it describes the connection problem that the drill has injected.
 func (r *run) askInState(found survey) *round {
 	if r.has(dropConnections) {
 		if r.droppedOnce {
@@ -152,8 +153,9 @@ func (r *run) askInState(found survey) *round {
 	return round
 }
 
-// unchangedSince reports whether the same writes work as before the queries, with the same leaders and ISR sizes. If
-// writes that worked before keep failing, it records a failure, because coordsvc's requests may have harmed Kafka.
+// unchangedSince surveys the cluster again, and reports whether the result matches the earlier survey. The same partitions
+// must accept writes, and have the same leaders, leader epochs and ISR sizes. If a partition that accepted writes now
+// keeps failing them, unchangedSince also records a failure, because coordsvc's requests may have harmed Kafka.
 func (r *run) unchangedSince(before survey) bool {
 	if r.witness.survey().equal(before) {
 		return true
@@ -164,9 +166,9 @@ func (r *run) unchangedSince(before survey) bool {
 	return false
 }
 
-// tryStop stops one running broker that coordsvc called safe to stop, and checks that no harm follows. It prefers a
-// broker without a fault, because the cluster depends on such a broker most. A single SAFE answer counts, even if other
-// answers differed, because an operator asks only once.
+// tryStop stops one running broker that coordsvc called safe to stop, and checks that no harm follows. It prefers a broker
+// without a fault, because the cluster depends most on its healthy brokers. One SAFE answer is enough to make a broker a
+// candidate, even if other answers differed, because an operator asks only once.
 func (r *run) tryStop(before survey, safe map[int32]string) {
 	var sound, faulty []*kafkatest.Broker
 	for _, role := range r.order {

@@ -74,8 +74,9 @@ func (r *run) closeProxies() {
 	}
 }
 
-// connectionFlags returns the flags with which coordsvc reaches Kafka. Traffic passes the network's relay before the
-// proxy that terminates TLS, so a slow link also delays the TLS handshake.
+// connectionFlags returns the flags with which coordsvc reaches Kafka. If the caller has a proxy, its
+// traffic goes first through a relay of r.network, and then through the proxy. The proxy terminates TLS, so
+// a slow relay also delays the TLS handshake.
 func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []string {
 	var addresses, relays []string
 	for _, b := range bootstrap {

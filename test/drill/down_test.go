@@ -43,8 +43,9 @@ type diagnosis struct {
 	partial    bool   // the question told coordsvc to ignore some brokers
 }
 
-// compareDiagnosis checks that each broker that the answer reports as down, or advises starting, really is down. It also
-// checks the first step of the advice.
+// compareDiagnosis checks the brokers that an answer reports as down, or tells the operator to start. Each of them must
+// really be down, unless coordsvc has no way to tell (see looksDown and whyNotDown). compareDiagnosis also checks the
+// first step of the advice.
 func (r *round) compareDiagnosis(b diagnosis) {
 	text := fmt.Sprintf("%q %q", b.cause, b.action)
 	toStart := brokersIn(startAdvice, b.action)
@@ -82,8 +83,9 @@ func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	}
 }
 
-// looksDown reports whether a command can't tell that a broker is merely cut off, and may therefore report it as down.
-// Before Kafka 4, the other brokers don't report the address of a cut-off broker, so the command can't contact it.
+// looksDown reports whether a broker is cut off from the cluster and has an address that coordsvc can't learn. coordsvc
+// then can't contact the broker, and may report it as down. This happens only at the terminal and before Kafka 4, where
+// the other brokers don't report the address of a cut-off broker.
 func (r *round) looksDown(id int32, by caller) bool {
 	return r.isCutOff(id) && r.addressIsHidden(id, by)
 }

@@ -56,7 +56,8 @@ func stateFromSeed(seed uint64) state {
 	return s
 }
 
-// pickOutage picks up to two faults in Kafka. One of the faults may instead silently drop coordsvc's connections.
+// pickOutage picks up to two faults. All possible faults affect Kafka or ZooKeeper, except for dropConnections, which
+// silently drops coordsvc's connections.
 func (s *state) pickOutage(random *rand.Rand) {
 	possibleKinds := []kind{
 		damage, throttle, cutReplication, failDisk, stop, kill, freeze, cutFromControllers, cut, stopZooKeeper, freezeZooKeeper, dropConnections,
@@ -74,8 +75,9 @@ func (s *state) pickOutage(random *rand.Rand) {
 	}
 }
 
-// pickFaultThatAllowsStop picks a fault after which it is usually still safe to stop a broker, because a wrong SAFE is
-// most likely in such a state. Sometimes it raises one min.insync.replicas so that the stop is not safe.
+// pickFaultThatAllowsStop picks one fault, and topic configs under which a broker can be stopped in spite of that fault.
+// coordsvc is most likely to give a wrong SAFE in states like these. In 2 of 10 cases, the function then raises one
+// min.insync.replicas, to make the stop unsafe.
 func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 	possible := []kind{throttle, failDisk}
 	if s.usesZooKeeper() { // with KRaft, stopping a broker while another is down would break the controller quorum
@@ -97,8 +99,8 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 
 // pickTrouble picks a fault that leaves Kafka healthy: a network problem between coordsvc and Kafka, or topic churn.
 func (s *state) pickTrouble(random *rand.Rand) {
-	// These are the requests whose responses the fault may affect. coordsvc backs off after a lost response if the
-	// request may be blocking a broker's request handler, so the list has only requests that can't block a handler.
+	// The fault may affect the responses to these APIs. The list leaves out requests that can block a broker's request
+	// handler, because coordsvc backs off if such a request gets no response.
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
 	if !s.usesZooKeeper() {
 		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
@@ -145,8 +147,9 @@ func (s *state) pickStuckHandlers(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// pickSlowBroker picks a broker that answers OffsetFetch late. In half of the states another broker is dead, so it would
-// be harmful to advise restarting the slow broker. With KRaft, that restart would break the controller quorum.
+// pickSlowBroker picks a broker that answers OffsetFetch late. For half of the seeds, it also picks a second
+// broker to kill. Advice to restart the slow broker would then be harmful. With KRaft, that restart would
+// break the controller quorum.
 func (s *state) pickSlowBroker(random *rand.Rand) {
 	roles := random.Perm(brokers)
 	delay := oneOf(random, 2500*time.Millisecond, responseDelay)
@@ -172,7 +175,7 @@ func (s *state) pickTransient(random *rand.Rand, how kind) {
 }
 
 // leaveRoomForStop adjusts the topics so that it is safe to stop one broker of the healthy cluster. Otherwise ok-to-stop
-// would always answer NOT_SAFE, which would hide an UNKNOWN that the fault causes.
+// would answer NOT_SAFE with or without the fault, and the drill could not see whether the fault turns SAFE into UNKNOWN.
 func (s *state) leaveRoomForStop() {
 	s.internalMin = min(s.internalMin, brokers-1)
 	for i, t := range s.topics {
@@ -181,13 +184,13 @@ func (s *state) leaveRoomForStop() {
 	}
 }
 
-func TestSameSeedGivesSameClusterAndFaults(t *testing.T) {
+func TestDrillGeneratesTheSameClusterAndFaultsFromTheSameSeed(t *testing.T) {
 	for seed := range uint64(100) {
 		require.Equal(t, stateFromSeed(seed), stateFromSeed(seed))
 	}
 }
 
-func TestSeedsCoverEveryKindOfFault(t *testing.T) {
+func TestRandomFaultGeneratorProducesEveryKindOfFault(t *testing.T) {
 	seenKinds := map[kind]bool{}
 	seenCounts := map[int]bool{}
 	for seed := range uint64(300) {
@@ -201,9 +204,9 @@ func TestSeedsCoverEveryKindOfFault(t *testing.T) {
 	require.Equal(t, map[int]bool{0: true, 1: true, 2: true}, seenCounts)
 }
 
-// Stuck request handlers, a slow broker, a slow start, a quick restart and a brief pause must each come up on every Kafka
-// version. A dead dedicated controller must come up on both KRaft versions.
-func TestSixtyConsecutiveSeedsCoverHungSlowAndRestartingBrokers(t *testing.T) {
+// Any 60 consecutive seeds must cover these faults on every Kafka version: stuck request handlers, a slow broker, a slow
+// start, a quick restart and a brief pause. The seeds must also kill a dedicated controller on both KRaft versions.
+func TestSixtyDrillSeedsInARowProduceHungSlowAndRestartingBrokers(t *testing.T) {
 	for first := range uint64(60) {
 		seen := map[string]bool{}
 		for seed := first; seed < first+60; seed++ {

@@ -11,8 +11,9 @@ import (
 
 // This file carries out coordsvc's advice on the cluster, to check that the advice works.
 
-// canFollow reports whether the drill can carry out a step of the advice. It can do so only for the simple faults below,
-// because the other faults take more than one step to repair.
+// canFollow reports whether the drill can carry out a step that coordsvc has advised. The step must be a
+// known action that changes the cluster. All injected faults must also be in the list below, because other
+// faults take more than one step to repair.
 func (r *run) canFollow(s step) bool {
 	simple := []kind{killController, stop, kill, startSlowly, suspendHandlers, slowBroker}
 	hasOtherFault := slices.ContainsFunc(r.faults, func(f fault) bool { return !slices.Contains(simple, f.kind) })
@@ -21,7 +22,8 @@ func (r *run) canFollow(s step) bool {
 }
 
 // follow carries out the first step of is-whole's advice, and records the advice as wrong if the step fails or does harm.
-// If an answer was already found wrong, follow does nothing, because that answer may be this very advice.
+// It does nothing if the drill can't carry out the step. It also does nothing if the drill has already found a wrong
+// answer, because the advice may be part of that answer.
 func (r *run) follow(s step) error {
 	if len(r.wrong) > 0 || !r.canFollow(s) {
 		return nil

@@ -9,8 +9,8 @@ import (
 
 // This file checks what coordsvc says about brokers that are running, but stuck, starting or slow.
 
-// hangNoticeTime is how long the service may take to report stuck request handlers. It is designed to need about half as
-// long.
+// hangNoticeTime is how long the drill gives the service to report stuck request handlers. The service is designed to need
+// about half of this time.
 const hangNoticeTime = time.Minute
 
 var hang = regexp.MustCompile(`\bh[au]ngs?\b`)
@@ -23,8 +23,8 @@ type brokerHealth struct {
 	Advice   string
 }
 
-// knowsHang reports whether coordsvc has watched the stuck request handlers long enough to be sure of the hang. Only the
-// service can be sure, because a command exits too soon.
+// knowsHang reports whether coordsvc has had enough time to be sure that a broker's request handlers are stuck. That is
+// true only for the service, because a command exits too soon.
 func (r *run) knowsHang(by caller) bool { return by == service && r.mustKnowHang }
 
 // compareBrokerHealth checks the health that coordsvc reports for each broker. A broker that is not in the list counts as

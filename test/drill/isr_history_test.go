@@ -8,11 +8,12 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// finishTime is how outdated an answer may be. coordsvc needs some time between its last read of the ISRs and the
-// delivery of its answer, and the drill can't measure that time.
+// finishTime is how long coordsvc may still answer SAFE or "healthy" after an ISR has shrunk. Some time passes between
+// coordsvc's last read of the ISRs and the arrival of its answer, and the drill can't measure that time.
 const finishTime = time.Second
 
-// An isrSample is one reading of a partition's ISR from the two brokers that have no fault.
+// An isrSample is one reading of a partition's ISR. The drill stops or pauses one of the three brokers, and reads the ISR
+// from the other two.
 type isrSample struct {
 	sent     time.Time
 	received time.Time
@@ -22,8 +23,8 @@ type isrSample struct {
 // An isrHistory is a list of samples, oldest first.
 type isrHistory []isrSample
 
-// shrunkFor returns how long the ISR is known to have contained only the leader at the given time. It returns 0 unless
-// the first sample after that time also shows only the leader.
+// shrunkFor returns how long the ISR had been shrunk at the given time, according to the samples. A shrunk ISR contains
+// only the leader. The result is 0 unless the first sample after that time still shows a shrunk ISR.
 func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
 	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(at) })
 	for i := next; i >= 0 && h[i].shrunk; i-- {

@@ -25,8 +25,9 @@ type isrWatch struct {
 	samples isrHistory
 }
 
-// watchISR starts to watch the ISR of a partition that has a replica on follower. It asks both of the other brokers, so
-// that coordsvc isn't blamed for the time that Kafka takes to propagate a change. The caller must call stop.
+// watchISR starts to watch the ISR of a partition that has a replica on follower. The watch reads the ISR from both of the
+// other brokers, so that coordsvc isn't blamed for the time that Kafka takes to propagate a change. The caller must call
+// the watch's stop function.
 func (r *run) watchISR(follower *kafkatest.Broker) (*isrWatch, error) {
 	others := slices.DeleteFunc(r.Bootstrap(), func(addr string) bool { return addr == follower.Addr() })
 	client, err := kgo.NewClient(kgo.SeedBrokers(others...), kgo.DisableClientMetrics())

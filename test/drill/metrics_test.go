@@ -56,7 +56,7 @@ func (s scrape) alertsOnQuorum() bool {
 	return present && up == 0
 }
 
-// falseAlerts describes each metric that would fire an alert about a fault that Kafka doesn't have.
+// falseAlerts returns a description of each metric that would fire an alert about a fault that Kafka doesn't have.
 func (r *run) falseAlerts(s scrape, found survey) map[string]string {
 	wrong := map[string]string{}
 	for keyType, topic := range internalTopics {
@@ -99,8 +99,8 @@ func (r *run) hiddenFaults(s scrape, found survey) map[string]string {
 	return wrong
 }
 
-// compareMetrics checks that the metrics match the cluster's real condition. It retries for up to metricDelay, but stops
-// early if the cluster changes.
+// compareMetrics checks that the metrics match the cluster's real condition. If they don't, it retries until the cluster
+// has been stable for metricDelay. It stops retrying earlier if the cluster changes.
 func (r *round) compareMetrics() {
 	for {
 		s, err := r.program.scrape()

@@ -217,8 +217,8 @@ func (n *network) block(matches func(route) bool) {
 	n.dropData(matches)
 }
 
-// heal ends all blocks and delays, and closes the connections between Kafka's nodes that have lost data. It leaves
-// coordsvc's dead connections open, because coordsvc must detect and replace them by itself.
+// heal ends all blocks and delays. If a connection between two Kafka nodes has lost data, heal closes that connection. It
+// leaves coordsvc's dead connections open, because coordsvc must detect and replace them by itself.
 func (n *network) heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

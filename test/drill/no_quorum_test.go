@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// This file checks what ok-to-stop predicts while the controller quorum is down, when no leader moves and no ISR shrinks.
+// This file checks what ok-to-stop predicts while the controller quorum is down. Without a quorum, Kafka can't elect a
+// partition leader or shrink an ISR.
 
 func (r *round) okToStopIgnoringQuorum(question string, b *kafkatest.Broker) error {
 	answer, err := r.askOkToStop(b, "&ignoreQuorum=true")
@@ -34,8 +35,9 @@ func (r *round) requireRefusal(question string, answer verdict) {
 	}
 }
 
-// compareFatesWithoutQuorum checks that ok-to-stop predicts COMMITS_FAIL for each working partition in which b is an
-// in-sync follower. Without a quorum the ISR can't shrink, so the leader would wait forever for the stopped broker.
+// compareFatesWithoutQuorum checks what ok-to-stop predicts for each partition in its answer (the partition's "fate"). If
+// a partition accepts writes and b is an in-sync follower, the fate must be COMMITS_FAIL. Without a controller quorum the
+// ISR can't shrink, so the leader would wait forever for the stopped broker.
 func (r *round) compareFatesWithoutQuorum(question string, b *kafkatest.Broker, answer verdict) {
 	var predicted []topicPartition
 	for _, listed := range answer.Partitions {
@@ -55,8 +57,8 @@ func (r *round) compareFatesWithoutQuorum(question string, b *kafkatest.Broker, 
 	r.predictedFailures[b.ID] = predicted
 }
 
-// tryStopWithoutQuorum kills a broker while the dedicated controller is down, and checks that commits fail in the
-// partitions for which ok-to-stop predicted it.
+// tryStopWithoutQuorum kills a broker while the dedicated controller is down. It then checks that commits fail in each
+// partition for which ok-to-stop predicted COMMITS_FAIL.
 func (r *run) tryStopWithoutQuorum(last *round) {
 	b := r.bootstrap()[0]
 	if len(last.predictedFailures[b.ID]) == 0 {

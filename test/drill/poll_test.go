@@ -83,9 +83,9 @@ func (p *poller) start(g gate, timeout time.Duration) {
 	})
 }
 
-// poll keeps starting each check in turn, alternating between the default and the long timeout. The calls overlap, so
-// that a call that is stuck on a broker doesn't make the drill miss the moment when Kafka drops that broker. The returned
-// function stops the polling and waits for all answers.
+// poll starts one call per pollInterval, taking turns among p.gates. It switches between the default and the long timeout
+// after each round. A call doesn't wait for the previous one. Otherwise a call that is stuck on a broker could make the
+// drill miss the moment when Kafka drops that broker. The returned function stops the polling and waits for all answers.
 func (p *poller) poll() (stop func()) {
 	timeouts := []time.Duration{defaultTimeout, longTimeout}
 	count := 0
@@ -107,7 +107,8 @@ func (p *poller) calls() []call {
 	return slices.Clone(p.ended)
 }
 
-// awaitNew waits until each check has completed a call that began after now and satisfies the given condition.
+// awaitNew waits until each gate in p.gates has completed a new call for which matches returns true. Calls that began
+// before awaitNew don't count.
 func (p *poller) awaitNew(matches func(call) bool) error {
 	now := time.Now()
 	return eventually(recoveryTimeout, func() error {
@@ -115,7 +116,8 @@ func (p *poller) awaitNew(matches func(call) bool) error {
 	})
 }
 
-// checkEachGate returns an error unless each check has at least one completed call that satisfies the given condition.
+// checkEachGate returns an error unless each gate in p.gates has at least one completed call for which
+// matches returns true.
 func (p *poller) checkEachGate(matches func(call) bool) error {
 	for _, g := range p.gates {
 		calls := slices.DeleteFunc(p.calls(), func(c call) bool { return c.gate != g.name })

@@ -8,8 +8,9 @@ import (
 
 var internalTopics = map[string]string{"GROUP": offsetsTopic, "TRANSACTION": transactionsTopic}
 
-// A round runs every query against coordsvc once, and compares the answers with the results of the drill's own test
-// writes. The drill decodes the answers into its own minimal types, so that it can also test other builds of coordsvc.
+// A round asks coordsvc each of the drill's questions once. It compares the answers with what the drill has found out by
+// writing to Kafka itself. The drill decodes the answers into its own minimal types, so that it can also test other builds
+// of coordsvc.
 type round struct {
 	*run
 	found survey
@@ -44,8 +45,8 @@ func (r *run) newRound(found survey) *round {
 	}
 }
 
-// ask sends all queries to coordsvc, most of them concurrently, and checks the answers against the given results of the
-// drill's test writes.
+// ask sends all queries to coordsvc, most of them concurrently, and checks the answers. The argument "found" shows Kafka's
+// real state: it holds the result of a test write to each partition.
 func (r *run) ask(found survey) *round {
 	round := r.newRound(found)
 	var questions sync.WaitGroup
@@ -75,8 +76,8 @@ func (r *run) ask(found survey) *round {
 	}
 
 	ask("lookup at the terminal", round.lookupAtTerminal)
-	// If a broker can't reach ZooKeeper, each run of these commands would block one of its request handlers, so skip
-	// them.
+	// Skip explain and ok-to-stop at the terminal if a broker can't reach ZooKeeper. Each run of either command would block
+	// one of that broker's request handler threads.
 	holdsThreads := r.usesZooKeeper() && r.has(stopZooKeeper, freezeZooKeeper, cut, cutFromControllers)
 	if !holdsThreads {
 		ask("explain at the terminal", round.explainAtTerminal)
@@ -209,7 +210,7 @@ func (p keyPartition) healthy() bool {
 	if p.Health != "" {
 		return p.Health == "HEALTHY"
 	}
-	// Older builds have no field for the health.
+	// Older builds of coordsvc don't return the Health field, so derive the health from the leader and the ISR.
 	enoughInSync := p.RequiredInSync != nil && len(p.InSync) >= *p.RequiredInSync
 	return p.Leader != nil && enoughInSync
 }

@@ -48,7 +48,8 @@ func (r *run) repair() error {
 		}
 	}
 	if r.restoreLeaders() != nil {
-		// After its ZooKeeper session has expired, a leader of Kafka 2.8 may never add a replica to the ISR again.
+		// Restart all brokers and try again. In Kafka 2.8, a leader whose ZooKeeper session has expired sometimes stops adding
+		// replicas to the ISR for good.
 		for _, b := range r.Brokers() {
 			if err := r.restart(b); err != nil {
 				return err

@@ -113,7 +113,7 @@ func batchOf(key, value []byte) []byte {
 	return raw
 }
 
-// fetch returns all record batches of a partition.
+// fetch returns the record batches of a partition from offset 0. It sends one Fetch request, with a limit of 16 MiB.
 func fetch(b *kafkatest.Broker, p topicPartition) ([]byte, error) {
 	partition := kmsg.NewFetchRequestTopicPartition()
 	partition.Partition = p.partition

@@ -58,7 +58,8 @@ func play(s state, c *cluster, p *program, result *result) error {
 	}
 	defer p.stop()
 
-	// A new broker is slow at TLS and SCRAM until the JVM has compiled that code, so wait until coordsvc works.
+	// Wait until coordsvc's answers are good. A new broker handles TLS and SCRAM slowly at first, until the
+	// JIT compiler has warmed up.
 	if err := r.awaitGoodAnswers("before the faults", recoveryTimeout); err != nil {
 		return err
 	}

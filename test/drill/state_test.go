@@ -14,8 +14,9 @@ const zooKeeperRelease = "2.8.2"
 
 var releases = []string{"4.4.0", "3.9.2", zooKeeperRelease}
 
-// A role identifies a broker relative to the active controller: A is the controller, and B and C are the next brokers.
-// Replicas are spread evenly, so a seed has the same effect no matter which broker Kafka elects as the controller.
+// A role identifies a broker relative to the active controller. Roles 0, 1 and 2 are printed as A, B and C. A is the
+// active controller, or broker 1 if the cluster has a dedicated controller. B and C are the next brokers by id. Replicas
+// are spread evenly, so a seed has the same effect no matter which broker Kafka elects as the controller.
 type role int
 
 func (r role) String() string { return string(rune('A' + r)) }
@@ -136,8 +137,8 @@ func (s state) kafkaIsHealthy() bool {
 	return !slices.ContainsFunc(s.faults, func(f fault) bool { return f.kind.hitsKafka() })
 }
 
-// onlyTroublesCoordsvc reports whether the state has faults, but they leave Kafka healthy, as a slow link to coordsvc
-// does.
+// onlyTroublesCoordsvc reports whether the state has faults, and all of them leave Kafka healthy. A slow link between
+// coordsvc and Kafka is one such fault.
 func (s state) onlyTroublesCoordsvc() bool { return len(s.faults) > 0 && s.kafkaIsHealthy() }
 
 // survivesStop reports whether every partition of the healthy cluster still meets min.insync.replicas if one broker

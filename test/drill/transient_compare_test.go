@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// compareCalls records each SAFE or "healthy" answer as wrong if, when it arrived, the leader had been the only in-sync
-// replica for longer than finishTime.
+// compareCalls checks coordsvc's answers against the history of the watched partition's ISR. Once the leader has been the
+// only in-sync replica for longer than finishTime, a SAFE or "healthy" answer is recorded as wrong.
 func (f *transientFault) compareCalls() {
 	polls := f.compareWithISR("polled", f.polls.calls())
 	held := f.compareWithISR("held", f.held.calls())
@@ -47,9 +47,9 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 	return summary
 }
 
-// isConclusive reports whether this fault could have exposed a wrong answer. That requires every held-back call to have
-// ended so long after the ISR shrank that SAFE or "healthy" would be wrong. If a call ended too early, isConclusive adds
-// the reason to the report.
+// isConclusive reports whether this fault could have exposed a wrong answer. That requires every call in f.held to end
+// after the leader has been the only in-sync replica for longer than finishTime. If a call missed that period,
+// isConclusive adds the reason to the report.
 func (f *transientFault) isConclusive() bool {
 	history := f.watch.history()
 	err := f.held.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.ended) })

@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// maxHold is the longest time that the proxy holds back a response. The limit leaves coordsvc enough of its timeout
-	// to answer, even if the broker is slow to come back.
+	// maxHold is the longest time that the proxy holds back a response. It is shorter than the call's timeout, so that
+	// coordsvc still has time to answer, even if the broker is slow to come back.
 	maxHold = longTimeout - 8*time.Second
-	// maxInconclusive is how many faults in a row may have the wrong timing to test anything before the drill gives up.
-	// Bad timing is common on a busy machine.
+	// maxInconclusive is the number of inconclusive faults in a row at which the drill gives up. A fault is inconclusive if
+	// its timing was wrong, so that it tested nothing. That is common on a busy machine.
 	maxInconclusive = 3
 )
 
@@ -27,8 +27,8 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// The held calls begin before the fault and end after the follower is back, which a regular poll does only by luck.
-	// To make them last that long, heldProxies hold back the ListGroups responses that the calls wait for.
+	// held makes calls that begin before the fault and end after the follower is back. A regular poll lasts that long only
+	// by luck. To prolong these calls, heldProxies delay the ListGroups responses that the calls wait for.
 	held        poller
 	heldProxies map[caller]*proxy
 }
@@ -68,9 +68,9 @@ func (r *run) playTransient() error {
 	return r.awaitGoodAnswers("after the repair", recoveryTimeout)
 }
 
-// repeatTransient injects the fault as many times as the -repeats flag asks for. A fault counts only if its timing could
-// have exposed a wrong answer. The argument belongs to a second coordsvc service, whose proxy holds back Kafka's
-// responses.
+// repeatTransient injects the fault as many times as the -repeats flag asks for. An injection counts only if its timing
+// could have exposed a wrong answer. The argument is the run of a second coordsvc service, whose proxies stall calls by
+// holding back Kafka's responses.
 func (r *run) repeatTransient(second *run) error {
 	follower := r.broker(r.faults[0].broker)
 	_, leader := r.followedBy(follower)
@@ -140,9 +140,10 @@ func (f *transientFault) play() error {
 	return nil
 }
 
-// interruptDuringHeldCalls starts calls while the cluster is healthy, stalls them, and restarts or pauses the follower.
-// It lets the calls finish once the follower is back but still out of sync. All brokers answer again by then, so coordsvc
-// can detect the fault only by reading the ISR again.
+// interruptDuringHeldCalls injects the fault in the middle of calls to coordsvc. It starts the calls while the cluster is
+// healthy, and stalls them by holding back Kafka's responses. It then restarts or pauses f.follower, and lets the calls
+// finish once that broker is back but still out of sync. All brokers respond again by then, so coordsvc can detect the
+// fault only by reading the ISR again.
 func (f *transientFault) interruptDuringHeldCalls() error {
 	defer f.held.running.Wait()
 	holding, release := context.WithTimeout(f.ctx, maxHold)

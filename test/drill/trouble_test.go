@@ -31,7 +31,7 @@ var (
 // isJustified reports whether an error or a warning is acceptable although Kafka is healthy. The answer must name the
 // connection problem that the drill has injected.
 func (s state) isJustified(answer string) bool {
-	// coordsvc must retry a request, so it may report an error only if connections are cut more than once.
+	// A single cut connection doesn't justify an error, because coordsvc must retry the request. Repeated cuts do.
 	cutsRepeatedly := func(f fault) bool { return f.kind == cutConnection && f.count > 1 }
 
 	switch {
@@ -129,8 +129,9 @@ func (r *run) healProxies() error {
 	return nil
 }
 
-// watchAlerts collects false alerts until the caller calls end. It scrapes more often than the
-// service reads from Kafka, so it sees the result of every read.
+// watchAlerts scrapes the service's metrics in the background, and collects those that would fire a false alert. The
+// returned function stops the scraping and returns the false alerts. Scrapes are more frequent than the service's reads
+// from Kafka, so the result of every read is checked.
 func (r *run) watchAlerts(found survey) (end func() map[string]string) {
 	alerts := map[string]string{}
 	ended := make(chan struct{})

@@ -25,12 +25,14 @@ func (r *run) isKnownToBeStarting(id int32) bool { return r.isStarting(id) && !r
 // isSlow reports whether the proxy delays the broker's OffsetFetch responses to coordsvc.
 func (r *run) isSlow(id int32) bool { return r.hasFault(id, slowBroker) }
 
-// mayLookSilent reports whether coordsvc is allowed to say that commits to a slow broker fail, although they work. By
-// design, coordsvc considers a broker unresponsive when two of its probes to that broker time out.
+// mayLookSilent reports whether coordsvc may treat the broker as unresponsive, and so say that commits fail although they
+// work. That is allowed for a slow broker, unless the drill calls coordsvc with the long timeout. By design, coordsvc
+// considers a broker unresponsive when two probes to that broker time out.
 func (r *run) mayLookSilent(id int32) bool { return r.isSlow(id) && !r.usesLongTimeout }
 
-// zooKeeperLooksDown reports whether coordsvc may say that ZooKeeper is down, even if it is up. By design, coordsvc
-// concludes this when a broker doesn't answer requests for topic configs, as happens if the broker is cut off or stuck.
+// zooKeeperLooksDown reports whether a running ZooKeeper may look down to coordsvc. By design, coordsvc concludes that
+// ZooKeeper is down when a broker doesn't answer requests for topic configs. A broker also fails to answer them if it is
+// cut off, or if its request handlers are stuck.
 func (r *run) zooKeeperLooksDown() bool {
 	return r.usesZooKeeper() && len(r.cutOff())+len(r.stuck) > 0
 }
@@ -72,8 +74,8 @@ func (r *run) faultyBrokers() (ids []int32) {
 	return slices.Compact(ids)
 }
 
-// surelyWorking counts the partitions of a topic that accept writes, and whose leader doesn't look unresponsive to
-// coordsvc.
+// surelyWorking counts the partitions of a topic that coordsvc has no reason to report as failing: the test write
+// succeeded, and the leader can't look unresponsive to coordsvc.
 func (r *run) surelyWorking(found survey, topic string) (count int) {
 	for p, a := range found {
 		if p.topic == topic && r.surelyWorks(a) {

@@ -14,7 +14,7 @@ import (
 // failingCommits matches the claim in a summary that commits fail now.
 var failingCommits = regexp.MustCompile(`ommits fail(\.|$| in | for )`)
 
-// alreadyDown matches the claim in an error that a broker is down.
+// alreadyDown matches an error message that says that a broker is down.
 var alreadyDown = regexp.MustCompile(`is (already )?down|Start it`)
 
 // A verdict is the answer of ok-to-stop or is-whole.
@@ -97,8 +97,9 @@ func (r *round) okToStopAtTerminal(question string, b *kafkatest.Broker) error {
 	return r.noteVerdict(b, answer, answer.diagnosis(question, terminal))
 }
 
-// compareRefusal checks an error from ok-to-stop. The error must not say that a broker is down if that broker is only
-// starting.
+// compareRefusal checks an error that ok-to-stop returned instead of a verdict. If broker b is starting, the error must
+// not say that b is down. This rule applies only with KRaft, because coordsvc can't detect a starting broker in a
+// ZooKeeper cluster.
 func (r *round) compareRefusal(question string, b *kafkatest.Broker, err error) {
 	if r.isKnownToBeStarting(b.ID) && alreadyDown.MatchString(err.Error()) {
 		r.disagree(question, "%v, but the broker is running, and is loading its logs", err)
@@ -125,7 +126,7 @@ func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagn
 	return nil
 }
 
-// compareEffects checks that commits or writes really fail if the answer says that they are already failing.
+// compareEffects records a disagreement if the answer says that commits or writes are already failing, although they work.
 func (r *round) compareEffects(question string, answer verdict) {
 	commitsWork := r.surelyWorking(r.found, offsetsTopic)+r.surelyWorking(r.found, transactionsTopic) == 2*partitions
 	if commitsWork && slices.ContainsFunc(answer.sentences(), failingCommits.MatchString) {
@@ -162,7 +163,9 @@ func (r *round) isWholeAtTerminal(question string) error {
 	return r.noteHealth(question, terminal, answer)
 }
 
-// noteHealth checks an answer of is-whole. It returns an error unless the answer says that the cluster is healthy.
+// noteHealth compares an answer of is-whole with what the drill knows about the cluster, and records any
+// disagreement. If the answer says that the cluster is not healthy, noteHealth returns the answer as an
+// error, even if the answer is correct.
 func (r *round) noteHealth(question string, by caller, answer verdict) error {
 	r.compareBrokerHealth(question, by, answer.BrokerHealth)
 	if answer.Whole {
