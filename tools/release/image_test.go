@@ -157,8 +157,8 @@ func requireFiles(t *testing.T, img v1.Image, src *checkout, target target) {
 	}
 }
 
-// requireRuns unpacks the image and runs its command in a chroot, much as a container engine would. It checks the health
-// check, one lookup and a clean stop.
+// requireRuns unpacks the image and runs its command in a chroot, much as a container engine would. It tests the image's
+// HEALTHCHECK command, one lookup, and a clean shutdown.
 func requireRuns(t *testing.T, img v1.Image) {
 	t.Helper()
 	root := t.TempDir()

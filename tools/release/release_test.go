@@ -445,7 +445,7 @@ func requireRPM(t *testing.T, path string) {
 }
 
 // requireScripts runs the install and removal scripts with the arguments that dpkg and rpm pass, and checks how they call
-// a fake systemctl. On Debian they must start and stop the service through deb-systemd-invoke, which respects
+// a fake systemctl. On Debian the scripts must restart and stop the service through deb-systemd-invoke, which respects
 // policy-rc.d.
 func requireScripts(t *testing.T, scripts string) {
 	t.Helper()
