@@ -2,6 +2,7 @@ package app
 
 import (
 	"log/slog"
+	"os"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/config"
@@ -28,7 +29,7 @@ func Connect(loaded *config.Loaded, build Build, network Network, logger *slog.L
 	if err != nil {
 		return nil, err
 	}
-	setMemoryLimit()
+	setMemoryLimit(os.DirFS("/"))
 	memory := serverConfig(&loaded.Settings).Memory()
 	service.LimitResponses(memory, i.CoordinatorService)
 	i.start()

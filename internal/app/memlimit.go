@@ -25,12 +25,13 @@ func heapLimit(container int64) int64 {
 }
 
 // setMemoryLimit sets Go's memory limit below the container's, so that Go collects garbage before the kernel would kill
-// the process. It returns the new limit, or 0 if GOMEMLIMIT is set or the container has no limit.
-func setMemoryLimit() int64 {
+// the process. It returns the new limit, or 0 if GOMEMLIMIT is set or the container has no limit. The argument is the
+// root of the file system.
+func setMemoryLimit(root fs.FS) int64 {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return 0
 	}
-	limit := containerLimit(os.DirFS("/"))
+	limit := containerLimit(root)
 	if limit == 0 {
 		return 0
 	}

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"math"
 	"runtime/debug"
 	"testing"
 	"testing/fstest"
@@ -40,20 +39,28 @@ func TestHeapLimitStaysBelowTheContainerMemoryLimit(t *testing.T) {
 	}
 }
 
+// cgroupOf1000MiB holds the files that a process sees in a container with a memory limit of 1000 MiB.
+var cgroupOf1000MiB = fstest.MapFS{
+	"proc/self/cgroup":         {Data: []byte("0::/\n")},
+	"sys/fs/cgroup/memory.max": {Data: []byte("1048576000\n")},
+}
+
 func TestSetMemoryLimitDoesNothingIfGOMEMLIMITIsSet(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	t.Setenv("GOMEMLIMIT", "123MiB")
-	require.Zero(t, setMemoryLimit())
+
+	require.Zero(t, setMemoryLimit(cgroupOf1000MiB))
 	require.Equal(t, before, debug.SetMemoryLimit(-1))
 }
 
-func TestGoRuntimeMemoryLimitMatchesTheLimitReportedAtStartup(t *testing.T) {
+func TestGoRuntimeMemoryLimitIsSetOnlyIfTheContainerHasALimit(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	before := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(before)
-	if limit := setMemoryLimit(); limit > 0 {
-		require.Equal(t, limit, debug.SetMemoryLimit(-1))
-	} else {
-		require.Equal(t, int64(math.MaxInt64), debug.SetMemoryLimit(-1), "without a container limit, the runtime's limit must stay unset")
-	}
+
+	require.Zero(t, setMemoryLimit(fstest.MapFS{}))
+	require.Equal(t, before, debug.SetMemoryLimit(-1))
+
+	require.EqualValues(t, 900<<20, setMemoryLimit(cgroupOf1000MiB))
+	require.EqualValues(t, 900<<20, debug.SetMemoryLimit(-1))
 }

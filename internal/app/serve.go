@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"log/slog"
+	"os"
 
 	"github.com/coordsvc/coordsvc/internal/config"
 )
@@ -18,7 +19,7 @@ func Serve(ctx context.Context, loaded *config.Loaded, build Build, network Netw
 		logger.Info("starting", attributes...)
 	}
 
-	if limit := setMemoryLimit(); limit > 0 {
+	if limit := setMemoryLimit(os.DirFS("/")); limit > 0 {
 		logger.Info("keeping the heap below 90% of the container's memory limit; set GOMEMLIMIT to change this", "bytes", limit)
 	}
 
