@@ -26,7 +26,11 @@ func isTerminal(stream any) bool {
 type style struct{ colors bool }
 
 func styleFor(w io.Writer, environ []string) style {
-	return style{isTerminal(w) && !isSet(environ, "NO_COLOR") && !isSet(environ, "TERM=dumb")}
+	return style{isTerminal(w) && allowsColor(environ)}
+}
+
+func allowsColor(environ []string) bool {
+	return !isSet(environ, "NO_COLOR") && !isSet(environ, "TERM=dumb")
 }
 
 // isSet reports whether the named environment variable has a non-empty value. If name has the form NAME=VALUE, it reports

@@ -131,8 +131,8 @@ func TestKeyIsQuotedWhenItIsEmptyOrSpacePaddedOrUnprintable(t *testing.T) {
 
 func TestColorDetectionChecksTheTerminalAndTheEnvironment(t *testing.T) {
 	require.False(t, styleFor(new(bytes.Buffer), nil).colors)
-	require.True(t, isSet([]string{"NO_COLOR=1"}, "NO_COLOR"))
-	require.False(t, isSet([]string{"NO_COLOR="}, "NO_COLOR"), "an empty NO_COLOR counts as unset (no-color.org)")
-	require.True(t, isSet([]string{"TERM=dumb"}, "TERM=dumb"))
-	require.False(t, isSet([]string{"TERM=xterm"}, "TERM=dumb"))
+	require.False(t, allowsColor([]string{"NO_COLOR=1"}))
+	require.True(t, allowsColor([]string{"NO_COLOR="}), "an empty NO_COLOR counts as unset (no-color.org)")
+	require.False(t, allowsColor([]string{"TERM=dumb"}))
+	require.True(t, allowsColor([]string{"TERM=xterm"}))
 }
