@@ -99,9 +99,9 @@ func TestExchangeLimitsRequestsInFlightByCountAndBytes(t *testing.T) {
 	for name, test := range map[string]struct {
 		keyLength, window, outstanding int
 	}{
-		"by count":                      {10, 32, 32},
-		"by bytes":                      {30_000, 32, 2},
-		"one request is always allowed": {32_000, 1, 1},
+		"by count":      {10, 32, 32},
+		"by bytes":      {30_000, 32, 2},
+		"one at a time": {32_000, 1, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
