@@ -1,5 +1,6 @@
-// Package auth finds out who is calling coordsvc, and which coordinator keys (such as group ids) that caller may look
-// up. It does not depend on gRPC or HTTP: it takes the Credentials of a call, and returns a Caller or a RefusalError.
+// Package auth finds out who is calling coordsvc, and which coordinator keys (such as group ids) that caller may look up.
+// It doesn't know whether a call came over gRPC or REST: it takes the Credentials of a call, and returns a Caller or a
+// RefusalError.
 //
 // Authentication has two layers, and a call must pass each layer that is configured:
 //
