@@ -91,8 +91,8 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline is like setValue, but for a secret or a certificate that is written in the properties file itself. path is a
-// setting that normally names a separate file, such as kafka.sasl.password-file. setInline makes that setting name the
+// setInline is like setValue, but for a secret or a certificate that is written in the properties file itself. path
+// identifies a setting whose value is a file name, such as kafka.sasl.password-file. setInline sets it to the name of the
 // properties file, and stores the secret or certificate for File.Text to return.
 func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
