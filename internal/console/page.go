@@ -26,7 +26,7 @@ type page struct {
 	Caller  string
 	Cluster *coordsvcv1.Cluster // nil if the caller or the cluster is not known
 	// Form holds the values that the form's template shows, or nil if there is no form. Summary describes the user's input
-	// in one line. On a phone, the page collapses the form to that line. If Summary is empty, the form normally stays open.
+	// in one line. On a phone, the page collapses the form to that line.
 	Form    any
 	Summary string
 	// Long is set if the user has submitted a form whose contents are too long to fit into a URL.
