@@ -86,7 +86,7 @@ dns_canonicalize_hostname = false
 localhost = %[1]s
 [realms]
 %[3]s`
-	// Only the KDC's config maps the .test domains to realms and has the trust path to FarRealm.
+	// Unlike the clients' config, kdcSettings maps the .test domains to realms, and has the trust path to FarRealm.
 	kdcSettings = `[kdcdefaults]
 kdc_listen = %[1]s
 kdc_tcp_listen = %[1]s
