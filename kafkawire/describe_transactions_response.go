@@ -39,8 +39,8 @@ type DescribedTransaction struct {
 	StartMillis int64
 	// TimeoutMillis is the transaction.timeout.ms of the producer.
 	TimeoutMillis int32
-	// Topics lists the topics in the open transaction that the client is allowed to describe. While the transaction is
-	// committing or aborting, it lists only the topics that still lack the transaction marker.
+	// Topics lists the topics in the open transaction, except for topics that the client may not describe. While the
+	// transaction is committing or aborting, it lists only the topics that still lack the transaction marker.
 	Topics List[string]
 }
 
