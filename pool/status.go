@@ -21,7 +21,8 @@ const (
 	// BrokerSuspect means that a connection is open, but the broker has recently failed or stopped responding, or its
 	// address leads to another broker.
 	BrokerSuspect
-	// BrokerDown means that the broker has had an error, and the pool has no working connection to it.
+	// BrokerDown means that the broker has had an error, and the pool has no working connection to it. The brokers in
+	// [Cluster.Departed] have this state too.
 	BrokerDown
 )
 
