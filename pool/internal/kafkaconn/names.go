@@ -27,9 +27,8 @@ func (cfg *Config) NamedError(err error) error {
 	return &named
 }
 
-// NamedLike replaces coordsvc's setting names in text with the names that the user has configured (see [Config.Named]). It
-// takes the Config for that from err, which should come from [Config.NamedError]. For any other error, NamedLike returns
-// text unchanged.
+// NamedLike applies [Config.Named] to text, using the Config that [Config.NamedError] stored in err. If err holds no
+// Config, NamedLike returns text unchanged.
 func NamedLike(err error, text string) string {
 	var named *namedError
 	if !errors.As(err, &named) {
