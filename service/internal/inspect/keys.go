@@ -79,9 +79,9 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 // refuses to serve a partition that it leads.
 const loadingPause = 250 * time.Millisecond
 
-// keysOf lists the keys of one broker, and retries while the broker is loading. A broker silently omits the keys of
-// partitions that it isn't serving yet, so a broker that has just started returns an empty list. To detect that, keysOf
-// also asks the broker whether it serves each partition that it leads.
+// keysOf lists the keys (such as group ids) that one broker coordinates, and retries while the broker is loading. A broker
+// silently omits a key until it serves that key's partition of the internal topic. So a broker that has just started
+// returns an empty list. To detect that, keysOf also asks the broker whether it serves each partition that it leads.
 func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node int32) Keys {
 	began := view.began
 	keys := Keys{Node: node}
