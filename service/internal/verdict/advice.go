@@ -175,8 +175,8 @@ func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	}
 }
 
-// blameCutOff makes r.cause say that the given brokers are cut off from the controllers. It also sets r.action to the
-// advice for that problem, unless s.outage already contains that advice. It does nothing if nodes is nil.
+// blameCutOff gives r the cause that these brokers are cut off from the controllers. It also sets the matching action,
+// unless the general advice for the outage already covers it. It does nothing if nodes is nil.
 func (s *Stop) blameCutOff(r *Reason, nodes []int32) {
 	if nodes == nil {
 		return
