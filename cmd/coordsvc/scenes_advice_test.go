@@ -89,7 +89,7 @@ func requireNoRepeats(t *testing.T, advice string) {
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(sentences))), len(sentences), advice)
 }
 
-func TestIsWholeDoesNotMistakeALaggingReplicaForAReassignment(t *testing.T) {
+func TestIsWholeCommandDoesNotMistakeALaggingReplicaForAReassignment(t *testing.T) {
 	t.Parallel()
 
 	for says, topic := range map[string]democluster.Topic{
@@ -110,7 +110,7 @@ func TestIsWholeDoesNotMistakeALaggingReplicaForAReassignment(t *testing.T) {
 	}
 }
 
-func TestIsWholeWaitsForAnIgnoredBrokerThatIsTheLastInSyncReplica(t *testing.T) {
+func TestIsWholeCommandWaitsForAnIgnoredBrokerThatIsTheLastInSyncReplica(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -129,7 +129,7 @@ func TestIsWholeWaitsForAnIgnoredBrokerThatIsTheLastInSyncReplica(t *testing.T) 
 	})
 }
 
-func TestIsWholeSuspectsAMistypedIDOnlyIfTheBrokerHasNoReplicas(t *testing.T) {
+func TestIsWholeCommandSuspectsAMistypedIDOnlyIfTheBrokerHasNoReplicas(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
