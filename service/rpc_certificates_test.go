@@ -94,7 +94,7 @@ func TestOpenConnectionsDoNotHideAnExpiredCertificate(t *testing.T) {
 	})
 }
 
-func TestIsWholeReportsThatARenewedCertificateIsRevoked(t *testing.T) {
+func TestIsWholeRPCReportsThatARenewedCertificateIsRevoked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isRevoked atomic.Bool
 		c := newExpiredCluster(t, &tls.Config{VerifyConnection: func(tls.ConnectionState) error {

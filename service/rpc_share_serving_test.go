@@ -127,7 +127,7 @@ func TestSharePartitionsAreListedAsHealthyIfCheckingTheirCoordinatorFails(t *tes
 	}
 }
 
-func TestIsWholeBlamesADeadFollowerIfAShareCoordinatorStalls(t *testing.T) {
+func TestIsWholeRPCBlamesADeadFollowerIfAShareCoordinatorStalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("crashed")
 		layout.Alter = func(_ int32, resp kafkawire.Response) { withWaitingCommits(resp) }
