@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-func TestAdviceOmitsTheKafkaACLsCommandIfItWouldMisreadTheGroupName(t *testing.T) {
+func TestAdviceOmitsTheCommandIfTheACLToolWouldMisreadTheGroupName(t *testing.T) {
 	team := Presenter{Secured: true, Server: "kafka-1:9093", Principal: "User:team"}
 	advice, command := team.grant(inspect.KeyACL(kafkawire.KeyTypeTransaction, "pay"))
 	require.Equal(t, `Grant DESCRIBE on TRANSACTIONAL_ID "pay" to User:team. In the command, admin.properties is a client config with admin permissions.`, advice)
