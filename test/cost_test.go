@@ -205,7 +205,7 @@ func (p *process) cpu(t *testing.T) time.Duration {
 
 // The kubelet waits only one second for a readiness probe, so a slow response would take a healthy instance out of
 // service.
-func TestCostOfReadinessProbeUnderLoadIsBelowASecondAtP99(t *testing.T) {
+func TestCostOfReadinessProbeIsAP99LatencyBelowASecondUnderLoad(t *testing.T) {
 	onlyIfMeasuring(t)
 	require.Less(t, probeUnderLoad(t), time.Second)
 }

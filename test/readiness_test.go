@@ -15,7 +15,7 @@ import (
 )
 
 // This test checks only that /readyz succeeds while callers keep the instance busy. Its latency is checked by
-// TestCostOfReadinessProbeUnderLoadIsBelowASecondAtP99.
+// TestCostOfReadinessProbeIsAP99LatencyBelowASecondUnderLoad.
 func TestReadinessProbeSucceedsUnderLoad(t *testing.T) {
 	heavy(t)
 	probeUnderLoad(t)
