@@ -21,7 +21,7 @@ type gate struct {
 	ask  func(timeout time.Duration) (verdict, error)
 }
 
-// gates returns four checks: is-whole and ok-to-stop for b, each as a REST call and as a command.
+// gates returns four checks: ok-to-stop for broker b, and is-whole, each as a REST call and as a command.
 func (r *run) gates(b *kafkatest.Broker) []gate {
 	overREST := func(command, path string) gate {
 		return gate{command + " over REST", func(timeout time.Duration) (answer verdict, err error) {

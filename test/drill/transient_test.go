@@ -69,8 +69,8 @@ func (r *run) playTransient() error {
 }
 
 // repeatTransient injects the fault as many times as the -repeats flag asks for. An injection counts only if its timing
-// could have exposed a wrong answer. The argument is the run of a second coordsvc service, whose proxies stall calls by
-// holding back Kafka's responses.
+// could have exposed a wrong answer. The argument has a second coordsvc service, whose proxies can stall calls by holding
+// back Kafka's responses.
 func (r *run) repeatTransient(second *run) error {
 	follower := r.broker(r.faults[0].broker)
 	_, leader := r.followedBy(follower)
