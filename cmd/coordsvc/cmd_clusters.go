@@ -82,8 +82,8 @@ func (c *clustersCmd) Run(inv *invocation) error {
 	return &failure{code: exitFailed}
 }
 
-// listFromService returns the clusters of a service, and how many there are. If the flag --cluster is given, it returns
-// only that cluster. Selecting a cluster in the environment or in the settings file doesn't filter the list.
+// listFromService returns the clusters of a service, and the length of that list. If the flag --cluster is given, the list
+// has only that cluster. Selecting a cluster in the environment or in the settings file doesn't filter the list.
 func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.ListClustersResponse, int, error) {
 	if err := c.applyTimeout(t.Loaded); err != nil {
 		return nil, 0, err
@@ -108,8 +108,8 @@ func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.Li
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// listFromSettings returns the clusters that the local settings define. With --cluster and without --names, it selects
-// only the named cluster. wanted is the number of selected clusters. The list may have fewer entries, because it omits a
+// listFromSettings returns the clusters that the local settings define. It selects all of them, unless --cluster is given
+// without --names. It also returns the number of selected clusters. The list may be shorter than that, because it omits a
 // cluster that fails with an error, such as invalid settings.
 func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
 	if err := t.requireServiceOrBrokers(); err != nil {

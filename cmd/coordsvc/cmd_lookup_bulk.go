@@ -37,10 +37,10 @@ type bulkLookup struct {
 // keys as failed without sending them. Without this limit, a lookup of a million keys could spend an hour on timeouts.
 const maxFailedCalls = 3
 
-// do looks up the keys in batches, prints the results, and returns how many keys failed. If the call for the first batch
-// fails, do returns an error, and prints results only if b.printEveryKey is set. If the call for a later batch fails, do
-// reports the keys of that batch as failed, and continues. After maxFailedCalls such failures in a row, do reports the
-// remaining keys as failed without sending them.
+// do looks up the keys in batches, prints the results, and returns how many keys failed. If the API call for the first
+// batch fails, the method returns an error, and prints results only if b.printEveryKey is set. If the call for a later
+// batch fails, the keys of that batch are reported as failed, and the lookup continues. After maxFailedCalls such failures
+// in a row, the remaining keys are reported as failed without being sent.
 func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 	failed, failedCalls := 0, 0
 	var response *coordsvcv1.FindCoordinatorsResponse
@@ -117,13 +117,13 @@ func failedCallText(done, part, keys, failedCalls int, err error) string {
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is the size from which a batch counts as large. If keys of a large batch fail, [bulkLookup.ask] may retry them
-// even though the timeout has passed. A large batch can need that extra time: brokers older than Kafka 3.0 take one key
-// per request, and a new cluster must first create its internal topic.
+// manyKeys is the number of keys from which a batch counts as large. [bulkLookup.ask] may retry the failed keys of a large
+// batch, and each retry gets a new timeout. A large batch can need that extra time: brokers older than Kafka 3.0 take one
+// key per request, and a new cluster must first create its internal topic.
 const manyKeys = 100
 
-// ask looks up one batch of keys. If the batch has at least manyKeys keys and b.strictTimeout is not set, the keys that
-// failed with a retriable error are retried, until a retry resolves none of them.
+// ask looks up one batch of keys. In a large batch (see manyKeys), it retries the keys that failed with a retriable error,
+// as long as each retry makes progress. It doesn't retry if the user gave --timeout.
 func (b *bulkLookup) ask(ctx context.Context, part []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	response, err := b.call(ctx, part)
 	if err == nil && !b.strictTimeout && len(part) >= manyKeys {

@@ -169,12 +169,12 @@ func (w *watcher) outOfTime(stableFor time.Duration) error {
 	}
 }
 
-// show prints a key's result if it differs from the last one printed, in the coordinator, the error, or the presence of a
-// warning. After a failed call, show prints the key again even if nothing has changed. It returns true only if the
-// coordinator or the error has changed.
+// show prints a key's result if the result is new. A result is new if the coordinator or the error has changed, or if a
+// warning has appeared or disappeared. After a failed call, show prints the key again even if nothing has changed. show
+// returns true only if the coordinator or the error has changed.
 //
-// An error that only says that coordsvc timed out or could not check the key is not news. show prints such an error only
-// as the key's first result.
+// A timeout, or an error that says that coordsvc could not check the key, doesn't show that anything has changed in Kafka.
+// So show prints such an error only if it is the key's first result.
 func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]
@@ -196,9 +196,9 @@ func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.Coordina
 	return before.outcome != current.outcome
 }
 
-// showFailure prints the error of a call, unless err is nil or the previous call failed with the same error. After a
-// failure, it also marks all keys so that their next results are printed even if unchanged. That shows the user when the
-// outage has ended.
+// showFailure prints the error of a call, unless err is nil or the previous call failed with the same error.
+// After a failure, the next result of every key is printed even if it is unchanged, so that the user sees
+// when the outage has ended.
 func (w *watcher) showFailure(out io.Writer, now time.Time, err error) {
 	text := ""
 	if err != nil {

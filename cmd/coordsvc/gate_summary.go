@@ -40,7 +40,7 @@ func summaryText(a gateAnswer) string {
 	if last := s.GetLastResort(); last != nil {
 		notes = append(notes, lastResortText(last))
 	}
-	// List what the --ignore-* flags excluded. If the check passed, the summary has already said that.
+	// List what the --ignore-* flags excluded. The summary of a check that passed already has this list.
 	if ignored := a.GetIgnored().GetSummary(); ignored != "" && !isGood(a) {
 		notes = append(notes, "Ignored: "+ignored+".")
 	}
