@@ -1,6 +1,7 @@
 // Package apicodec encodes the messages of the API as JSON and as protobuf. REST, the console and the CLI all use it, so
 // they write the same JSON.
 //
-// A FindCoordinatorsResponse can be long, so it has hand-written encoders that avoid reflection. GetCoordinatorResponse
-// has one for JSON only. If you add a field to these responses or to their results, update json.go and protobuf.go.
+// A FindCoordinatorsResponse can be long, so it has hand-written JSON and protobuf encoders that avoid reflection.
+// GetCoordinatorResponse has a hand-written JSON encoder only. If you add a field to either response or to
+// CoordinatorResult, update json.go and protobuf.go.
 package apicodec

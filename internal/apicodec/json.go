@@ -79,8 +79,8 @@ func estimateJSONSize(m proto.Message) int {
 	return size
 }
 
-// jsonWriter appends JSON to buf. [jsonWriter.text] and [jsonWriter.number] write the field name verbatim, so it must
-// include the punctuation, as in `,"host":`.
+// jsonWriter appends JSON to buf. [jsonWriter.text] and [jsonWriter.number] write a field's name verbatim. So the name
+// must include the punctuation, as in `,"host":`.
 type jsonWriter struct {
 	buf     []byte
 	notUTF8 bool
@@ -180,8 +180,7 @@ func (w *jsonWriter) number(name string, n int32) {
 	w.buf = strconv.AppendInt(w.buf, int64(n), 10)
 }
 
-// text writes the field name, and then s as a JSON string. Like protojson, it escapes only the characters that JSON
-// requires.
+// text writes a JSON field whose value is the string s. Like protojson, it escapes only the characters that JSON requires.
 func (w *jsonWriter) text(name, s string) {
 	w.raw(name)
 	w.buf = append(w.buf, '"')

@@ -79,8 +79,9 @@ func (Protobuf) Unmarshal(data mem.BufferSlice, v any) error {
 // protoResultSize is the approximate size of a result in protobuf, without its key.
 const protoResultSize = 80
 
-// estimateProtoSize estimates the encoded size of a response, so that a buffer of the right size can be chosen. An
-// estimate that is too low only costs time: the buffer has to grow, and the pool may then be unable to reuse it.
+// estimateProtoSize estimates the encoded size of a response, so that the caller can take a buffer of the right size from
+// [Buffers]. An estimate that is too low only costs time: the buffer has to grow, and Buffers may be unable to reuse the
+// grown buffer.
 func estimateProtoSize(m *coordsvcv1.FindCoordinatorsResponse) int {
 	size := protoResultSize
 	for _, row := range m.GetResults() {
