@@ -40,7 +40,8 @@ func Connect(loaded *config.Loaded, build Build, network Network, logger *slog.L
 
 // Close closes all connections.
 func (d *Direct) Close() {
-	// Waiting for a hung broker would delay the command's exit, and a script would then act on an outdated result.
+	// Wait only briefly for the connections to close. A hung broker would otherwise delay the command's exit, and a script
+	// would then act on an outdated result.
 	const briefly = 100 * time.Millisecond
 	d.instance.close(briefly)
 }
@@ -49,9 +50,10 @@ func (d *Direct) Close() {
 // ZooKeeper is down. Such a thread stays blocked until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout is how many dial timeouts must fit into a command's timeout. A new connection tries up to three
-// requests, and may wait one dial timeout for each: ApiVersions in two versions, which Kafka 0.9.0 ignores, and then
-// Metadata. The fourth dial timeout leaves time to report a broker that never answers.
+// dialsWithinTimeout is how many dial timeouts must fit into a command's timeout, unless the user has set
+// kafka.dial-timeout. A new connection may wait one dial timeout for each of three requests. The first two are ApiVersions
+// requests in different versions, and Kafka 0.9.0 answers neither. The third is a Metadata request. The fourth dial
+// timeout leaves time to report a broker that never answers.
 const dialsWithinTimeout = 4
 
 // FitTimeouts adjusts the other timeouts to a CLI command's timeout, which is lookup.default-timeout. Call it before
@@ -67,8 +69,9 @@ func FitTimeouts(loaded *config.Loaded) {
 	}
 }
 
-// ShortenRequests caps kafka.request-timeout at half of the command's timeout, unless the user has set it. If one broker
-// doesn't answer a Metadata request, ListBrokers then still has time to ask another.
+// ShortenRequests caps kafka.request-timeout at half of the command's timeout. That leaves ListBrokers time to ask a
+// second broker if the first doesn't answer a Metadata request. If the user has set kafka.request-timeout, ShortenRequests
+// does nothing.
 func ShortenRequests(loaded *config.Loaded) {
 	if loaded.Origin("kafka.request-timeout").Source == config.SourceDefault {
 		loaded.Kafka.RequestTimeout = min(loaded.Kafka.RequestTimeout, loaded.Lookup.DefaultTimeout/2)

@@ -31,8 +31,8 @@ func keepHeapRoom() (stop func()) {
 	return func() { c.stopped.Store(true) }
 }
 
-// collections adjusts the GC percentage after each garbage collection. To notice a collection, it creates an unreachable
-// object with a finalizer, which Go runs after the next collection.
+// collections is the helper of keepHeapRoom that adjusts the GC percentage after each garbage collection. To notice a
+// collection, it creates an unreachable object with a finalizer. Go runs that finalizer after the next collection.
 type collections struct{ stopped atomic.Bool }
 
 func (c *collections) adjustAfterNextGC() {

@@ -27,7 +27,8 @@ func (h settingNamesHandler) Handle(ctx context.Context, r slog.Record) error {
 func (h settingNamesHandler) attr(a slog.Attr) slog.Attr {
 	switch a.Key {
 	case "setting":
-		// Programs may filter on this value, so use coordsvc's name for the setting, not the name in a Kafka properties file.
+		// Programs may filter the log by the attribute "setting". So use coordsvc's name for the setting, even if the user
+		// wrote another name in a Kafka properties file.
 		return slog.String(a.Key, h.loaded.OwnNames(a.Value.String()))
 	case "error":
 		return slog.String(a.Key, h.loaded.WrittenNames(a.Value.String()))

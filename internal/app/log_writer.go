@@ -17,8 +17,9 @@ const (
 	logStuckAfter = time.Second
 )
 
-// A pacedWriter batches log lines, because one system call per line would be a sixth of the cost of a small API call. It
-// writes the first line immediately, and then buffers further lines for logPace, or until they reach maxBuffered bytes.
+// A pacedWriter batches log lines to save system calls. With one system call per line, these writes would account for a
+// sixth of the cost of a small API call. The writer writes the first line immediately. It then buffers further lines for
+// logPace, or until they reach maxBuffered bytes.
 //
 // If a write blocks for logStuckAfter, the writer drops all lines until that write returns. It then logs how many lines it
 // dropped. Dropping lines protects against a log collector that has stopped reading, which would otherwise block every
