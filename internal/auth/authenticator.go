@@ -154,9 +154,9 @@ func (a *Authenticator) Run(ctx context.Context, every time.Duration, logger *sl
 	running.Wait()
 }
 
-// Errors returns the state of the files and the issuer keys that Run keeps up to date, keyed by the name of the
-// setting. The value is nil if the setting works. Otherwise it says why a changed file cannot be used, or why the
-// issuer's keys cannot be fetched.
+// Errors returns the current error of each setting that Run keeps up to date, keyed by the setting's name.
+// An error says why a changed file cannot be used, or why the OIDC issuer's keys cannot be fetched. A
+// setting that works has a nil entry.
 func (a *Authenticator) Errors() map[string]error {
 	errs := map[string]error{}
 	for _, v := range a.watched {

@@ -49,8 +49,9 @@ func (a *CAs) StillTrust(chains [][]*x509.Certificate) bool {
 	return a.verify(chains)
 }
 
-// verify builds a new chain from the client certificate to the current CAs, and reports whether it is valid. This can
-// succeed although the chains from the handshake are outdated, for example if the CA's certificate was renewed.
+// verify reports whether the current CAs trust the client certificate. The argument holds the certificate chains from the
+// TLS handshake. Those chains may be outdated, for example if the CA's certificate was renewed since. So verify builds a
+// new chain from the client certificate to the current CAs.
 func (a *CAs) verify(chains [][]*x509.Certificate) bool {
 	if len(chains) == 0 || len(chains[0]) == 0 {
 		return false

@@ -90,8 +90,9 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 		return "", refusal
 	}
 
-	// The cache entry added below is valid only while these keys are the current ones. Load them before calling
-	// v.keys.find: if we loaded them afterward, we could get newer keys that no longer include the token's key.
+	// The token is cached below together with the issuer's key set, and the entry is valid only while that set
+	// is current. Load the set before calling v.keys.find. A set that is loaded later could be newer, and lack
+	// the key that signed the token.
 	keys := v.keys.current.Load()
 	key, refusal := v.keys.find(ctx, header)
 	if refusal != nil {
