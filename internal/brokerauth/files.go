@@ -96,8 +96,8 @@ func (f secretFile) secret(kafka *config.Kafka, fixedSecret string, logger *slog
 
 	inClient := f.Path == kafka.PropertiesFile
 	if !inClient {
-		// The secret has its own file, so pass empty settings, which keep loadReloadable from reading the properties file.
-		// Otherwise a mistake in the properties file would keep the secret from being reloaded.
+		// The secret has its own file. Pass empty settings, so that loadReloadable doesn't also read the properties file.
+		// Otherwise a mistake in the properties file would block reloads of the secret.
 		kafka = new(config.Kafka)
 	}
 	current, err := loadReloadable(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {

@@ -35,9 +35,10 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Register g in the global refreshTokens now, without waiting for g's first request. Another cluster may start from the
-	// same refresh token, and the endpoint may replace that token. g must then send the replacement. Only registered grants
-	// remember a replacement, and the other cluster's grant forgets it when its file gets a new token.
+	// Register g in the global refreshTokens now, without waiting for g's first request. The reason is that another
+	// cluster's grant may start from the same refresh token. If the endpoint gives that grant a replacement token, g must
+	// use the replacement too. But the other grant forgets the replacement when its own file gets a new token. Once g is
+	// registered, g remembers the replacement itself.
 	g.sharedRefreshToken()
 	return g, nil
 }

@@ -12,17 +12,18 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens holds the refreshToken that each [grant] used last. It is global because coordsvc creates one grant for
-// each cluster, and sometimes two. Several grants may therefore start from the same refresh token. When the token endpoint
-// replaces that token, all of these grants must use the replacement.
+// refreshTokens holds the refreshToken that each [grant] (a set of OAuth credentials) used last. Each cluster has its own
+// grant, or sometimes two, and several grants may start from the same refresh token. When the token endpoint replaces that
+// token, all of these grants must use the replacement. That is why the variable is global.
 var refreshTokens = struct {
 	sync.Mutex
 
 	byGrant map[*grant]*refreshToken
 }{byGrant: map[*grant]*refreshToken{}}
 
-// sharedRefreshToken returns the refreshToken object for the token that g's refresh token file currently contains, or nil
-// if g has no such file. Two grants share one object if they use the same endpoint and their files contain the same token.
+// sharedRefreshToken returns the [refreshToken] that tracks the token in g's refresh token file, or nil if g has no such
+// file. Grants that use the same token endpoint, and whose files currently have the same content, get the same pointer.
+// That way, all of them see the replacement when the endpoint issues one.
 func (g *grant) sharedRefreshToken() *refreshToken {
 	fromFile := g.refreshToken()
 	if fromFile == "" {

@@ -14,8 +14,8 @@ import (
 
 // This file opens Java keystores and truststores, and decrypts private keys, using the passwords in the properties file.
 
-// roots returns the CA certificates in a PEM file or a Java truststore. They verify either the brokers or the token
-// endpoint.
+// roots returns the CA certificates in a PEM file or a Java truststore. The file may be the CA file for the brokers, or
+// the CA file for the OAuth token endpoint.
 func (c contents) roots(file reload.File, logger *slog.Logger) (*x509.CertPool, error) {
 	content := c.bySetting[file.Setting]
 	if c.client != nil && keystore.Is(content) {
