@@ -26,9 +26,9 @@ type Client struct {
 	tickets  tickets
 	backoff  outage.Backoff
 	dns      resolver
-	// resolving records when a ticket fetch is waiting for DNS, so that the timeouts of Begin's callers can
-	// pause during that wait. There is one Watch for all fetches, because several fetches may be waiting for
-	// the DNS queries of the same login.
+	// resolving records the time that ticket fetches spend waiting for DNS. The timeouts of the callers of [Client.Begin]
+	// can then pause during that time. All fetches share this one Watch, because several fetches may be waiting for the DNS
+	// queries of the same login.
 	resolving dns.Watch
 }
 
@@ -153,8 +153,8 @@ func (c *Client) fetchUnlessPaused(current credentials, host string) (*ticket, e
 	return t, err
 }
 
-// fetch gets a ticket for a broker, after logging in if necessary. It tries each host name and realm that the broker's
-// principal may have, until a KDC knows the principal.
+// fetch gets a ticket for a broker, after logging in if necessary. The broker's principal may have several possible host
+// names and realms. fetch tries each combination until a KDC knows the principal.
 func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 	conf := c.currentConf()
 	q := &queries{resolver: c.dns, watch: &c.resolving}

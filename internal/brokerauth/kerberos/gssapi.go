@@ -41,9 +41,9 @@ func (t *ticket) firstToken() (token []byte, err error) {
 // layer that Kafka implements, because Kafka relies on TLS to protect the connection.
 const noSecurityLayer = 1
 
-// lastToken answers the broker's offer, a token that lists the supported security layers. It returns the client's final
-// GSSAPI token, which chooses noSecurityLayer (RFC 4121, section 4.2.6.2, has the format). lastToken first verifies the
-// offer's checksum, which proves that the broker knows the ticket's session key.
+// lastToken returns the client's final GSSAPI token, which answers the broker's offer. The offer lists the security layers
+// that the broker supports, and the answer chooses noSecurityLayer. lastToken first verifies the offer's checksum, which
+// proves that the broker knows the ticket's session key. RFC 4121, section 4.2.6.2, has the format.
 func (t *ticket) lastToken(offer []byte) (token []byte, err error) {
 	var wrapped gssapi.WrapToken
 	verified := false

@@ -160,9 +160,9 @@ var typeNames = map[int32]string{
 	etypeID.AES128_CTS_HMAC_SHA256_128: "aes128-cts-hmac-sha256-128",
 }
 
-// keyForKDC returns the keytab's key for the first of keyTypes that has one. keyTypes lists the encryption types that the
-// KDC uses, and must not be empty. If no key matches, keyForKDC returns an error. That error doesn't make coordsvc pause
-// its logins (see refusalPause), because the KDC has not counted a failed login.
+// keyForKDC returns a key from the keytab that the KDC can use. keyTypes lists the KDC's encryption types, and must not be
+// empty. If several types have a key, the first type wins. If no type has a key, keyForKDC returns an error. That error
+// doesn't make coordsvc pause its logins (see refusalPause), because the KDC has not counted a failed login.
 func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 	key, found := k.firstOf(keyTypes)
 	if found {
@@ -173,9 +173,9 @@ func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 		k.owner, name, keytabSetting)
 }
 
-// types returns the encryption types to offer the KDC in a login. The types of the keytab's keys come first, because the
-// KDC encrypts its reply with the first type on the list for which the KDC has a key. The other AES types follow, because
-// the KDC may use them for the session key.
+// types returns the encryption types to offer the KDC in a login. The KDC encrypts its reply with the first offered type
+// for which it has a key. So the types of the keytab's keys come first. The other AES types follow, because the KDC may
+// use them for the session key.
 func (k *keys) types() []int32 {
 	var own, others []int32
 	for _, t := range append(slices.Clone(aesTypes), etypeID.RC4_HMAC) {

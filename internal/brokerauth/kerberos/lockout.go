@@ -13,8 +13,8 @@ import (
 
 // refusalPause is how long coordsvc waits before it logs in again with a key that the KDC has refused. A typical KDC locks
 // the account after five failed logins, and resets that count after 30 minutes without a failure. The pause is long enough
-// for three instances of coordsvc that share the account. Together they fail at most three logins in two hours, which
-// always leaves the KDC 30 minutes to reset the count.
+// even if three instances of coordsvc share the account. Three failures in two hours always leave a gap of at least 40
+// minutes, in which the KDC resets the count.
 const refusalPause = 2 * time.Hour
 
 // A loginHistory records whether the KDCs have refused a key, and when.
@@ -28,8 +28,8 @@ type loginHistory struct {
 // key.
 var loginHistories sync.Map
 
-// loginHistoryOf returns the loginHistory for logins with k at the given KDCs, and creates it if necessary. Equal keys
-// share one history, even if they come from different keytabs.
+// loginHistoryOf returns the loginHistory for logins with the Kerberos keys k at the given KDCs, and creates the history
+// if necessary. Two keytabs share one history if they hold the same principal, key version and keys.
 func loginHistoryOf(k *keys, kdcs []string) *loginHistory {
 	digest := sha256.New()
 	fmt.Fprintln(digest, k.owner, k.version, slices.Sorted(slices.Values(kdcs)))

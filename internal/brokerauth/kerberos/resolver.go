@@ -33,8 +33,8 @@ type queries struct {
 	records   answers[[]*net.SRV] // by realm
 }
 
-// context returns the context for DNS queries. It is never canceled, because several connections may be waiting for the
-// ticket, so the work must go on even if the one that started it gives up.
+// context returns the context for DNS queries, which is never canceled. Several connections may be waiting for the same
+// ticket. So the queries must go on even if the connection that first asked for the ticket gives up.
 func (q *queries) context() context.Context { return q.watch.Attach(context.Background()) }
 
 func (q *queries) addressesOf(ctx context.Context, kdc string) ([]string, error) {

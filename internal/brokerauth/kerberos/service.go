@@ -62,7 +62,8 @@ func (c *conf) followReferrals(server principal, tgt *ticket, q *queries) (*tick
 	return nil, fmt.Errorf("the KDCs keep referring to each other for %s; name the realm of the brokers in the [domain_realm] section of krb5.conf", server.name)
 }
 
-// ticketFor asks for a ticket for a server (RFC 4120, section 3.3). tgt must be valid in the realm of the KDCs.
+// ticketFor asks the KDCs in l for a ticket for a server (RFC 4120, section 3.3). tgt is a ticket-granting ticket, which
+// must be valid in l.realm.
 func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 	settings := krbconfig.New()
 	settings.LibDefaults.DefaultTGSEnctypeIDs = aesTypes
