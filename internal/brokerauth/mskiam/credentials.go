@@ -51,9 +51,8 @@ type inputs struct {
 }
 
 // config returns the AWS SDK's configuration, which all connections share. The first call with a non-empty region sets the
-// SDK's default region. The configuration is reloaded when the AWS config files change. The reason is the SDK's credential
-// cache, which renews only credentials that expire. Access keys from a file never expire, so the cache would keep the old
-// keys forever.
+// SDK's default region. The SDK's credential cache renews only credentials that expire, so it would keep access keys from
+// a file forever. To pick up new keys, this method reloads the configuration when the AWS config files change.
 func (s *source) config(ctx context.Context, region string) (*aws.Config, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
