@@ -37,7 +37,7 @@
 //     rules_kafka.go or security.go. The error must name both settings.
 //  4. Use the value in internal/app: in newInstance for Kafka and lookups,
 //     in serverConfig for the ports and their callers.
-//  5. Add the default to TestDefaultsHaveTheExpectedValues. Then run make generate, which updates
+//  5. Add the default to TestDefaultSettingsMatchAFixedListOfValues. Then run make generate, which updates
 //     all documents and schemas, and go test ./cmd/coordsvc -update, which updates the expected
 //     help texts. The chart accepts every setting under config.
 //  6. If the value is a file with a secret or a certificate, let the chart mount it from a

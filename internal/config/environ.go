@@ -15,8 +15,9 @@ import (
 var serviceLink = regexp.MustCompile(`^` + EnvPrefix +
 	`([^=]+_)?(SERVICE_HOST=|SERVICE_PORT(_[^=]+)?=|PORT=[a-z]+://|PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?=)`)
 
-// fromEnviron reads the settings in the environment. An unknown variable with the prefix is a
-// mistake, like an unknown key in the file.
+// fromEnviron reads settings from the environment variables that begin with [EnvPrefix]. If such a variable matches no
+// setting, that is a mistake, like an unknown key in the config file. fromEnviron skips empty variables, [ConfigEnv], and
+// the variables that Kubernetes or Docker set (see serviceLink).
 func fromEnviron(table []*Setting, environ []string) ([]located, []error) {
 	var values []located
 	var mistakes []error
@@ -39,8 +40,8 @@ func fromEnviron(table []*Setting, environ []string) ([]located, []error) {
 	return values, mistakes
 }
 
-// suggestEnv returns a "did you mean" suffix for an error about an unknown variable, or "". It compares the names
-// without EnvPrefix, which would make them all look similar.
+// suggestEnv returns a "did you mean" suffix for an error about an unknown variable, or "". It removes EnvPrefix before it
+// compares the names, because the shared prefix would make all names look similar.
 func suggestEnv(table []*Setting, name string) string {
 	names := []string{strings.TrimPrefix(ConfigEnv, EnvPrefix)}
 	for _, s := range table {

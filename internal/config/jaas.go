@@ -45,9 +45,9 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// If the properties file sets security.protocol, that config decides whether to use SASL, so the JAAS file must not turn
-	// on GSSAPI. Package clientfile sets kafka.tls.enabled for every valid security.protocol, so a value there shows that
-	// the file has that config.
+	// If the properties file has security.protocol, the JAAS file must not turn on GSSAPI, because security.protocol already
+	// decides whether to use SASL. To detect security.protocol, check kafka.tls.enabled: package clientfile sets it for
+	// every valid protocol.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

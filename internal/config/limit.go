@@ -25,8 +25,8 @@ type Limit struct {
 
 	// words maps alternative words, in lower case, to the values in OneOf.
 	words map[string]string
-	// separators lists extra characters at which a list is split into entries, so an entry can't contain them. A list that
-	// is written as one text is also split at commas and line breaks.
+	// separators holds the characters that separate the entries of a list, so an entry can't contain these characters. If
+	// the list is written as a single string instead of a YAML list, commas and line breaks separate entries too.
 	separators string
 	// spell normalizes a value before it is checked. It applies only if OneOf is nil, and defaults to spelling.Plain.
 	spell func(text string) string

@@ -110,9 +110,9 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 			}
 		}
 	}
-	// If a stronger source, such as a flag, sets a keytab or a ticket cache, ignore the file's Kerberos login. The principal
-	// is deliberately missing from this list. If a stronger source sets only the principal, the file's keytab must still
-	// apply. Without that keytab, the login would use the default ticket cache.
+	// If a stronger source, such as a flag, sets a keytab or a ticket cache, ignore the conflicting Kerberos settings in the
+	// file. The list below deliberately leaves out kerberosPrincipal. If a stronger source sets only the principal, the
+	// file's keytab must still apply. Without that keytab, the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil

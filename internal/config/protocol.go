@@ -2,9 +2,9 @@ package config
 
 import "strings"
 
-// The address of a broker can begin with the protocol or the name of its listener, as in
-// Kafka's own settings: SASL_SSL://kafka-1.example:9093. This file removes the protocol from
-// kafka.brokers, and compares it with the settings of TLS and SASL.
+// A broker's address can have a prefix, as in Kafka's own settings: SASL_SSL://kafka-1.example:9093. The prefix is a
+// security protocol or a listener name. This file removes the prefix from the addresses in kafka.brokers. If the prefix is
+// a protocol, this file also checks it against the TLS and SASL settings.
 
 // security says whether connections to a listener need TLS and SASL.
 type security struct{ tls, sasl bool }
@@ -25,8 +25,8 @@ func splitProtocol(address string) (protocol, rest string) {
 }
 
 // useProtocol removes a protocol prefix such as SASL_SSL:// from the addresses in kafka.brokers. The protocol decides
-// whether to use TLS, unless this cluster sets kafka.tls.enabled itself. useProtocol reports a mistake if the protocol
-// contradicts the TLS or SASL settings.
+// whether to use TLS if kafka.tls.enabled is unset, or is only inherited from the top-level settings. useProtocol reports
+// a mistake if the protocol contradicts the TLS or SASL settings.
 func (l *Loaded) useProtocol(broken brokenRule) {
 	const brokers = "kafka.brokers"
 	listener := ""

@@ -23,9 +23,9 @@ func (l *Loaded) isNonDefault(path string) bool {
 	return s != nil && s.format(&l.Settings) != s.Default
 }
 
-// rejectUnused is called for a setting that would have no effect, and reports a mistake if it is set anyway. If the value
-// comes from a Kafka client file or is inherited from the kafka section, rejectUnused silently resets it instead, because
-// such a value is often meant for another client or cluster.
+// rejectUnused handles a setting that would have no effect. If the setting doesn't have its default value, rejectUnused
+// reports a mistake. The exception is a value that comes from a Kafka client file, or is inherited from the kafka section.
+// Such a value is often meant for another client or cluster, so rejectUnused silently resets the setting.
 func (l *Loaded) rejectUnused(broken brokenRule, path, format string, args ...any) {
 	switch {
 	case !l.isNonDefault(path):

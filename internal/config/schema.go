@@ -15,9 +15,10 @@ import (
 // check the range of a number that is written as a string.
 func JSONSchema() string { return jsonSchema(table) }
 
-// FileSchema returns the text of docs/coordsvc.schema.json. It is JSONSchema plus the settings that only the command-line
-// client uses, such as server and token-file. The Helm chart uses JSONSchema instead, to catch an indentation mistake: if
-// a user forgets to indent token-file under auth, FileSchema accepts the line as the client's setting.
+// FileSchema returns the text of docs/coordsvc.schema.json. This schema has all settings of JSONSchema, plus the settings
+// that only the command-line client uses, such as server and token-file. The Helm chart uses JSONSchema instead, because
+// FileSchema would miss an indentation mistake. If auth.token-file loses its indentation, FileSchema accepts the line as
+// the client's token-file.
 func FileSchema() string { return jsonSchema(table, terminalTable...) }
 
 func jsonSchema(table []*Setting, terminal ...*Setting) string {
@@ -157,9 +158,9 @@ func (s *Setting) schema() object {
 	return o
 }
 
-// choices adds the allowed values in l.OneOf to the schema o. It adds an enum, from which editors can suggest values. It
-// also adds a pattern that accepts the values and the alternative words in l.words, in any letter case. It returns the
-// JSON types that a value may have.
+// choices adds a setting's allowed values (l.OneOf) to the JSON schema o, in two forms. An enum lets editors suggest the
+// values. A pattern accepts the values and their synonyms (l.words) in any letter case. choices returns the JSON types
+// that the setting may have.
 func (l Limit) choices(o object, types []string) []string {
 	values := make([]any, 0, len(l.OneOf)+1)
 	for _, v := range l.OneOf {

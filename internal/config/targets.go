@@ -13,8 +13,8 @@ type Target struct {
 }
 
 // OverriddenTargets returns the brokers and coordsvc services that appear in the settings, but that the command doesn't
-// use. It assumes that the command uses t.Server, or the top-level kafka.brokers if t.Server is not set. The brokers of
-// named clusters therefore always count as unused.
+// connect to. If t.Server is set, the command is assumed to connect to that service. Otherwise it is assumed to connect to
+// the top-level kafka.brokers. So the result always includes the brokers of named clusters.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings

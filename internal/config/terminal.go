@@ -67,10 +67,10 @@ var similarServiceSettings = map[string]string{
 
 // keepTerminal saves the settings of the command-line client, such as server and token, for [Loaded.Terminal].
 //
-// If listens is true, the settings are for the service. keepTerminal then also warns about client settings that may be
-// misplaced service settings. For example, auth.token-file becomes the client's token-file if it loses its indentation,
-// and the service would silently run without authentication. There is no warning if the setting "server" is set too, or
-// for COORDSVC_TOKEN.
+// The argument "listens" is true if the settings are for the service. keepTerminal then also warns about settings of the
+// command-line client that may have been meant for the service. For example, if auth.token-file loses its indentation, it
+// becomes the client's token-file. The service would then silently run without authentication. There is no warning if the
+// setting "server" is set too, and none for COORDSVC_TOKEN.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
 		similar := similarServiceSettings[s.Path]
@@ -142,9 +142,9 @@ func strongest(values []located) *Terminal {
 }
 
 // chooseServerOrBrokers decides whether a command queries a coordsvc service or connects to Kafka directly. It clears
-// t.Server if the brokers come from a source with higher precedence, such as a flag over a file. If there is then no
-// server, it clears the token and the TLS files in t. In that case it also clears t.Cluster, if the brokers take
-// precedence over it.
+// t.Server if kafka.brokers comes from a source with higher precedence, such as a flag over a file. If the command has no
+// server after that, the token and the TLS files in t are cleared too. For such a command, t.Cluster is also cleared if
+// its source has lower precedence than the source of kafka.brokers.
 func (l *Loaded) chooseServerOrBrokers(t *Terminal) error {
 	brokers := l.Origin(brokersSetting)
 	if file := l.Origin(propertiesFile); brokers.Source == SourceProperties || file.Source == SourceFlag && brokers.Source != SourceFlag {
