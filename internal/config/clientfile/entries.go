@@ -26,8 +26,8 @@ func option(name string) string { return optionPrefix + name }
 // find takes alternative names for one config, and returns the entry for the first name that has a value. It resolves
 // placeholders such as ${env:NAME} in the value, and records any mistake or warning about it.
 //
-// find marks the entry as used, which prevents the warning about an unused config. Entries with an alternative name and
-// the same value are marked too.
+// find marks the entry as used, which prevents the warning about an unused config. If the file sets the same value under
+// another of the given names, find marks that entry too.
 func (t *translator) find(names ...string) (entry, bool) {
 	i := slices.IndexFunc(names, t.has)
 	if i < 0 {
@@ -81,8 +81,8 @@ func (t *translator) set(path, value string, from entry) {
 	t.file.Settings = append(t.file.Settings, Setting{Path: path, Value: value, Key: key, Line: from.line, Variable: from.variable})
 }
 
-// setValue looks up names with [translator.find], and copies the entry's value to the coordsvc setting at path. It
-// reports whether it found an entry.
+// setValue copies the value of a client config to the coordsvc setting with the given path. The remaining arguments are
+// alternative names for that config (see [translator.find]). setValue reports whether it found the config.
 func (t *translator) setValue(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if ok {
@@ -91,9 +91,9 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline is like setValue, but for a secret or a certificate that is written in the properties file itself. path
-// identifies a setting whose value is a file name, such as kafka.sasl.password-file. setInline sets it to the name of the
-// properties file, and stores the secret or certificate for File.Text to return.
+// setInline is like setValue, but for a secret or a certificate that is written in the properties file itself. The
+// argument path names a coordsvc setting that expects a file name, such as kafka.sasl.password-file. That setting gets the
+// name of the properties file. The secret or certificate is stored separately, and File.Text returns it.
 func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {
@@ -113,8 +113,9 @@ func (t *translator) setLocation(path string, names ...string) bool {
 	return ok
 }
 
-// absolute makes a path absolute, so that errors show where the file was expected. If the file doesn't exist and the path
-// may be a misplaced secret, absolute returns the path unchanged (see redact.Join).
+// absolute makes a path absolute, so that errors show where the file was expected. Users sometimes give a secret where a
+// path is expected. So if the file doesn't exist and the path looks like it could be a secret, absolute returns the path
+// unchanged. Errors can then still redact it (see redact.Join).
 func absolute(path string) string {
 	if dir, err := os.Getwd(); err == nil && !filepath.IsAbs(path) {
 		return redact.Join(dir, path)

@@ -44,10 +44,10 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Keep a variable only if it changes the login:
-		//   - Its value must differ from the file's. An empty value equals an unset option, except for the endpoint
-		//     identification algorithm, where it turns off the host name check.
-		//   - If the file doesn't set the option, the value must also differ from what coordsvc does anyway.
+		// Keep a variable only if it changes the login. Skip it in two cases:
+		//   - The variable has the same value as the option in the file. An unset option counts as empty. But an empty endpoint
+		//     identification algorithm is not skipped for this reason, because it turns off the host name check.
+		//   - The file doesn't set the option, and the value matches coordsvc's own behavior (see equivalentValues).
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})

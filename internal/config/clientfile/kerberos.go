@@ -111,7 +111,9 @@ func (t *translator) kinitCommand() {
 	}
 }
 
-// kerberosFile is like setLocation, but for a keytab or a ticket cache, whose name may begin with a type such as FILE:.
+// kerberosFile sets the setting at path to the location of a keytab or a ticket cache, and reports whether it found an
+// entry with one of the given names. Unlike setLocation, it handles a location that begins with a type, such as FILE: (see
+// [KerberosPath]).
 func (t *translator) kerberosFile(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if !ok {

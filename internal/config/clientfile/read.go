@@ -32,8 +32,9 @@ type File struct {
 	OAuthTruststorePassword string
 
 	texts map[string]string // inline secrets and certificates, by setting path; see Text
-	// overridable holds the login module options that an environment variable can override in Strimzi's client. It maps each
-	// option's name to the value in the file, or to "" if the file doesn't set the option.
+	// overridable holds the login module options that Strimzi's OAuth client also reads from environment variables. It maps
+	// each option's name to the value in the file, or to "" if the file doesn't set the option. [File.Variables] uses these
+	// values to find the environment variables that would change the login.
 	overridable map[string]string
 }
 
@@ -105,8 +106,9 @@ type translator struct {
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// activePrefixes holds the prefixes of the configs that warnAboutEntries may warn about. Normally these are the configs
-	// that apply to the file's security protocol and SASL mechanism. For example, it includes "ssl." if the file uses TLS.
+	// activePrefixes holds the prefixes of the configs that warnAboutEntries may warn about. The prefixes depend on the
+	// file's security protocol and SASL mechanism. For example, "ssl." is included if the file uses TLS. If the file has no
+	// security.protocol, warnAboutUnused sets the TLS, login and token prefixes, to warn that such configs have no effect.
 	activePrefixes []string
 }
 

@@ -71,10 +71,11 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the config names under which [translator.find] should look for one credential. first is the name in
-// Java's client, and second is the name in librdkafka. second is included only if both entries have the same value. find
-// then marks both as used, so the duplicate causes no warning about an unused config. second is never a fallback for a
-// missing first, because coordsvc could then combine one client's user name with the other client's password.
+// orSame returns the config names under which [translator.find] should look for one credential. Its arguments are the
+// credential's name in Java's client and its name in librdkafka. The result always has the Java name. It has the
+// librdkafka name only if both entries have the same value. find then marks both entries as used, so the duplicate causes
+// no warning about an unused config. The librdkafka entry never replaces a missing Java entry, because coordsvc could then
+// combine one client's user name with the other client's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
 		return []string{first, second}
@@ -116,9 +117,9 @@ func (t *translator) addOptions(found *login, line int) {
 	}
 }
 
-// refuseClasses records a mistake if a config in configNames is set to a custom Java class, because coordsvc can't run
-// Java code. allowedClasses lists the classes whose behavior coordsvc implements itself. In the file, their names may
-// have an extra package prefix.
+// refuseClasses records a mistake for each config in configNames that names a custom Java class, because coordsvc can't
+// run Java code. allowedClasses lists the classes whose behavior coordsvc implements itself. A class in the file is
+// accepted if its name ends with an entry of allowedClasses, so it may have an extra package prefix.
 func (t *translator) refuseClasses(allowedClasses []string, configNames ...string) {
 	for _, name := range configNames {
 		if e, ok := t.find(name); ok && !hasAnySuffix(e.value, allowedClasses) {

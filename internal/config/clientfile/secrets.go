@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// This file keeps secrets out of messages and out of other settings. The risk is a missing line break or quote: the next
-// config, which may be a secret, then becomes part of the previous value.
+// This file keeps secrets out of messages and out of other settings. If a line break or a quote is missing in a client
+// file, one value also includes the entry that follows it. That entry may hold a secret.
 
 // secretName matches the names of configs and options whose values are meant to hold a secret or PEM text.
 var secretName = regexp.MustCompile(`(?i)(password|passphrase|secret|secretaccesskey|token|assertion|jaas\.config|keystore\.key|\.pem|\.certificates|\.chain)$`)

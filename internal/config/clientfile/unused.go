@@ -21,9 +21,9 @@ var (
 	kerberosPrefixes = []string{"sasl.kerberos."}
 )
 
-// harmless matches the configs that need no warning, because they affect neither who logs in nor which servers are
-// trusted. They cover timeouts, retries, logging, how a client parses its own token or renews its Kerberos tickets, and
-// broker configs.
+// harmless matches the configs that coordsvc ignores without a warning. These configs affect neither who logs in nor which
+// servers are trusted. Some are configs for brokers, not for clients. Others control things such as timeouts, retries,
+// logging, the parsing of the client's own token, and the renewal of Kerberos tickets.
 var harmless = regexp.MustCompile(`^(` + strings.Join([]string{
 	`sasl\.login\.(refresh|retry|connect|read)\..*`,
 	`sasl\.kerberos\.(min\.time\.before\.relogin|ticket\.renew\..*|principal\.to\.local\.rules)`,
