@@ -26,8 +26,8 @@ func commonPrefix(keys []string) string {
 }
 
 // grantFor returns the advice and the kafka-acls.sh commands for keys that Kafka doesn't let coordsvc describe
-// (NOT_ALLOWED). The API usually supplies a command for each key. If there are more than maxNamedKeys commands, grantFor
-// replaces them with one command for the keys' common prefix if it can, and otherwise keeps only the first few.
+// (NOT_ALLOWED). The commands come from the keys' explanations, and grantFor returns at most maxNamedKeys of them. If
+// there are more, grantFor tries to replace them with one command for the keys' common prefix.
 func (p *page) grantFor(kind *keyKind, results []*result) (advice, command string) {
 	var keys, commands []string
 	for _, r := range results {
@@ -63,7 +63,7 @@ func (p *page) grant(operation string, resources ...string) string {
 }
 
 // isGrant reports whether a shell command grants an ACL to User:coordsvc. Suggested commands use that name as a
-// placeholder for coordsvc's real principal.
+// placeholder if coordsvc doesn't know its own principal.
 func isGrant(command string) bool {
 	return strings.Contains(command, " --allow-principal User:coordsvc ")
 }

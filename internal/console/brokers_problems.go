@@ -18,8 +18,9 @@ func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {
 	return notices
 }
 
-// healthNotices holds the text and the icon for some values of KeyPartition.health. [brokerTable.problems] handles two
-// other cases itself: partitions without a leader, and those where commits fail.
+// healthNotices holds the notices for unhealthy partitions, by the value of KeyPartition.health. Each predicate completes
+// a sentence such as "The keys in 3 partitions ...". The table leaves out partitions without a leader and partitions where
+// commits fail, because [brokerTable.problems] builds their notices separately.
 var healthNotices = []struct {
 	health, predicate string
 	tone              tone
@@ -69,7 +70,7 @@ func (t *brokerTable) problems(all partitions, known *coordsvcv1.ListBrokersResp
 	return list
 }
 
-// partitionWarnings returns one notice for each distinct warning, which names the partitions that have that warning.
+// partitionWarnings returns one notice for each distinct warning. Each notice names the partitions that have the warning.
 func partitionWarnings(all partitions) (list []notice) {
 	var warnings []string
 	for _, p := range all {
@@ -173,8 +174,8 @@ func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
 
-// mustStayUp returns the brokers that must keep running until the given failed brokers are back. A broker is included if it
-// is not safe to stop, and is in the ISR of a partition that has a replica on a failed broker.
+// mustStayUp returns the brokers that must keep running until the given failed brokers are back. Such a broker has the
+// verdict NOT_SAFE, and is in the ISR of a partition that also has a replica on a failed broker.
 func (t *brokerTable) mustStayUp(down []int32, all partitions) (nodes []int32) {
 	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {

@@ -60,8 +60,8 @@ type API interface {
 	// Caller returns the name of the authenticated caller, or "". The name comes from the latest API call for this HTTP
 	// request.
 	Caller(ctx context.Context) string
-	// ReadBody reads the body of the HTTP request, within the server's limits on size and memory. Call it only after an
-	// API call has succeeded for the same HTTP request.
+	// ReadBody reads the body of the HTTP request, within the server's limits on size and memory. Call it only after an API
+	// call has succeeded for the same HTTP request. That call creates the memory reservation to which the body is charged.
 	ReadBody(ctx context.Context) ([]byte, error)
 	// ReadQuery parses a query as the REST API does. WriteErrorHeader writes the HTTP status and the headers that the
 	// REST API would send for an error.
@@ -69,7 +69,7 @@ type API interface {
 	WriteErrorHeader(w http.ResponseWriter, s *status.Status)
 }
 
-// Config holds the settings of the service that the pages depend on.
+// Config holds the service settings that the console's pages need.
 type Config struct {
 	// Tokens and Certificates are set if callers need bearer tokens or client certificates, respectively.
 	// Docs is set if the server has the page /docs.

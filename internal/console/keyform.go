@@ -28,9 +28,9 @@ type keyForm struct {
 	req coordsvcv1.FindCoordinatorsRequest
 }
 
-// readKeys reads distinct keys from the parameters "keys" and "key", up to the given limit. It then stores them in
-// p.params[field], so that links to this page include them. In a POST, each line is a key. In a GET, each parameter value
-// is a key, and may contain line breaks.
+// readKeys reads the distinct keys from the parameters "keys" and "key", and returns an error if their number exceeds the
+// limit. In a POST, each line is a key. In a GET, each parameter value is a key, and may contain line breaks. readKeys
+// stores the keys in p.params[field], so that links to this page include them.
 func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	given := slices.Concat(p.params["keys"], p.params["key"])
 	f.Text, f.Limit, f.Kinds = strings.Join(given, "\n"), limit, allKinds

@@ -39,7 +39,8 @@ type brokerTile struct {
 const (
 	overviewTimeout = 2 * time.Second
 	// The overview doesn't look for rebalancing groups in a cluster with more than maxListedTwice groups. The brokers have
-	// already listed all groups for the counts, and would have to list them a second time.
+	// already listed all groups once, so that the overview can count them. To find the rebalancing groups, the brokers would
+	// have to list their groups a second time.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
 	// The overview shows no example groups in a cluster with more than maxSampled groups, because the brokers must list
