@@ -22,7 +22,8 @@ import (
 // are talking to the demo instead of a real cluster.
 const ClusterID = "coordsvc-demo"
 
-// A Cluster is a running simulated cluster. Its Layout changes only through Change and Report.
+// A Cluster is a running simulated cluster. After the start, only the methods [Cluster.Change] and
+// [Cluster.Report] change its Layout.
 type Cluster struct {
 	mu     sync.RWMutex // keeps Change and Report from running while a response is being built
 	ports  []*port
@@ -40,7 +41,8 @@ type Cluster struct {
 	work sync.WaitGroup
 }
 
-// Start starts the brokers that are not down. The caller must call Close.
+// Start starts a simulated cluster. The brokers in layout.Down and layout.Crashed accept no connections. The
+// caller must call Close.
 func Start(layout Layout) (*Cluster, error) {
 	if layout.Listen == nil {
 		layout.Listen = func(int32) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }

@@ -53,7 +53,8 @@ func (c *Cluster) describeConfigs(req *kafkawire.DescribeConfigsRequest) kafkawi
 	return resp
 }
 
-// describeACLs responds that the cluster has no authorizer, unless the layout has a hidden topic.
+// describeACLs answers DescribeAcls. If the layout hides a topic from coordsvc, the cluster must seem to have an
+// authorizer, so the response is an empty list of ACLs. Otherwise the response is SECURITY_DISABLED.
 func (c *Cluster) describeACLs() kafkawire.Response {
 	if slices.ContainsFunc(c.layout.Topics, func(t Topic) bool { return t.Hidden }) {
 		return new(kafkawire.DescribeACLsResponse)
