@@ -52,7 +52,8 @@ const (
 	maxKeys   = 100       // the limit on keys in a store, because reading each key decrypts the certificates again
 )
 
-// checkRounds refuses a store whose password would take minutes to check.
+// checkRounds returns an error if the MAC of a PKCS #12 store declares more than maxRounds hash iterations. Checking the
+// password of such a store could take minutes.
 func checkRounds(content []byte) error {
 	var store pfx
 	if _, err := asn1.Unmarshal(content, &store); err == nil && store.MAC.Rounds > maxRounds {
@@ -114,8 +115,8 @@ func isKey(bag asn1.RawValue) bool {
 	return err == nil && (kind.Equal(oidKeyBag) || kind.Equal(oidShroudedKeyBag))
 }
 
-// sign computes a new MAC for the store, in the format of RFC 9579. The store exists only in memory, so one round and a
-// fixed salt are enough.
+// sign computes a new MAC for the store, in the format of RFC 9579. splitByKey needs this after it has changed the store's
+// content. The changed store exists only in memory, so one PBKDF2 iteration and a fixed salt are enough.
 func (p *pfx) sign(password string) error {
 	type algorithm = pkix.AlgorithmIdentifier
 	salt, hash := make([]byte, 16), algorithm{Algorithm: oidHMACWithSHA256}
