@@ -96,8 +96,8 @@ func (s scope) covers(certificate *x509.Certificate, issuer pkix.RDNSequence) bo
 	})
 }
 
-// whyIncomplete returns an error if the list may omit a revoked certificate, even among the certificates that it applies
-// to (see scope). The error's text completes a sentence that begins with "the certificate revocation list".
+// whyIncomplete returns an error if the list might omit a revoked certificate that is within its scope, as a delta CRL
+// does. The error's text completes a sentence that begins with the words "the certificate revocation list".
 func (l crl) whyIncomplete() error {
 	const advice = "; add the complete list of this CA"
 	if l.scope.OnlyReasons.FullBytes != nil {
