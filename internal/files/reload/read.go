@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// MaxFileSize limits the memory that is wasted if a setting names the wrong file. For comparison, a bundle of all
-	// public CAs is 200 KiB.
+	// MaxFileSize is the size in bytes of the largest file that [Read] accepts. The limit avoids wasting memory if a setting
+	// names the wrong file. For comparison, a bundle of all public CAs is 200 KiB.
 	MaxFileSize = 1 << 20
 	// MaxTotalSize limits the combined size of files that are read together, such as the files in a directory.
 	MaxTotalSize = 8 << 20

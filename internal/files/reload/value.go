@@ -52,8 +52,9 @@ type Status struct {
 
 type digest [sha256.Size]byte
 
-// Load reads the files and makes the first value. The function parse gets the contents in the order of
-// the files. If one file is wrong, parse should return an *Error.
+// Load reads and parses the files, and returns a [Value] that holds the result. The parse function receives
+// the contents in the same order as the files are listed. If a particular file is invalid, parse should
+// return an *Error that names that file.
 func Load[T any](files []File, parse func(contents [][]byte) (*T, error)) (*Value[T], error) {
 	v := &Value[T]{files: files, parse: parse}
 	if _, err := v.Check(); err != nil {
@@ -102,9 +103,9 @@ func (v *Value[T]) Check() (changed bool, err error) {
 	return true, v.status.Err
 }
 
-// replace parses the contents of the files and makes the result the current value. Its arguments are the three results of
-// readAll, so seen is the digest of the contents. If readAll has failed, replace changes nothing and returns err. The
-// caller holds mu.
+// replace parses the contents of the files and makes the result the current value. Its arguments come from readAll: the
+// contents, their digest, and readAll's error. If reading or parsing has failed, replace keeps the current value and
+// returns the error. The caller holds mu.
 func (v *Value[T]) replace(contents [][]byte, seen digest, err error) error {
 	if err != nil || seen == v.inUse { // in the second case, the files are back to the version in use
 		return err
