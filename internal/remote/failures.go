@@ -27,7 +27,8 @@ import (
 
 // These are the reasons in the ErrorInfo detail of the errors that this package creates.
 const (
-	// ReasonUnreachable means that the service did not respond, or that another server responded.
+	// ReasonUnreachable means that the client could not reach the service's API. For example, the service did not respond,
+	// TLS failed, the URL's path is wrong, or another server responded.
 	ReasonUnreachable = "SERVICE_UNREACHABLE"
 	// ReasonUnauthenticated means that the service does not accept the credentials.
 	ReasonUnauthenticated = "UNAUTHENTICATED"

@@ -68,9 +68,9 @@ func (c *Client) checkRedirect(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// A watchedConn detects that the user gave the URL of a gRPC port instead of the REST port. A gRPC server begins by
-// sending an HTTP/2 SETTINGS frame. Without this check, net/http would log these bytes or return one of several errors,
-// depending on which side writes first.
+// A watchedConn is a connection that detects whether the user gave the URL of the gRPC port instead of the REST port. It
+// looks for the HTTP/2 SETTINGS frame that a gRPC server sends first. Without this check, net/http would log the frame's
+// bytes or return one of several errors, depending on whether the client or the server writes first.
 type watchedConn struct {
 	net.Conn
 
