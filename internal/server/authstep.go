@@ -129,8 +129,8 @@ func (a *access) authorize(caller auth.Caller, cluster string, req any) error {
 	case *coordsvcv1.ListBrokersRequest, *coordsvcv1.ListClustersRequest:
 		// Every authenticated caller may make these calls, for any cluster that the policy lets it see.
 	case *coordsvcv1.ListPartitionsRequest, *coordsvcv1.OkToStopRequest, *coordsvcv1.IsWholeRequest:
-		// Every authenticated caller may make these calls too. The responses contain no keys, and they name only the
-		// topics that the policy lets the caller see.
+		// Every authenticated caller may also call ListPartitions, OkToStop and IsWhole. Their responses contain no keys, and
+		// name only the topics that the policy lets the caller see.
 	case *coordsvcv1.ListKeysRequest:
 		// Every authenticated caller may list keys, because the service omits the keys that the caller may not see
 		// (withNameFilters).

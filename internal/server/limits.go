@@ -142,8 +142,8 @@ func newLimiter(cfg Config) *limiter {
 type permit struct {
 	limits *limiter
 	memory reservation
-	// leaveShare releases what the call holds under the per-cluster limits and the limits for expensive calls (see
-	// shares.go). It is nil if the call holds nothing under those limits.
+	// leaveShare releases the call's part of the shares, which are the limits per cluster and for expensive calls (see
+	// shares.go). leaveShare is nil if the call doesn't count toward any share.
 	leaveShare func()
 }
 
@@ -197,8 +197,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// A console page makes several API calls with one permit. So give back what the previous call took from the separate
-			// limits for its cluster and its kind of call (shares.go).
+			// A console page makes several API calls with one permit. The permit may therefore still count the page's previous
+			// call against the limits per cluster and per kind of call (shares.go). Release that share first.
 			permit.endShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit
@@ -278,7 +278,8 @@ func tooSlow(timeout time.Duration) *status.Status {
 	return newStatus(codes.DeadlineExceeded, "REQUEST_TOO_SLOW", fmt.Sprintf("the request did not arrive completely within %v", timeout))
 }
 
-// reserveKeys reserves the memory for n keys, or returns an error if the call has too many keys.
+// reserveKeys reserves the memory for n keys. It returns an error if the call has too many keys, or if not
+// enough memory is left.
 func (l *limiter) reserveKeys(n int, memory *reservation) error {
 	if n > l.maxKeys {
 		return l.tooManyKeys(strconv.Itoa(n))

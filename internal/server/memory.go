@@ -22,7 +22,7 @@ const (
 // These constants estimate the additional memory, in bytes, of an inspection: a list, a check such as OkToStop, or a
 // lookup with explanations. An explained key needs memory for its explanation and that explanation's JSON. The explanation
 // quotes the key, so each byte of the key counts several times. A key in a page of ListKeys needs memory for its row and
-// that row's JSON. TestCostOfListingAndExplainingGroupsStaysUnder200MiB checks the estimate.
+// that row's JSON. TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory checks the estimate.
 const (
 	memoryPerInspection    = 2 << 20
 	memoryPerExplainedKey  = 2560

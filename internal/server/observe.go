@@ -61,7 +61,8 @@ func tracing(t *telemetry.Tracing) step {
 		defer func() { span.End(code, reason) }()
 		resp, err = handler(ctx, req)
 
-		// The keys aren't known any earlier, because the admission step reads the request, and that step runs inside handler.
+		// Record the keys only after handler has returned. The request is read by the admission step, which runs
+		// inside handler.
 		if keyType, keys := requestedKeys(req); keys != nil {
 			span.Asked(keyType, len(keys))
 		}

@@ -44,8 +44,9 @@ func restCallOf(ctx context.Context) *restCall {
 }
 
 // admit counts this HTTP request against the limit on calls in flight, and returns its permit. A console page makes
-// several API calls, which all get the same permit. The permit is normally held until ServeHTTP has written the response,
-// because the response occupies memory until then.
+// several API calls, which all get the same permit. The permit is held until ServeHTTP has written the response, because
+// the response occupies memory until then. A refused call may give up its permit sooner (see
+// [restCall.releasePermitEarly]).
 func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	if c.permit == nil {
 		c.permit, err = l.admit()
@@ -53,9 +54,10 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	return c.permit, err
 }
 
-// releasePermitEarly stops counting a refused call as in flight, and frees its memory. Other calls keep
-// their permit until they are logged and their response is written. If refused calls did so too, clients
-// that keep repeating a refused call would crowd out other calls. releasePermitEarly does nothing for a
+// releasePermitEarly releases the permit of a call that was refused with RESOURCE_EXHAUSTED. The call then
+// no longer counts as in flight, and its reserved memory is free again. Other calls keep their permit until
+// they are logged and their response is written. A refused call must not keep its permit that long, or
+// clients that keep repeating such a call would crowd out other calls. releasePermitEarly does nothing for a
 // console page, whose later API calls need the same permit.
 func (c *restCall) releasePermitEarly() {
 	if !c.isConsolePage {

@@ -182,9 +182,9 @@ type Server struct {
 	grpcListener, restListener, adminListener net.Listener
 }
 
-// drain signals the two stages of a shutdown. First, the stopping flag is set: the server reports that it is not ready,
-// but still serves. After DrainDelay, endStreams cancels the context in the streams field, which ends the health and
-// reflection streams.
+// drain holds the signals for the two stages of a shutdown. In the first stage, drain.stopping is set. The server then
+// reports that it is not ready, but still serves. The second stage begins after DrainDelay, when the server calls
+// drain.endStreams. That call cancels the context drain.streams, which ends the gRPC health and reflection streams.
 type drain struct {
 	stopping   atomic.Bool
 	streams    context.Context

@@ -37,8 +37,8 @@ type shares struct {
 	waiting quota // the memory of the inspections that are waiting in a queue
 	kept    quota // the memory of the lists that the service keeps for later pages
 
-	// runningLists limits the memory of the running lists, and runningOthers that of the other running inspections. Both
-	// count all clusters together.
+	// runningLists limits the memory of the ListKeys and ListPartitions calls that are running. runningOthers limits the
+	// memory of all other running inspections. Both limits apply to all clusters together.
 	runningLists, runningOthers quota
 }
 

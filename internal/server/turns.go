@@ -56,8 +56,8 @@ func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeou
 		return err
 	}
 
-	// The admission interceptor has reserved memory for each key's result. Free that memory, because a waiting call has no
-	// results yet. The estimate from memoryOf includes the results, and is reserved when the call runs.
+	// The admission interceptor has reserved memory for each key's result. A waiting call has no results yet, so free that
+	// memory. When the call gets to run, it reserves the estimate from memoryOf, which includes the results.
 	if find, ok := req.(*coordsvcv1.FindCoordinatorsRequest); ok {
 		i.memory.shrink(max(0, i.memory.taken-memoryPerKey*int64(len(find.GetKeys()))))
 	}
