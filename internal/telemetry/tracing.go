@@ -174,8 +174,9 @@ func (t *Tracing) Call(ctx context.Context, fullMethod, protocol, requestID stri
 	return ctx, CallSpan{span}
 }
 
-// OpenTelemetry has renamed these attributes, but dashboards still search for the old names, so spans carry both.
-// rpc.method kept its name but changed its format, so spans carry only the new format, which includes the service name.
+// These are the old names of attributes that OpenTelemetry has changed. Dashboards still search for the old names, so
+// spans carry them in addition to the new ones. The attribute rpc.method can't be sent both ways, because only its format
+// changed. Spans use its new format, which includes the service name.
 const (
 	oldRPCSystem     = "rpc.system"
 	oldRPCService    = "rpc.service"
