@@ -19,7 +19,8 @@ type Warning struct {
 	Problem, Advice string
 }
 
-// Text returns the complete message. key is the key at index First.
+// Text returns the complete message. The caller passes the first key that has the problem, which is the key
+// at index w.First.
 func (w Warning) Text(key string) string {
 	const shownBytes = 60
 
@@ -57,8 +58,8 @@ var oddities = []oddity{
 // because only the first match counts, and a comment may contain commas or quotes too.
 var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", ListAdvice}}, oddities)
 
-// jsonOddities applies to keys from a JSON array, whose strings may still contain the line breaks of the file they came
-// from.
+// jsonOddities lists the signs of a mistake in keys that came from a JSON array. It adds a check for line breaks, because
+// such keys may have been copied from the lines of a file.
 var jsonOddities = slices.Insert(slices.Clone(oddities), 1,
 	oddity{containsAny("\r\n"), "has a line end", asIs + "strip the line ends, and send each line as a separate string"})
 
