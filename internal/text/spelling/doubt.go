@@ -11,8 +11,8 @@ var (
 	// placeholder matches variables that a shell, Kubernetes, Windows or a template should have replaced, and
 	// placeholders from manuals such as <password>.
 	placeholder = regexp.MustCompile(`\$\{[^{}]+\}|\{\{[^{}]+\}\}|^(\$\([^()]+\)|\$[A-Z_][A-Z0-9_]*|%\w+%|<[\w -]+>)$`)
-	// driveWithoutSlash matches a Windows path that has lost its backslashes, such as C:kafkaca.pem, even if a directory
-	// was put in front of it.
+	// driveWithoutSlash matches a Windows path that has lost its backslashes, such as C:kafkaca.pem. It also matches such a
+	// path after a directory, as in /etc/C:kafkaca.pem.
 	driveWithoutSlash = regexp.MustCompile(`(^|/)[A-Za-z]:[^/\\]`)
 )
 

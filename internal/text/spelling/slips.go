@@ -12,8 +12,9 @@ type Typed struct {
 	limit  int
 }
 
-// NewTyped prepares name for comparisons. The length of the name after [Fold] decides how many typos a match may have: one
-// for 3 to 7 bytes, two for 8 to 100 bytes (maxNameLength), and none otherwise.
+// NewTyped prepares a name that the user has typed, for comparison with known names. The length of the name after [Fold]
+// decides how many typos a match may have. A name of 3 to 7 bytes may have one typo, and a name of 8 to 100 bytes
+// (maxNameLength) may have two. A shorter or longer name may have none.
 func NewTyped(name string) *Typed {
 	t := &Typed{folded: Fold(name)}
 	switch n := len(t.folded); {
