@@ -64,16 +64,16 @@ type api struct {
 
 // apis lists every API that the package supports, with its versions. Some ranges differ from Kafka's on purpose.
 //
-// Metadata stops at v12, although Apache Kafka 4.4 has v13. That version only adds a top-level error code to the
-// response, for clients that expect REBOOTSTRAP_REQUIRED there. SaslHandshake will never get a version above v1
+// Metadata stops at v12, although Apache Kafka 4.4 has v13. The only change in v13 is a top-level error code in the
+// response, which lets a broker return REBOOTSTRAP_REQUIRED. Kafka will never give SaslHandshake a version above v1
 // (KAFKA-9577).
 //
 // OffsetFetch starts at v2, which added an error code for the whole group. With that code, even a request without topics
 // shows whether the broker coordinates the group. We need nothing from newer versions of OffsetFetch, ListTransactions and
 // DescribeConfigs, and brokers still support the highest versions listed here.
 //
-// ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We don't send v0, because it makes a Kafka 4.1
-// broker log errors: one for each partition that the broker has loaded since its last metadata change.
+// ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We don't send v0, because a v0 request makes a Kafka
+// 4.1 broker log errors. The broker logs one error for each partition that it loaded after its last metadata change.
 var apis = [...]api{
 	{APIKeyMetadata, "Metadata", VersionRange{0, 12}, 9},
 	{APIKeyOffsetFetch, "OffsetFetch", VersionRange{2, 8}, 6},

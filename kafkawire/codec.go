@@ -28,8 +28,8 @@ func decoder(src []byte, message string, key APIKey, v Version) codec {
 	return c
 }
 
-// encode calls fields twice: once to validate the message, and once to write it. fields must be a closure that uses c. It
-// doesn't get c as an argument, because that would make c escape to the heap.
+// encode runs the given function twice: once to validate the message, and once to write it. The function must be a closure
+// that uses c. Passing c to the function as an argument would make c escape to the heap.
 func (c *codec) encode(fields func()) ([]byte, error) {
 	fields()
 	if c.check.err != nil {

@@ -74,8 +74,8 @@ func topics[T any](c *codec, list *[]T, fields func(*T)) {
 	structs(c, "Topics", minTopic, list, fields)
 }
 
-// atMost makes a decoder reject the next array if it has more than limit elements. The last argument is the error message,
-// with a %d for the array's length and another for the limit.
+// atMost makes a decoder reject the next array if the array has more than limit elements. The argument format is the error
+// message, with a %d for the array's length and another for the limit.
 func (c *codec) atMost(field string, size, limit int, format string) {
 	if !c.decoding {
 		return

@@ -109,8 +109,8 @@ func (m *DescribeQuorumResponse) fields(c *codec) {
 			m.Partition.fields(c)
 		})
 	})
-	// The Nodes field was added in v2. In older versions, the encoder doesn't write the field, but still checks the lengths
-	// of the strings in it.
+	// The Nodes field is on the wire only from v2 on. But the encoder's validation pass checks the field in every version,
+	// so a string that is too long is always an error.
 	if c.version >= 2 || c.checking() {
 		structs(c, "Nodes", minQuorumNode, &m.Nodes, func(n *QuorumNode) { n.fields(c) })
 	}

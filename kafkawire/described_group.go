@@ -56,8 +56,8 @@ func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*D
 	})
 }
 
-// members encodes or decodes the array Members of a group. It calls the function fields once for each member. While that
-// function runs, s.member holds the member's epoch and partition counts.
+// members encodes or decodes a group's list of members. It calls the given function once for each member, to encode or
+// decode that member's fields. During each call, s.member holds the member's epoch and partition counts.
 func (s *assignmentSums) members(c *codec, g *DescribedGroup, fields func(*GroupMember)) {
 	i := 0
 	sharedStructs(c, "Members", minGroupMember, &g.Members, &s.memberLists, func(member *GroupMember) {

@@ -47,7 +47,8 @@ type Coordinator struct {
 	// NodeID, Host and Port identify the coordinator. The address is the one that the coordinator advertises for the
 	// listener on which the request arrived. After an error, the three fields are [NoNode], "" and -1.
 	NodeID int32
-	// Host is "" if it was null on the wire. The schema forbids null, but librdkafka's mock broker sends it with errors.
+	// Host is "" if it was null on the wire. The schema forbids a null host, but librdkafka's mock broker sends one when it
+	// returns an error.
 	Host      string
 	Port      int32
 	ErrorCode ErrorCode

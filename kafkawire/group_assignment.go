@@ -26,9 +26,10 @@ type GroupAssignment struct {
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
 	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
 	Stray *StrayAssignment
-	// Owned says which partitions of each topic are assigned in a classic group. It has an entry for each topic in Topics
-	// that a member subscribes to. A partition counts only if its owner subscribes to the topic. Each list is sorted and has
-	// no duplicates. Encode ignores Owned, and assigns consecutive partitions instead.
+	// Owned maps a topic's name to its assigned partitions, for a classic group. A topic has an entry if it is listed in the
+	// field Topics and at least one member subscribes to it. A partition is left out if the member that owns it doesn't
+	// subscribe to the topic. Each list is sorted and has no duplicates. Encode ignores Owned, and assigns consecutive
+	// partitions instead.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
 	// that the group has more than that.
@@ -62,8 +63,8 @@ const EpochLeft = -2
 // A GroupTopic is a topic of a [GroupAssignment].
 type GroupTopic struct {
 	Name string
-	// Partitions is one more than the highest partition number that any member owns or will get. It is 0 in a streams
-	// group.
+	// Partitions is one more than the highest partition number in any member's current or target assignment. It is 0 in a
+	// streams group.
 	Partitions int32
 }
 
@@ -229,9 +230,9 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions encodes or decodes an array of partition numbers, and returns the highest number plus one. When
-// decoding, it adds the array's length to *count, and appends the numbers to *kept unless kept is nil. When encoding, it
-// writes *count consecutive numbers: first, first+1 and so on.
+// countPartitions encodes or decodes an array of partition numbers. It returns the highest number plus one, or 0 if the
+// array is empty. When decoding, it adds the array's length to *count. If the argument kept is not nil, it also appends
+// the numbers to *kept. When encoding, it writes *count consecutive numbers, starting with the argument first.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {
