@@ -69,8 +69,9 @@ func (a *activity) End() {
 	a.inFlight.Add(-1)
 }
 
-// Responded records a response. Pass false if the connection is still being set up. A response at that stage shows that
-// the broker is running, but not that it will serve us, because it may still reject the password.
+// Responded records a response from the broker. The argument "ready" is false if the connection is still being set up. A
+// response during the setup shows that the broker is running, but not that it will serve us, because it may still reject
+// the password.
 func (a *activity) Responded(ready bool) {
 	now := a.clock.now()
 	a.waitingSince.Store(now)

@@ -15,8 +15,9 @@ import (
 // This file runs the checks that find out which cluster and which broker each address leads to. address_problems.go
 // reports what is wrong in their results, as [AddressProblem] values.
 
-// checkTimeout is how long callers wait for an address check if some addresses don't respond. To allow for a slow link,
-// [Cluster.forEach] waits longer, by twice the duration of the last successful dial.
+// checkTimeout is the base time that callers wait for an address check if some addresses don't respond. To allow for a
+// slow link, [Cluster.forEach] adds twice the duration of the last successful dial. It adds more time if an ACL keeps the
+// pool from reading the brokers' ids.
 const checkTimeout = 500 * time.Millisecond
 
 // A check is a background task that callers can wait for. Fields of type *check are guarded by [Cluster.mu].
@@ -36,9 +37,9 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach runs f concurrently for each of the brokers, and returns when all calls of f have finished. k is the background
-// check that these calls belong to. If the calls take too long (see checkTimeout), forEach calls k.end to release the
-// goroutines that wait for k. The calls of f keep running.
+// forEach runs f concurrently for each of the brokers, and returns when all calls of f have finished. The calls belong to
+// the background check k, which other goroutines may be waiting for. If the calls take too long (see checkTimeout),
+// forEach lets those goroutines stop waiting. The calls of f keep running.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
 		// Wait longer if an ACL keeps the pool from reading a broker's id from its configs. The pool may then infer the id
@@ -67,9 +68,10 @@ func (k *check) wait(ctx context.Context) {
 }
 
 // CheckBootstrap waits until the pool has tried every bootstrap address once, or until ctx ends. Afterwards,
-// [Cluster.AddressProblems] shows whether the addresses belong to different clusters. Once a broker has responded,
-// CheckBootstrap waits only about half a second for addresses that don't respond. Later calls don't wait for them again.
-// With only one bootstrap address there is nothing to compare, so it returns immediately.
+// [Cluster.AddressProblems] shows whether the addresses belong to different clusters. Once a broker has responded, the
+// wait for addresses that don't respond is short: about half a second, or longer on a slow link or if an ACL hides the
+// brokers' ids. Later calls don't wait for those addresses again. With only one bootstrap address there is nothing to
+// compare, so CheckBootstrap returns immediately.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBootstrap()
@@ -166,9 +168,8 @@ func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 }
 
 // recheckBootstrap makes the pool ask the bootstrap addresses for their cluster ids again, because the cluster may have
-// been recreated. It normally clears the old ids. But if the old ids show that the addresses lead to different clusters,
-// it keeps them so that this problem is still reported. That matters because the pool may now switch to another of these
-// clusters. The caller holds c.mu.
+// been recreated. The old ids are cleared, unless they show that the addresses lead to different clusters. That problem
+// must still be reported, because the pool may now switch to another of these clusters. The caller holds c.mu.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {

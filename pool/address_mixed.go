@@ -19,21 +19,23 @@ import (
 // first hint is that two addresses return broker lists with no address in common. Two listeners of one cluster do that
 // too, so the pool then compares broker configs and topics.
 //
-// Two cases go undetected: clusters that advertise a common address, and a cloned cluster whose broker configs the pool
-// is not allowed to read.
+// The pool can miss that two clusters are different in two cases. In the first, the broker lists of the two
+// clusters have an address in common. In the second, one cluster is a clone of the other, and the pool is
+// not allowed to read the broker configs.
 
 const (
 	// compareAgainAfter is the pause before the pool checks again whether the bootstrap addresses lead to the same cluster.
-	// It applies after a comparison that failed or found different clusters. After a comparison that found just one cluster,
-	// the pool normally waits longer (askAgainAfter).
+	// It applies after a comparison that failed or found different clusters. For the pause after a comparison that found
+	// just one cluster, see askAgainAfter.
 	compareAgainAfter = 10 * time.Second
 	compareTimeout    = 5 * time.Second
 	// comparePause is the pause between two reads of the topics, which gives a new topic time to reach all brokers.
 	comparePause = 250 * time.Millisecond
 )
 
-// A comparison holds the progress and result of one check: whether bootstrap addresses that return different broker lists
-// really lead to different clusters. [Cluster.mu] guards it.
+// A comparison holds the progress and the result of a check for mixed clusters. The check is needed if two bootstrap
+// addresses return broker lists with no address in common. It finds out whether these bootstrap addresses really lead to
+// different clusters. [Cluster.mu] guards the fields.
 type comparison struct {
 	addresses []*broker // the addresses being compared, one for each suspected cluster
 	first     *check    // the first comparison of these addresses; callers do not wait for repeats
@@ -51,10 +53,10 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists checks whether the bootstrap addresses lead to different clusters. The check is needed only if two
-// bootstrap addresses have returned broker lists that don't overlap. Otherwise CheckBrokerLists returns immediately. The
-// pool may repeat the check, but CheckBrokerLists waits only for the first run. [Cluster.AddressProblems] then shows the
-// result. [Cluster.CheckBootstrap] calls CheckBrokerLists as its last step.
+// CheckBrokerLists checks whether the bootstrap addresses lead to different clusters, and waits for the check to end.
+// [Cluster.AddressProblems] then shows the result. CheckBrokerLists returns immediately unless two bootstrap addresses
+// have returned broker lists that don't overlap. The pool may repeat the check for the same addresses later, but
+// CheckBrokerLists doesn't wait for a repeat. [Cluster.CheckBootstrap] calls CheckBrokerLists as its last step.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -62,10 +64,10 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists starts a background check of whether the bootstrap addresses lead to different clusters. It does so
-// only if some addresses return broker lists that don't overlap. For the same addresses, it repeats the check only after
-// comparison.due. It returns the first check of these addresses, which callers should wait for, or nil if there is none.
-// The caller holds c.mu.
+// checkBrokerLists finds out in the background whether the bootstrap addresses lead to different clusters. It starts a
+// check only if some addresses return broker lists that don't overlap. It doesn't check the same addresses again before
+// the time in c.comparison.due. Callers should wait only for the first check of these addresses, so checkBrokerLists
+// returns that check even during a repeat. It returns nil if there is no such check. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -245,7 +247,8 @@ func (p *profile) readTopics(ctx context.Context, l *Lease) error {
 	return l.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &topicsInto{profile: p})
 }
 
-// topicsInto decodes a Metadata response into a profile, one topic at a time, without keeping the topics in memory.
+// topicsInto is a Metadata response that is decoded one topic at a time, so that the topics don't stay in memory. Decode
+// records only each topic's id and a hash of the topic. Both go into the field profile, which is used to compare clusters.
 type topicsInto struct {
 	kafkawire.MetadataResponse
 	profile *profile
@@ -276,15 +279,15 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether the broker p.node advertises the address that the given list has for its node id. If so, the
-// list may come from another listener of the same cluster.
+// advertises looks up the address of broker p.node in the given list, and reports whether the broker advertises that
+// address on one of its listeners. If so, the list may come from another listener of the same cluster.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether the two profiles use the node id p.node for different brokers. They do if other.brokers has
-// that id at an address that is not in p.listeners. The result is false if p's own broker list doesn't match p.listeners
-// either, because a proxy is then probably rewriting addresses.
+// contradicts reports whether the two profiles use the node id p.node for different brokers. They do if the other profile
+// lists that id at an address that p's broker doesn't advertise. But the result is false if p's own broker list does so
+// too, because a proxy is then probably rewriting addresses.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
@@ -305,10 +308,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// The two broker lists have no address in common. They could still come from two listeners of one cluster, but then they
-	// would have the same node ids. So having no node id in common is a sign of two clusters. A missing cluster id is such a
-	// sign too. Kafka versions without cluster ids allow only one listener per security protocol, so we can't have reached
-	// two listeners of such a cluster.
+	// The two broker lists have no address in common. That is a sign of two clusters, unless the lists come from two
+	// listeners of one cluster. Two listeners are ruled out if the lists have no node id in common. They are also ruled out
+	// if a cluster id is missing, because Kafka versions without cluster ids allow only one listener per security protocol.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -34,8 +34,8 @@ const checkAgainAfter = 30 * time.Second
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
 // identify returns the id of the broker on a lease's connection, or NoNode if it cannot find out. It remembers the result
-// for the connection. Pass the most likely id as expectedID, because identify first requests the configs of that broker. A
-// wrong guess makes the broker on the connection reject the request.
+// for the connection. Pass the most likely id as expectedID, because identify first requests the configs of the broker
+// with that id. Any other broker rejects that request, and identify then looks for the real id in the error message.
 func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil
@@ -60,9 +60,9 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int
 	return c.noteID(l, node), nil
 }
 
-// noteID records node as the id of the broker that responds on the lease's connection, and returns node. node is NoNode if
-// the id could not be determined. In that case, if an open connection to the same address has found the id, noteID returns
-// that id instead.
+// noteID records which broker responds on the lease's connection. The argument node is that broker's id, or NoNode if the
+// id could not be determined. noteID returns node, with one exception: if node is NoNode, but an open connection to the
+// same address has found the id, noteID returns the id from that connection.
 func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()
@@ -74,8 +74,8 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	changed := b.identified != cn || cn.leadsTo != node
 	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
 	cn.identified, cn.leadsTo = true, node
-	// Don't replace b.identified if it is another connection, and that connection leads to the wrong broker. Otherwise the
-	// problem would no longer be reported.
+	// If another connection to this address leads to the wrong broker, keep that connection in b.identified. Replacing it
+	// would stop the pool from reporting the problem.
 	if changed && (b.identified == cn || !c.leadsToWrongBroker(b)) {
 		b.identified = cn
 		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right
@@ -118,8 +118,8 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 	return nodes
 }
 
-// describeBroker reads the named configs of a broker. It sends nothing and returns nil if the broker does not offer
-// DescribeConfigs. It does the same for a while after an attempt to find out a broker's id has failed or been denied.
+// describeBroker reads the named configs of a broker. It sends nothing and returns nil in two cases: the broker doesn't
+// offer DescribeConfigs, or a recent attempt to find out any broker's id has failed or been denied.
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {

@@ -18,9 +18,9 @@ const (
 	// a partition has moved, the old leader may still serve the partition, but already name the new leader as the
 	// coordinator. identifyBy would then mistake the old leader for the new one. The pause gives the move time to finish.
 	settlePause = 500 * time.Millisecond
-	// inferredFor is how much longer the pool may keep a connection that seems to lead to the wrong broker. The pool infers
-	// the broker's id from the keys that the broker serves, and that inference can be mistaken. Replacing the connection
-	// makes the pool check again.
+	// inferredFor limits the remaining lifetime of a connection that seems to lead to the wrong broker. The pool infers the
+	// broker's id from the keys that the broker serves, and that inference can be mistaken. On a new connection, the pool
+	// checks the id again.
 	inferredFor = time.Minute
 )
 
@@ -52,8 +52,9 @@ func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string
 	return l.cluster.requireNode(l, l.node, l.cluster.noteID(l, seen.node))
 }
 
-// askByGroups identifies a broker by finding out which of madeUpGroups it coordinates. That needs the DESCRIBE permission
-// on all groups, and works only if the broker leads a partition of __consumer_offsets.
+// askByGroups finds out a broker's id from the groups that the broker coordinates. It asks about the unused group names in
+// madeUpGroups, and returns NoNode if the result is inconclusive. This method needs the DESCRIBE permission on all groups,
+// and works only if the broker leads a partition of __consumer_offsets.
 func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	if c.clock.now() < c.noProbesUntil.Load() {
 		return kafkawire.NoNode, nil
@@ -99,13 +100,13 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	return second, err
 }
 
-// probeKeys tries to find out the id of the broker at the other end of the connection. It first probes which of the keys
-// the broker serves as coordinator. Then it sends FindCoordinator for the served keys to the same broker, which should
-// return its own id.
+// probeKeys tries to find out the id of the broker at the other end of the connection. It first asks the broker which of
+// the given keys (group ids or transactional ids) the broker serves as coordinator. Then it sends FindCoordinator for the
+// served keys to the same broker. The coordinator in the response should be the broker itself.
 //
-// It tries 1 key, then 2, then 4 and so on, and stops once the answer is the expected id, or if a probe returns an error
-// code other than NOT_COORDINATOR. Starting small saves requests if the address is right. It also means that an ACL that
-// denies all keys causes only one line in the broker's log.
+// probeKeys probes 1 key, then 2, then 4 and so on. It stops once FindCoordinator returns the expected id, or once a probe
+// returns an error code other than NOT_COORDINATOR. Starting small saves requests if the address is right. And if an ACL
+// denies all keys, the broker logs only one line.
 func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32
@@ -128,9 +129,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 			case kafkawire.ErrNotCoordinator:
 				seen.refuses = true
 			default:
-				// Give up without identifying the broker. One possible cause of this error is that the broker is loading a
-				// partition. A loading broker may still serve partitions that it lost minutes ago, so we could mistake it for
-				// their new leader.
+				// For any other error code, give up without identifying the broker. The code may mean that the broker is loading a
+				// partition. A loading broker may still serve partitions that it lost minutes ago, so we could mistake it for the
+				// new leader of those partitions.
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}

@@ -13,13 +13,14 @@ import (
 // A firewall may silently drop an idle connection, which then looks open but never delivers a response. This file
 // replaces such connections:
 //
-//  1. The pool tests the connection with a ping before the first request on a lease. A request that is as cheap as a ping
-//     serves as the test itself. Ordinary lookups skip the test, because the service retries a slow one elsewhere.
+//  1. Before the first request on a lease, the pool tests the connection with a ping, unless the connection has just
+//     responded (see [Lease.needsPing]). A request that is as cheap as a ping serves as the test itself. Ordinary
+//     coordinator lookups skip the test, because the service retries a slow lookup on another broker.
 //  2. If the response is late, the pool sends the same request on a new connection. A slow broker responds on the old
 //     connection first, and a hung broker on neither. In both cases the lease keeps the old connection.
-//  3. If only the new connection gets a response, it replaces the old connection, and the pool closes its other
-//     connections to that broker. The pool also pings the other brokers immediately, because they are probably behind the
-//     same firewall.
+//  3. If only the new connection gets a response, the pool replaces the old connection with the new one, and closes the
+//     other connections to that broker. The pool also pings the other brokers immediately, because they are probably
+//     behind the same firewall.
 
 // oldConnGrace is how much longer the pool waits for a response on a silent connection, once the same request has
 // succeeded on a new connection. A broker that was only paused responds on both at about the same time, and then the old
@@ -32,9 +33,10 @@ var errReplaced = errors.New("a new connection has replaced this one")
 // firewall has dropped. Without the ping, the request could get stuck, and hold up the requests queued behind it (see
 // [lane]).
 //
-// A lookup normally needs no ping, unless its caller has low priority (see [Yielding]). No request needs a ping if the
-// connection has already responded during this lease, or within the last two round trips (at most a second). Skipping
-// the ping saves much time on a slow link.
+// A request that the broker answers from memory, such as a lookup, skips the ping. The exceptions are Metadata requests,
+// and requests from low-priority callers (see [Yielding]). Every request skips the ping if the connection has already
+// responded during this lease, or within the last two round trips (at most a second). Skipping the ping saves much time on
+// a slow link.
 func (l *Lease) needsPing(kind requestKind) bool {
 	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // unlike a lookup, this Metadata request may need a ping
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
@@ -48,10 +50,10 @@ func (l *Lease) needsPing(kind requestKind) bool {
 // broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
-// ping checks that the broker responds on the connection. It normally sends Metadata, which returns the broker's list of
-// all brokers. cutoff.go compares these lists to find a broker that has lost contact with the controllers. But the traffic
-// for fetching the list from every broker grows with the square of the number of brokers. So in a large cluster, ping
-// sends ApiVersions where it can (see mayPingWithoutList), and cutoff.go relies on the periodic Metadata refresh.
+// ping checks that the broker responds on the connection. In a small cluster, ping sends Metadata if the broker supports
+// it. The response lists all brokers, and cutoff.go compares such lists to find a broker that has lost contact with the
+// controllers. In a large cluster, ping sends ApiVersions where it can (see mayPingWithoutList), because the Metadata
+// traffic would grow with the square of the number of brokers. There, cutoff.go relies on the periodic Metadata refresh.
 func (l *Lease) ping(ctx context.Context) error {
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
@@ -61,10 +63,13 @@ func (l *Lease) ping(ctx context.Context) error {
 	return err
 }
 
-// mayPingWithoutList reports whether a ping may send ApiVersions instead of fetching the broker list with Metadata. The
-// cluster must be large (see manyBrokers). The broker must be a discovered broker that supports ApiVersions and is not cut
-// off (missing from another broker's list). The broker must also have accepted this connection, because a listener that
-// requires SASL answers ApiVersions even without a login.
+// mayPingWithoutList reports whether a ping may send ApiVersions instead of Metadata, which returns the list of all
+// brokers. All of these must be true:
+//   - The cluster is large (see manyBrokers).
+//   - The broker is a discovered broker, and supports ApiVersions.
+//   - The broker is not cut off. A cut-off broker is one that another broker no longer lists.
+//   - The broker has shown that it will serve this connection. A response to ApiVersions doesn't show that, because a
+//     listener that requires SASL answers ApiVersions even without a login.
 func (l *Lease) mayPingWithoutList() bool {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
@@ -91,8 +96,9 @@ func (l *Lease) listBrokers(ctx context.Context) (*kafkawire.MetadataResponse, e
 	return &resp.MetadataResponse, nil
 }
 
-// exchangeOrReplace sends one small request and reads its response. If the response is late, it repeats the request on a
-// new connection. If only the new connection gets a response, the lease continues on that connection.
+// exchangeOrReplace sends one small request and reads its response. If the response is late, it repeats the
+// request on a new connection. If the new connection gets a response and the old one still has none, the
+// lease switches to the new connection.
 func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, err error) {
 	c, old := l.cluster, l.conn.Conn
 	trial, endTrial := context.WithCancel(context.WithoutCancel(ctx)) // the caller's deadline must not count as a failed dial
@@ -127,10 +133,10 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew repeats a request on a new connection, because the old connection has not responded. It returns the new
-// connection if only that connection gets a response, and nil otherwise. After the response, it gives the old connection a
-// little more time (oldConnGrace). The caller cancels ctx if the old connection responds after all, and tryOnNew then
-// returns nil.
+// tryOnNew repeats a request on a new connection, because the old connection has not responded. If the new connection gets
+// a response, tryOnNew waits for oldConnGrace, to give the old connection a last chance. It then returns the new
+// connection. It returns nil if the dial or the request fails, or if ctx ends first. The caller cancels ctx when the
+// exchange on the old connection ends.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {

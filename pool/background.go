@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// pingInterval is how often the pool pings a broker without traffic.
+	// pingInterval is how often the pool pings a broker without traffic. A short MaxIdleTime shortens the interval (see
+	// [Cluster.pingEvery]).
 	pingInterval = 5 * time.Second
 	// unhealthyPingInterval is how often the pool pings an unhealthy broker.
 	unhealthyPingInterval = time.Second
@@ -158,9 +159,9 @@ func (c *Cluster) dialIfUnconnected(now int64) int64 {
 	return next
 }
 
-// keepsWarm reports whether the pool tries to keep a connection open to b at all times. That is true for every discovered
-// broker. A bootstrap address that no broker advertises is kept connected only if discovery is off or isn't working, or
-// while its broker list looks stale (see cutoff.go).
+// keepsWarm reports whether the pool tries to keep a connection open to b at all times. The pool does so for every
+// discovered broker. If discovery is off or isn't working, it also does so for every bootstrap address. A bootstrap
+// address that seems cut off from the cluster is kept connected too, until a dial fails (see cutoff.go).
 func (c *Cluster) keepsWarm(b *broker) bool {
 	needsRecheck := b.cutOff && b.health.failedDials == 0
 	return b.discovered || needsRecheck || !c.cfg.DiscoverBrokers || c.onBootstrap()

@@ -117,8 +117,9 @@ func (c *Cluster) dialFailed(b *broker, err error, now int64) {
 	b.logCertificate(err, now)
 }
 
-// forLog returns a dial error as it should be logged. If b refuses connections while other brokers work, as in every
-// rolling restart, the advice to start Kafka would mislead, so forLog removes it. The caller holds c.mu.
+// forLog returns a dial error as it should be logged. The error for a refused connection includes the advice to start
+// Kafka. That advice would mislead while other brokers work, as in every rolling restart, so forLog then removes the
+// advice. The caller holds c.mu.
 func (c *Cluster) forLog(b *broker, err error) error {
 	works := func(other *broker) bool { return other != b && other.health.connected && other.open() > 0 }
 	if !errors.Is(err, ErrNotListening) || !slices.ContainsFunc(c.brokers, works) {
@@ -129,8 +130,8 @@ func (c *Cluster) forLog(b *broker, err error) error {
 	return errors.New(cause)
 }
 
-// released is called when cn comes back to the pool. It updates the broker's health if cn has shown that the broker serves
-// us. A successful login shows that, and so does a response to any request other than ApiVersions.
+// released is called when cn comes back to the pool. If the broker has accepted the connection, released records that in
+// the broker's health. A successful login counts as acceptance, for example. [kafkaconn.Conn.Accepted] lists all cases.
 func (b *broker) released(cn *conn) {
 	if cn.Accepted() {
 		b.health.accept()
@@ -183,7 +184,8 @@ func newBrokerError(err error, at time.Time) *BrokerError {
 }
 
 // whyUnconnected returns an error that says why the broker has no connection. While a dial is in progress, the error
-// usually says so, and mentions the previous dial's failure if there was one.
+// describes that dial, and includes the previous dial's failure if there was one. The exception is a previous failure of
+// kind Unreachable or Timeout, which is returned unchanged.
 func (b *broker) whyUnconnected() error {
 	if slow := b.slowDNSError(); slow != nil {
 		return slow.err

@@ -80,8 +80,8 @@ func (c *Cluster) runHandshake(b *broker) {
 	}
 }
 
-// logCertificate warns if the certificate of a connected broker fails verification. [broker.logConnectFailure] doesn't
-// warn in this case, because the open connections still work.
+// logCertificate logs a warning if a new connection fails because the broker's certificate can't be verified, while older
+// connections are still open. [broker.logConnectFailure] doesn't warn about a broker that still has working connections.
 func (b *broker) logCertificate(err error, now int64) {
 	isDue := b.certificateLoggedAt == 0 || now-b.certificateLoggedAt > int64(warnOfCertificateEvery)
 	if isDue && b.open() > 0 && kafkaconn.FailedVerification(err) {

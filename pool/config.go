@@ -34,7 +34,8 @@ type Config struct {
 	SoftwareVersion string
 
 	// DiscoverBrokers makes the pool use all brokers that Metadata lists, and fall back to the bootstrap addresses if none
-	// of those brokers is usable. If it is false, the pool uses only the bootstrap addresses. [DefaultConfig] sets it.
+	// of those brokers is usable. If the field is false, the pool uses only the bootstrap addresses. It is true in
+	// [DefaultConfig].
 	DiscoverBrokers bool
 
 	// DialTimeout is the maximum time for each step of a new connection: the TCP dial, the TLS handshake, and each

@@ -35,8 +35,9 @@ type Contact struct {
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
-	// DNSError is set if the broker has no connection because DNS is slow or has failed. Silence and Connecting don't
-	// include the waits for DNS. A name that doesn't exist sets DialError, but not DNSError.
+	// DNSError is set if the broker has no connection because DNS is slow or has failed. A name that doesn't
+	// exist is not a failure of DNS, so it sets only DialError. Time spent waiting for DNS doesn't count
+	// toward the fields Silence and Connecting.
 	DNSError *BrokerError
 	// Dropped reports that the pool no longer connects to the broker, because Metadata has stopped listing it.
 	Dropped bool
@@ -85,9 +86,9 @@ type LostBroker struct {
 	Cause string
 }
 
-// Lost returns the brokers that have stopped responding. It returns nil if no broker responds at all. It leaves out
-// brokers that have left the cluster, and brokers that only reject our login, which may still work for other clients.
-// Lost sends no request.
+// Lost returns the brokers that worked before, but now don't respond even to a new connection attempt. It returns nil if
+// no broker responds at all. It leaves out brokers that have left the cluster. It also leaves out a broker that responds
+// but rejects our login, because that broker may still work for other clients. Lost sends no request.
 func (c *Cluster) Lost() (lost []LostBroker) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -122,8 +123,8 @@ func (c *Cluster) whyLost(b *broker, now int64) string {
 	}
 }
 
-// LastAddr returns the last known address of a broker that Metadata no longer lists, or "" if the pool knows none. It also
-// works for a discovered broker that the pool still believes to be listed.
+// LastAddr returns the last known address of a broker that Metadata no longer lists, or "" if the pool knows none. It
+// works even if the pool has not yet noticed that the broker has left.
 func (c *Cluster) LastAddr(node int32) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,12 +11,14 @@ import (
 // that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
 // [Cluster.rank]).
 //
-// A bootstrap address can look cut off by mistake. Suppose that the pool fetches the broker list from that address, and
-// then a broker leaves the cluster. The fetched list now looks stale next to the other brokers' lists. So the pool keeps
-// pinging the address until the lists agree again, or until a dial fails (see [Cluster.keepsWarm]).
+// A bootstrap address can look cut off by mistake. Suppose that the pool gets a broker list from that address, and then a
+// broker leaves the cluster. The pool's copy of that list is now out of date, although the broker at the address is fine.
+// So the pool keeps pinging the address until its list agrees with the other brokers' lists, or until a dial fails (see
+// [Cluster.keepsWarm]).
 
-// A peerList is the broker list that one broker returned in its Metadata. For each broker b, the pool keeps a list from
-// some other broker, to see whether the rest of the cluster still lists b.
+// A peerList holds the brokers that one broker listed in its Metadata response. The pool stores a peerList
+// with each broker, taken from another broker's response. A broker that is missing from its peerList may be
+// cut off from the cluster.
 type peerList struct {
 	broker *broker // the broker that returned the list
 	list   brokerList
@@ -72,11 +74,12 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	c.publishCutOff()
 }
 
-// isOmittedFrom reports whether b is missing from otherList, which came from another broker. It is false if otherList has
-// nothing in common with b's own list, because the two lists then describe different listeners or clusters.
+// isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned. The result
+// is false if otherList has nothing in common with the list that b returned (b.listed). The two lists then describe
+// different listeners or clusters.
 //
-// If b is a bootstrap address that no broker advertises, b could lead to any broker in its own list (b.listed). So b
-// counts as missing if otherList lacks even one broker from b.listed.
+// If b is a bootstrap address that no broker advertises, b could lead to any broker in b.listed. So b counts as missing if
+// otherList lacks even one of those brokers.
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	if !overlap(b.listed, otherList) {
 		return false

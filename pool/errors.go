@@ -30,7 +30,8 @@ const (
 	Unreachable = kafkaconn.Unreachable
 	// TLSFailed means that the TLS handshake failed because of our configuration or the broker's.
 	TLSFailed = kafkaconn.TLSFailed
-	// SASLFailed means that the broker rejected the credentials or the mechanism.
+	// SASLFailed means that the SASL login failed, or that the broker has lost the session. For example, the broker rejected
+	// the credentials or the mechanism, or coordsvc could not get its credentials.
 	SASLFailed = kafkaconn.SASLFailed
 	// NotKafka means that the server does not speak Kafka's protocol.
 	NotKafka = kafkaconn.NotKafka

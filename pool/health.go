@@ -33,10 +33,10 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// In the table, a "lookup" is any exchange on a caller's lease, with two exceptions. First, a closed connection doesn't
-// count as a failed lookup if the request was for an API that isn't needed to find coordinators. A proxy may be blocking
-// that API. Second, some requests may be slow even on a healthy broker (see kinds.go). Such a request counts as failed
-// only if its connection was lost.
+// In the table, a "lookup" is any exchange on a caller's lease. Two kinds of failures don't count as failed lookups. The
+// first is a closed connection after a request whose API isn't needed to find coordinators, because a proxy may be
+// blocking that API. The second is the failure of a request that may be slow even on a healthy broker (see kinds.go),
+// unless the connection was lost.
 //
 // A series of times in the table gives the backoff after the first, second and further consecutive failures, with up to
 // 20% jitter. The row "a response has been due for 0.5 s" uses half of the request timeout instead, if that is shorter.
@@ -56,7 +56,7 @@ const (
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
 	// shunUnlessResolved is how long a broker is exempt from [Cluster.Shun] after it has returned a coordinator. Such a
-	// broker works, so if it failed to find other coordinators, those probably just weren't available yet.
+	// broker works. If it failed for other keys, the coordinators of those keys probably just weren't available yet.
 	shunUnlessResolved = time.Second
 )
 

@@ -24,9 +24,9 @@ type identity struct {
 	generation atomic.Int64           // the result of [Cluster.Generation]
 }
 
-// Generation counts how often the pool has switched clusters, which happens when it starts over from the bootstrap
-// addresses and finds a different cluster id. When the result changes, callers must discard what they have learned about
-// the cluster. It takes no lock.
+// Generation returns how often the pool has switched clusters. The pool switches when it starts over from the bootstrap
+// addresses and finds a different cluster id. When the count changes, callers must discard what they have learned about
+// the cluster. Generation takes no lock.
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster. A retried request could then reach that
@@ -71,7 +71,8 @@ func (i *identity) forget() {
 
 var errOtherCluster = errors.New("the broker belongs to another cluster")
 
-// verify passes a Metadata response to i.onMetadata, and then checks its cluster id with [identity.require].
+// verify is like [identity.require], but first calls i.onMetadata, so that the pool can record where the connection's
+// address leads.
 func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
 	i.onMetadata(c.Addr(), resp)
 	return i.require(c, resp)

@@ -145,8 +145,10 @@ func (l *Lease) ExpectZooKeeper() {
 	l.expectsSlow = true
 }
 
-// ExpectSlow tells the pool to expect large and slow responses on this lease, until Release. The size limit for a response
-// is then normally 32 MiB, and a late response doesn't make the pool avoid the broker.
+// ExpectSlow tells the pool to expect large and slow responses on this lease, until Release. A late response
+// then doesn't make the pool avoid the broker. The size limit for a response becomes 32 MiB, with two
+// exceptions. ListGroups and ListTransactions keep the limit [Config.MaxListBytes]. For other APIs, the
+// limit is 1 GiB if the context has an [Admit] function.
 //
 // Deprecated: the pool knows which requests can be slow. For Metadata of all topics, use a context from [Yielding].
 func (l *Lease) ExpectSlow() {

@@ -38,9 +38,9 @@ func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
 	return ln
 }
 
-// newZooKeeperLane returns the lane for requests that need ZooKeeper. All brokers share this lane. isCommand is true if
-// coordsvc runs as a one-off command. The lane's errors then don't advise running the command again, because each run
-// would block another broker thread while ZooKeeper is down.
+// newZooKeeperLane returns the lane (a one-at-a-time queue) for requests that need ZooKeeper. All brokers share this lane.
+// isCommand is true if coordsvc runs as a one-off command, not as a server. The lane's errors then don't advise trying
+// again, because each run would block another broker thread while ZooKeeper is down.
 func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
@@ -73,10 +73,11 @@ type oneHandlerKey struct{}
 // OneHandler returns a context whose requests block at most one of the brokers' request handler threads while ZooKeeper is
 // down. It is for background work. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. After such a loss, by
-// any caller, the pool refuses this context's requests that need ZooKeeper. The refusal lasts for firstPause, or has no
-// time limit if the lost request was already slow. In both cases, it ends once another caller's request shows that
-// ZooKeeper works, or the broker that got the lost request leaves the cluster.
+// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. So after
+// any caller's request is lost in this way, the pool refuses this context's requests that need ZooKeeper. If
+// the lost request was already slow (see slowAfter), the refusal has no time limit. Otherwise it lasts for
+// firstPause. The refusal also ends when another caller's request shows that ZooKeeper works, or when the
+// broker that got the lost request leaves the cluster.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

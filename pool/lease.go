@@ -100,8 +100,9 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // that kind has gone unanswered for too long, Exchange returns an error that wraps an [OverdueError]. If the broker is
 // throttling coordsvc, a timeout wraps a [QuotaError].
 //
-// The first exchange on a lease normally checks whether a firewall has silently dropped the connection, and if so,
-// switches to a new connection. FindCoordinator skips this check, except with [Yielding] or [Lease.ExpectZooKeeper].
+// The first exchange on a lease may check whether a firewall has silently dropped the connection. If the connection was
+// dropped, the lease switches to a new one. FindCoordinator, DescribeAcls and DescribeCluster skip this check, except with
+// [Yielding] or [Lease.ExpectZooKeeper]. The check may also be skipped if the connection has just had a response.
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)
@@ -232,8 +233,8 @@ func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Leas
 	}
 }
 
-// lend wraps a connection from the pool in a lease. It returns nil, nil if the connection has expired or must
-// re-authenticate first, and the caller must then take another connection.
+// lend wraps a connection from the pool in a lease. It can't lend a connection that has expired or must re-authenticate
+// first. In that case it returns nil, nil, and the caller must take another connection.
 func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	cn := g.res.Value()
 	if why := cn.expired(g.when, &c.cfg); why != keep {
@@ -252,9 +253,10 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	return &Lease{cluster: c, broker: g.b, res: g.res, conn: cn, node: g.b.node.Load()}, nil
 }
 
-// acquireTimeout returns how long a caller may wait for a connection. That is normally AcquireTimeout, since a lookup can
-// retry at another broker. A low-priority caller (see [Yielding]) often needs one specific broker, so its timeout is at
-// least three times the duration of a dial. This matters on a slow link.
+// acquireTimeout returns how long a caller may wait for a connection. Most callers get AcquireTimeout, which
+// can be short because a lookup can retry at another broker. A low-priority caller (see [Yielding]) often
+// needs one specific broker. Such a caller gets AcquireTimeout or three times the duration of a dial,
+// whichever is longer. This matters on a slow link.
 func (c *Cluster) acquireTimeout(want *Want) time.Duration {
 	const dials = 3
 	if want.yields {

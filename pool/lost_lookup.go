@@ -21,9 +21,11 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns the unanswered FindCoordinator request that may be blocking a broker thread while it waits for
-// ZooKeeper, or nil. While there is such a request, the pool holds back all other requests that need ZooKeeper. A request
-// counts only if its sender marked it with [Lease.ExpectZooKeeper].
+// UnansweredLookup returns an unanswered FindCoordinator request that may be blocking a broker thread while the broker
+// waits for ZooKeeper. Such a request can make the pool hold back all other requests that need ZooKeeper. A request counts
+// only if its sender marked it with [Lease.ExpectZooKeeper], and only after the sender has given up or the connection was
+// lost. UnansweredLookup returns nil if there is no such request. It also returns nil for a lost request once repeated
+// losses have made the pool's pause longer.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -54,8 +56,9 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the lane may be refusing requests because a FindCoordinator request lost its connection.
-// It returns false once repeated losses have raised the lane's pause beyond firstPause. The caller holds ln.mu.
+// pausesForLookup reports whether a FindCoordinator request that lost its connection may have paused the lane. A paused
+// lane refuses requests. The result is false if repeated losses have made the pause longer than firstPause. The caller
+// holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

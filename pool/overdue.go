@@ -21,15 +21,17 @@ import (
 //     slowAfter), the lane pauses, which means that it refuses requests for a while. Each further such loss makes the
 //     pause longer.
 //
-// All other requests simply end with their caller's deadline or RequestTimeout, and can be repeated at once.
+// A request that needs no lane simply times out at its caller's deadline or after RequestTimeout, and can be
+// repeated at once.
 
 const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker. A large
 	// request gets extra time (see [lane.isSlow]).
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter is how long a request may go unanswered before it counts as overdue. The callers that wait behind an
-	// overdue request in its lane get an error. A request that doesn't need ZooKeeper may be slow only because it is large.
-	// So such a request is not overdue until its own caller has also given up.
+	// overdueAfter is how long a request may go unanswered before it counts as overdue. [lane.startTimer] adds time for the
+	// request's size and for the network. Once a request is overdue, the callers that wait behind it in its lane get an
+	// error. If a request doesn't need ZooKeeper, its own caller must also have given up before it counts as overdue,
+	// because the request may be slow only due to its size.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
 	// multiplies the pause by pauseFactor, until a response shows that the cause is gone. The pause grows this fast
@@ -88,10 +90,10 @@ func newLane(overdueText string) *lane {
 	return &lane{overdueText: overdueText, slot: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits until the lane is free, and then occupies the lane with req. If an earlier request has lost its connection,
-// enter may refuse req for a while. With oneHandler, the refusal lasts for as long as the lost request may be blocking a
-// broker thread (see [Config.OneHandler]). If enter returns nil, the caller must call [lane.leave] or
-// [Cluster.awaitResponse].
+// enter waits until the lane is free, and then occupies the lane with req. It fails if the request that is already in the
+// lane becomes overdue. It may also fail for a while after an earlier request has lost its connection (see
+// [lane.refusal]). If oneHandler is true, enter keeps failing for as long as that earlier request may be blocking a broker
+// thread (see [Config.OneHandler]). If enter returns nil, the caller must call [lane.leave] or [Cluster.awaitResponse].
 func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneHandler bool) error {
 	if err := l.awaitThrottle(ctx); err != nil { // wait here, or throttling would make the request look overdue
 		return err
@@ -151,17 +153,18 @@ func (ln *lane) startTimer(b *broker) {
 	})
 }
 
-// markOverdue marks the request in the lane as overdue, which fails the callers waiting behind it. The caller holds
-// ln.mu.
+// markOverdue records that the lane's current request has gone unanswered for too long. The callers that are waiting to
+// enter the lane then get an error. The caller of markOverdue holds ln.mu.
 func (ln *lane) markOverdue(b *broker) {
 	b.log.Warn("a request is overdue, so coordsvc holds back further requests of this type", "cause", ln.overdueText+ln.advice)
 	ln.isOverdue = true
 	close(ln.overdue)
 }
 
-// refusal returns an error if the lane must refuse new requests, and nil otherwise. A lane may refuse requests after an
-// earlier request has lost its connection, because that request may still be blocking a broker thread. If that broker
-// leaves the cluster, [lane.forget] lets requests through again. The caller holds ln.mu.
+// refusal returns an error if the lane must refuse new requests, and nil otherwise. A request that has lost its connection
+// may still be blocking a broker thread, so the lane may then refuse requests to avoid blocking more threads. The argument
+// oneHandler makes the refusal stricter (see [OneHandler]). If the broker that got the lost request leaves the cluster,
+// [lane.forget] ends the refusal. The caller holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
@@ -211,14 +214,15 @@ func (ln *lane) explain(err error) error {
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter+ln.work }
 
 // isLate reports whether the request in the lane has gone unanswered for so long that an error message may name ZooKeeper
-// as the cause. The limit is the one that isSlow uses, plus time for the network round trip. The caller holds ln.mu.
+// as the cause. A request is late once it has been slow (see isSlow) for longer than the time allowed for the network
+// round trip. The caller holds ln.mu.
 func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave removes the current request from the lane, and lets the next request in. Set recovered if the response shows that
-// this lane's requests no longer block a thread in the broker. The lane then ends the backoff that it started after losing
-// a connection, if any.
+// leave removes the current request from the lane, and lets the next request in. Pass true if the response shows that the
+// lane's requests no longer block a thread in the broker. If the lane has been refusing requests because of a lost
+// connection, it then stops refusing them.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -248,8 +252,8 @@ func (ln *lane) stopClock() {
 	ln.sent = time.Time{}
 }
 
-// clearLosses forgets the lane's lost connections, so that it stops refusing requests because of them. The caller holds
-// ln.mu.
+// clearLosses forgets that requests in the lane have lost their connections. That ends the pause during which the lane
+// refuses requests after such a loss. The caller holds ln.mu.
 func (ln *lane) clearLosses() {
 	ln.lostAt = time.Time{}
 	ln.pause = 0
@@ -294,8 +298,9 @@ func (ln *lane) forget(b *broker) {
 	}
 }
 
-// closeIfSlow closes the connection of the request in the lane, if that request went to b and is slow. Call it after a
-// firewall has dropped the connections to b, because the response can then never arrive.
+// closeIfSlow closes the connection of the lane's current request, if that request went to broker b and has long gone
+// unanswered (see [lane.isSlow]). Call closeIfSlow after a firewall has dropped the connections to b, because the response
+// can then never arrive.
 func (ln *lane) closeIfSlow(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

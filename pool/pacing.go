@@ -25,8 +25,8 @@ func (c *Cluster) giveWay(ctx context.Context) {
 
 	runtime.Gosched()
 
-	// The lock guards nothing here. We take it only to slow this low-priority caller down while others are competing for
-	// it.
+	// The lock guards nothing here. We take c.mu only so that this low-priority caller has to wait while other goroutines
+	// are competing for the lock.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	<-c.givingWay

@@ -29,8 +29,8 @@ type waiter struct {
 	paced   bool // the pool may put off dialing for this caller, see [Cluster.defersDial]; guarded by Cluster.mu
 }
 
-// waitsForOther reports whether the waiter needs a specific broker whose id differs from the argument. It returns false
-// if the argument is NoNode.
+// waitsForOther reports whether w is waiting for one specific broker, and that broker is not the given node. It returns
+// false if the given node is NoNode.
 func (w *waiter) waitsForOther(node int32) bool {
 	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
 }
@@ -54,7 +54,8 @@ func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter)
 		return grant{err: errClosed()}, nil
 	}
 
-	// This doesn't jump the queue: if a waiter could use an idle connection, it would have received it already.
+	// Taking an idle connection is fair to the callers in the queue. If one of them could use that connection, the pool
+	// would already have handed it over.
 	if c.idle > 0 {
 		now := c.clock.now()
 		if b := c.nextIdle(&want, now); b != nil {
@@ -139,9 +140,10 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	}
 }
 
-// giveUp ends a wait that has timed out or whose ctx has ended. It removes the waiter from the queue, and returns the
-// waiter's result and true. There is one exception: a low-priority caller that is held up by the connection limit of
-// [Yielding] keeps waiting until ctx ends. giveUp then returns false.
+// giveUp is called when a wait for a connection has timed out, or ctx has ended. It ends the wait, and returns the
+// waiter's result and true. There is one exception. Low-priority callers (see [Yielding]) may hold only some of a broker's
+// connections, and a caller that waits because of this limit doesn't time out. For such a caller, giveUp returns false
+// until ctx ends.
 func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -308,8 +310,8 @@ func (c *Cluster) serveQueueAt(node int32) {
 	c.failUnservable(node)
 }
 
-// handOut gives each idle connection to the first waiter that can use it. Unless the argument is NoNode, handOut skips the
-// waiters that need a broker with a different id.
+// handOut gives each idle connection to the first waiter that can use it. If node is a broker's id, handOut skips the
+// waiters that need a different broker. Pass NoNode to consider all waiters.
 func (c *Cluster) handOut(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil && c.idle > 0; {
@@ -326,9 +328,10 @@ func (c *Cluster) handOut(node int32) {
 	}
 }
 
-// dialForWaiters starts dials until each waiter has one in progress, or no more may start. A dial that has taken longer
-// than hedgeAfter is not counted, so that the pool tries another broker, which may be quicker. A connection that is
-// re-authenticating is counted like a dial, because it will soon be free.
+// dialForWaiters starts dials for the callers that are waiting for a connection. It stops when there is one running dial
+// per caller, or when no more dials may start. A dial that has taken longer than hedgeAfter doesn't count as running, so
+// that the pool tries another broker, which may be quicker. A connection that is re-authenticating counts as a running
+// dial, because that connection will soon be free.
 func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
 	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
@@ -348,8 +351,9 @@ func (c *Cluster) dialForWaiters(node int32) {
 	}
 }
 
-// dialForSpecificBrokers starts the dials for waiters that need one specific broker, because dials to other brokers
-// don't help them. It returns the number of waiters that don't need a specific broker.
+// dialForSpecificBrokers starts the dials for waiters that need one specific broker, because dials to other brokers don't
+// help them. If node is not NoNode, it skips the waiters that need a different node id. It returns the number of waiters
+// that don't need a specific broker.
 func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)

@@ -10,8 +10,8 @@ import (
 // quotaCountsFor is how long the pool keeps blaming timeouts on a client quota after the broker's throttling has ended.
 const quotaCountsFor = 2 * time.Second
 
-// A QuotaError means that a wait timed out while a broker was throttling coordsvc (KIP-219). The [Error] that wraps it
-// has the kind [Timeout].
+// A QuotaError is a timeout that a client quota has probably caused (KIP-219). A broker was throttling coordsvc at the
+// time of the timeout, or shortly before. The [Error] that wraps a QuotaError has the kind [Timeout].
 type QuotaError struct {
 	addr, clientID string
 	timeout        error

@@ -23,9 +23,9 @@ const (
 // exist.
 func IsDNSFailure(err error) bool { return dns.Failed(err) }
 
-// slowDNSError returns an error if the broker has no connection only because a dial is waiting for DNS, and otherwise
-// nil. The dial may be resolving the name of the broker, a proxy, a token endpoint or a KDC. The caller holds the
-// cluster's lock.
+// slowDNSError returns an error if the broker has no connection only because a dial has been waiting for DNS for at least
+// slowDNSAfter. Otherwise it returns nil. The dial may be resolving the name of the broker, a proxy, a token endpoint or a
+// KDC. The caller holds the cluster's lock.
 func (b *broker) slowDNSError() *BrokerError {
 	hasFailed := b.lastError != nil && b.health.failedDials > 0
 	if b.dialing == 0 || b.open() > 0 || hasFailed {

@@ -90,14 +90,15 @@ type discovery struct {
 	// asked lists the addresses that recent refreshes have asked. The next refresh prefers another address, so that the
 	// brokers take turns.
 	asked []string
-	// omittedBy is the address of a broker whose Metadata left out brokers that still respond. Their addresses are in the
-	// next field. The pool drops those brokers only if a second broker leaves them out too.
+	// omittedBy is the address of a broker whose Metadata response left out some brokers that still respond. The field
+	// omitted holds the addresses of the brokers that were left out. The pool drops such a broker only if a second broker
+	// leaves it out too.
 	omittedBy string
 	omitted   []string
 }
 
-// refreshPause limits how often [discovery.refreshSoon] can trigger a Metadata refresh. A refresh that has itself failed
-// may be retried sooner.
+// refreshPause is the shortened interval between Metadata refreshes when the pool needs an early refresh (see
+// [discovery.refreshSoon]). The retry of a failed refresh has its own backoff, and may come sooner.
 const refreshPause = time.Second
 
 // refreshSoon schedules an early Metadata refresh after a failure, because brokers may have joined or left. The early

@@ -40,6 +40,7 @@ type BrokerStatus struct {
 	// Reachable reports whether State is BrokerUp.
 	Reachable bool
 	// Admitted reports whether the broker has ever accepted the pool's login, or answered a request other than ApiVersions.
+	// If the broker doesn't offer Metadata, a successful dial is enough.
 	Admitted bool
 	// FindCoordinator is the FindCoordinator version that the newest connection uses, and FindCoordinatorRange is the
 	// range that the broker offers. Both are nil before the first connection.
@@ -97,10 +98,10 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers describes the discovered brokers, and the bootstrap addresses that no broker advertises. Such an address may be
-// another name for a discovered broker, and the pool uses it mainly when no discovered broker is reachable. If several
-// brokers advertise the same address, each gets an entry with the state of that address. Only the first of these entries
-// has the connection counts.
+// Brokers returns the status of each discovered broker. It also has an entry for each bootstrap address that no broker
+// advertises. Such an address may be another name for a discovered broker. The pool uses these addresses mainly when no
+// discovered broker is reachable. If several brokers advertise the same address, each broker gets an entry with the state
+// of that address. Only the first of these entries has the connection counts, so that each connection counts once.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -136,8 +137,9 @@ func (c *Cluster) showProblem(s *BrokerStatus) {
 	}
 }
 
-// Departed describes the brokers that the pool once discovered and no longer uses, because the cluster does not list
-// them or does not respond. Their state is BrokerDown, and StateSince is when the pool first noticed trouble.
+// Departed describes the brokers that the pool once discovered and no longer uses. The pool drops a broker when Metadata
+// stops listing it. It drops all discovered brokers when it starts over from the bootstrap addresses. A departed broker
+// has the state BrokerDown, and its StateSince is when the pool first noticed trouble.
 func (c *Cluster) Departed() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -267,14 +269,14 @@ func (b *broker) status(now int64) BrokerStatus {
 // Stats holds the pool's counters, which are totals since NewCluster. The exceptions are Idle, InUse, Throttled, Dialing
 // and Waiting, which are current values.
 type Stats struct {
-	// Acquired counts leases. Waited counts the callers that had to wait for a lease, and Exhausted the callers that got
-	// none because all connections were in use or the queue was full.
+	// Acquired counts leases. Waited counts how often a caller had to queue for a lease. Exhausted counts the callers that
+	// were refused a lease, either because all connections stayed in use or because the queue was full.
 	Acquired, Waited, Exhausted int64
 	// Dials counts finished attempts to make a connection ready, by result: "ok" or the name of an [ErrorKind]. It leaves
 	// out the short-lived connections with which the pool regularly checks the bootstrap addresses.
 	Dials map[string]int64
-	// Retired counts connections that were closed, by reason: broken, reset, stale,
-	// idle, lifetime, session, removed, closed.
+	// Retired counts the closed connections, by reason. The reasons are "broken", "reset", "stale", "idle", "lifetime",
+	// "session", "removed" and "closed". The table closeReasonNames in counters.go explains them.
 	Retired map[string]int64
 	// Renewals counts the successful SASL re-authentications, and FailedRenewals counts the failed ones. The pool replaces a
 	// connection whose re-authentication fails.

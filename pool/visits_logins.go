@@ -12,11 +12,11 @@ import (
 // file keeps visits from repeating a refused login, because repeated failures could lock the account. This file also
 // records the logins of the pool's ordinary dials, but never delays those dials. They have their own backoff in health.go.
 
-// These are the pauses after an address has refused a login. During a pause, no visit sends the same credentials to that
-// address. If logins at the address have worked before, Kafka may just not have a new password yet. So the pool begins
-// with the shortest pause, and moves on to the next if a login is refused after the pause has ended. The pool uses the
-// longest pause at once if logins at the address have never worked, or if the refusal came from the issuer of the
-// credentials (a token endpoint, a KDC or AWS).
+// These constants say how long visits pause after an address has refused a login. During a pause, no visit sends the same
+// credentials to that address. If logins at the address have worked before, the password may be new, and may not have
+// reached Kafka yet. So the pool begins with the shortest pause. Each time a login is refused after a pause has ended, the
+// pool moves on to the next longer pause. The pool uses the longest pause at once if logins at the address have never
+// worked, or if the refusal came from the issuer of the credentials (a token endpoint, a KDC or AWS).
 //
 // A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure.
 // With these pauses, even the visits of two coordsvc instances together stay below that limit.
@@ -54,7 +54,8 @@ func (l *logins) beginPause(now int64) {
 	l.refusedUntil = now + int64(l.pause)
 }
 
-// noteLogin records the outcome of a dial or a visit, and reports whether its login was refused. The caller holds c.mu.
+// noteLogin records how the SASL login on a new connection to b went, and reports whether the login counts as refused. The
+// connection comes from a dial, or from a visit (a regular check of a bootstrap address). The caller holds c.mu.
 func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (wasRefused bool) {
 	if c.cfg.SASL == nil {
 		return false
@@ -80,10 +81,10 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	return true
 }
 
-// loginSucceeded records a successful login at b, and resumes visits that were paused after a refused login. (A visit is a
-// short-lived connection that checks an address.) If visits to b were paused, the credentials evidently work again, so
-// visits to all addresses resume. Any successful login also ends the pauses that began because a token endpoint, a KDC or
-// AWS refused to issue credentials. The caller holds c.mu.
+// loginSucceeded records a successful login at b, and may resume visits that were paused after a refused login. (A visit
+// is a short-lived connection that checks an address.) If visits to b were paused, the credentials evidently work again,
+// so visits to all addresses resume. Otherwise visits resume only where the refusal came from a token endpoint, a KDC or
+// AWS. The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}

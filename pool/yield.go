@@ -15,8 +15,9 @@ import (
 // commands. They must not delay coordinator lookups.
 
 // An Admit function decides whether a lease may read a response larger than 64 KiB into resp. Admit may block until ctx
-// ends. If it returns an error, the exchange fails with an error of kind [Exhausted] that wraps that error. Otherwise the
-// lease calls the returned function as soon as the response's raw bytes are no longer needed, even if reading them failed.
+// ends. To refuse, it returns an error, and the exchange then fails with an error of kind [Exhausted] that wraps Admit's
+// error. To allow the read, it returns a callback. The lease calls that callback as soon as the response's raw bytes are
+// no longer needed, even if reading them failed.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
 // Yielding returns a context for low-priority requests, which must not delay coordinator lookups. The [Admit] function, if
@@ -67,8 +68,9 @@ func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether want has low priority (see [Yielding]), and accepts a broker at which low-priority
-// requests have reached their connection limit. One such broker is enough. The caller holds c.mu.
+// waitsForShare reports whether a caller is held up by the connection limit for low-priority callers (see [Yielding]).
+// That is the case if the caller has low priority, and the limit is reached at one or more of the brokers that the caller
+// accepts. The caller of waitsForShare holds c.mu.
 func (c *Cluster) waitsForShare(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isShareUsedUp(want, b) })
 }
