@@ -14,11 +14,13 @@ import (
 // the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
 // nextAddressAfter is the minimum time that the Dialer waits for a slow address before it tries the next address too. To
-// allow for a slow link, the Dialer adds twice the duration of its last successful dial and negotiation.
+// allow for a slow link, the Dialer adds twice the duration of its last successful dial and negotiation, but at most
+// DialTimeout.
 const nextAddressAfter = 250 * time.Millisecond
 
 // resolve looks up the host to dial, and returns its IP addresses as host:port. The address in d.preferred comes first, if
-// DNS still returns that address. Normally d.preferred is the address of the last successful connection.
+// DNS still returns that address. d.preferred is the address of the last successful connection, unless a later login or
+// Config.Check has failed. After such a failure, it is the address that follows the failed one.
 func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
 	addresses, err := dns.Resolve(ctx, d.cfg.LookupHost, d.target)
 	if err != nil {
@@ -34,7 +36,7 @@ func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
 	return dns.AlternateFamilies(slices.Concat(addresses[at:], addresses[:at])), nil
 }
 
-// An attempt is the negotiation with one of several addresses.
+// An attempt is the result of connecting to one of a host's IP addresses and negotiating the API versions there.
 type attempt struct {
 	index int
 	conn  *Conn

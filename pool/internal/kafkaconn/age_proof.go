@@ -13,9 +13,10 @@ import (
 // a paused broker and a load balancer without a backend all look just like such an old broker, so only a response can
 // prove that a broker is old.
 
-// GuessedFor is how long the Dialer remembers its guess that a server is older than Kafka 0.10, and also how long a
-// connection with [Versions.Guessed] may be used. One wrong guess therefore lasts at most twice this time. A repeated
-// guess can last longer, see [negotiation.guess].
+// GuessedFor limits how long a guess that a server is older than Kafka 0.10 stays in use. The Dialer remembers the guess
+// for this long. A connection that was opened with the guess (see [Versions.Guessed]) may also be used for this long. So
+// one wrong guess has an effect for at most twice GuessedFor. The Dialer may remember a repeated guess for longer (see
+// [negotiation.guess]).
 const GuessedFor = 20 * time.Second
 
 var (
@@ -28,8 +29,8 @@ var (
 )
 
 // proveAge finds out whether a server that has not responded to ApiVersions is really older than Kafka 0.10. If so,
-// proveAge returns noAPIVersions. If the server is newer, proveAge sends ApiVersions v0 once more, and returns version 0
-// if that succeeds.
+// proveAge returns noAPIVersions. If the server is newer, proveAge tries ApiVersions again, with v0. On success it returns
+// 0, the version of that request.
 //
 // proveAge sends Metadata, because FindCoordinator could create a topic. It first sends v0, to show that the server is up.
 // It then sends v1, whose response shows whether the server is old (see ageProof). v1 alone would not be enough, because
@@ -70,10 +71,10 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 }
 
 // guess returns what the Dialer should remember about a server that responds only to Metadata v0, and so seems older than
-// Kafka 0.10. Normally the result is guessedNoAPIVersions. The Dialer remembers that only for GuessedFor, and then
-// negotiates again. But some servers ignore an unknown request instead of closing the connection. Each negotiation then
-// takes seconds, and delays lookups. If such a server also seemed old in the last successful negotiation, the result is
-// noAPIVersions, which the Dialer remembers for longer.
+// Kafka 0.10. The usual result is guessedNoAPIVersions, which makes the Dialer negotiate again as soon as GuessedFor has
+// passed. But some servers ignore an unknown request instead of closing the connection. With such a server, each
+// negotiation takes seconds, and delays lookups. So if the server has ignored a request, and also seemed old in the last
+// successful negotiation, guess returns noAPIVersions. The Dialer remembers that result for longer.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		return noAPIVersions
@@ -81,9 +82,9 @@ func (n *negotiation) guess() kafkawire.Version {
 	return guessedNoAPIVersions
 }
 
-// An ageProof is a Metadata response whose format shows whether the broker is older than Kafka 0.10. That release added
-// both Metadata v1 and ApiVersions. The request must be Metadata v1 without topics. An older broker ignores the request's
-// version and responds in the v0 format. Decode then sets isOld.
+// An ageProof is a Metadata response whose format shows whether the broker is older than Kafka 0.10, and therefore lacks
+// ApiVersions. Use it for a Metadata v1 request without topics. Metadata v1 is also new in Kafka 0.10. An older broker
+// ignores the request's version, and responds in the v0 format. If Decode finds that format, it sets isOld.
 type ageProof struct {
 	kafkawire.MetadataResponse
 

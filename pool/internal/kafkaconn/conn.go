@@ -120,8 +120,8 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited returns the start time of the latest wait for a response. If the connection broke during that wait, silence is
-// how long the wait had lasted.
+// Waited describes the latest wait for a response. The first result is when the wait began. If a read or write failed
+// during the wait, the second result is how long the wait had lasted by then.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because
@@ -178,12 +178,13 @@ func (c *Conn) call(ctx context.Context, req kafkawire.Request, resp kafkawire.R
 	return err
 }
 
-// readTestAfter is how long a connection must have been idle before [Conn.Stale] tests it with a real read. That is needed
-// only for transports that don't support peeking.
+// readTestAfter is how long a connection must have been idle before [Conn.Stale] tests it with a read, which blocks for a
+// millisecond. Stale uses this test only if it can't peek at the socket, that is, check for data without consuming any.
 const readTestAfter = time.Second
 
-// Stale reports whether the broker has closed the connection or sent unexpected bytes while the connection was idle.
-// The argument is how long the connection has been idle.
+// Stale reports whether the broker has closed the connection or sent unexpected bytes while the connection was idle. The
+// argument is how long the connection has been idle. If the transport doesn't support peeking, Stale returns false without
+// a test until the connection has been idle for readTestAfter.
 func (c *Conn) Stale(idle time.Duration) bool {
 	if quiet, ok := c.peeker.quiet(); ok {
 		return !quiet

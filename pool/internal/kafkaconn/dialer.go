@@ -133,8 +133,8 @@ func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 	}
 	if err := d.finish(ctx, c); err != nil {
 		c.Close()
-		// This address has failed, so make the next dial start with the next address in sorted order. With a fixed order,
-		// every address gets a turn.
+		// This address has failed, so make the next dial start with a different one, if there is one. Step through the
+		// addresses in sorted order, so that each gets a turn even if DNS changes their order.
 		sorted := slices.Sorted(slices.Values(addresses))
 		d.preferred.Store(&sorted[(slices.Index(sorted, addresses[index])+1)%len(sorted)])
 		return nil, err
@@ -240,9 +240,9 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit returns the start of a list of likely causes for an error message: the name of a connection limit, followed by a
-// comma. With TLS, it returns "". Kafka enforces its connection limits before the TLS handshake, so a limit can't explain
-// a failure after the handshake.
+// orLimit helps to build the list of likely causes in an error message. It returns the given description of a connection
+// limit, followed by a comma. With TLS, it returns "" to leave that cause out. Kafka enforces its connection limits before
+// the TLS handshake, so a limit can't explain a failure after the handshake.
 func (d *Dialer) orLimit(limit string) string {
 	if d.cfg.TLS != nil {
 		return ""

@@ -46,7 +46,7 @@ func (k ErrorKind) String() string {
 // cancels a request, there is no *Error in the chain, and errors.Is(err, context.Canceled) is true instead.
 type Error struct {
 	Kind ErrorKind
-	// Addr is the broker as host:port; empty if the error concerns several brokers.
+	// Addr is the broker's address, as host:port. It may be empty, even if the error concerns only one broker.
 	Addr string
 	// Op is the operation that failed: "dial", "ApiVersions v3", "acquire".
 	Op string
@@ -140,8 +140,8 @@ type Causes []error //nolint:errname // one error has several
 // short, because coordsvc's response to a lookup may repeat it for each key.
 const causesNamed = 10
 
-// Error lists the errors, up to the limits of causesNamed. An error that several brokers share appears once, after the
-// brokers' addresses.
+// Error lists the errors. An error that several brokers share appears once, after the brokers' addresses. The constant
+// causesNamed limits both the number of errors and the number of addresses per error.
 func (c Causes) Error() string {
 	var texts []string
 	addrs := make(map[string][]string) // the addresses that have each text

@@ -75,8 +75,9 @@ func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 
 func (c *Conn) end(stop func() bool) {
 	if !stop() && c.broken == nil {
-		// The context has ended, so c.interrupt may still be about to change the deadline. The responses are valid, but
-		// the connection can't be reused.
+		// The context has ended, which triggers the callback c.interrupt. The callback sets a deadline in the past, and may
+		// not have run yet. It could then interrupt the next exchange. So the connection can't be reused, although the
+		// responses are valid.
 		c.broken = context.Cause(c.ctx)
 	}
 	if !c.Slow {

@@ -36,9 +36,9 @@ func (c *Conn) hungUp(api kafkawire.APIKey, err error) error {
 // broker's list of API versions, although they can't parse all of those versions.
 const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 
-// ClosedOn reports whether err means that the peer closed the connection during a request, and returns that request's
-// API. It reports false for a close that is blamed on SASL, such as [ErrLoginClosed]. It also reports false if err
-// contains [Causes], which describe earlier requests.
+// ClosedOn reports whether err means that the peer closed the connection during a request. If so, it also returns that
+// request's API. A close that is blamed on SASL, such as [ErrLoginClosed], doesn't count. Neither does an error that
+// combines several failed attempts (see [Causes]), because the close may belong to an earlier request.
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) {
 	hangUp, closed := errors.AsType[*hangUpError](err)
 	if !closed || errors.As(err, new(Causes)) {

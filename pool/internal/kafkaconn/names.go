@@ -2,8 +2,8 @@ package kafkaconn
 
 import "errors"
 
-// Named applies Config.SettingNames, if it is set, to an error text. That function replaces the names of coordsvc's
-// settings, such as kafka.brokers, with the names that the user knows for this cluster.
+// Named rewrites an error text. It replaces the names of coordsvc's settings, such as kafka.brokers, with the names that
+// the user knows for this cluster. It uses Config.SettingNames for that, and returns the text unchanged if that is nil.
 func (cfg *Config) Named(text string) string {
 	if cfg.SettingNames == nil {
 		return text
@@ -27,8 +27,9 @@ func (cfg *Config) NamedError(err error) error {
 	return &named
 }
 
-// NamedLike applies [Config.Named] to text, using the Config that [Config.NamedError] stored in err. If err holds no
-// Config, NamedLike returns text unchanged.
+// NamedLike rewrites the setting names in text to the names that the user wrote (see [Config.Named]). It uses the Config
+// that [Config.NamedError] stored in err, so that text and err name the settings alike. If err holds no Config, NamedLike
+// returns text unchanged.
 func NamedLike(err error, text string) string {
 	var named *namedError
 	if !errors.As(err, &named) {

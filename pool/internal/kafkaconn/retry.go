@@ -9,9 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// The pool concludes from a failed Connect that the broker is down, so a single refused or lost connection must not make
-// Connect fail. The Dialer therefore retries once, but never repeats a SASL login. It retries without a pause, and not
-// after a timeout, so that a broker that really is down is reported without delay.
+// The pool concludes from a failed Connect that the broker is down. A single refused or lost connection doesn't prove
+// that, so the Dialer retries (see takeRetry and mayRepeatCheck). It doesn't retry if its previous Connect also failed,
+// and it never repeats a SASL login. It retries without a pause, and not after a timeout, so that a broker that really is
+// down is reported without delay.
 
 // open dials and does the TLS handshake. If the connection is refused or closed, it tries once more if takeRetry allows
 // that.

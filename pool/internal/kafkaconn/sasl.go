@@ -227,9 +227,9 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 	}
 }
 
-// sendBare sends a token in the format of Kafka 0.10 and 0.11, which is just a size and the bytes. If a response is
-// expected, it also reads and returns the broker's token. A broker that old rejects credentials by closing the
-// connection.
+// sendBare sends a SASL token in the format of Kafka 0.10 and 0.11, which is just a size and the bytes. The second
+// argument says whether the broker is expected to respond. If so, sendBare also reads and returns the broker's token. In
+// these Kafka versions, a broker rejects credentials by closing the connection.
 func (s *saslExchange) sendBare(token []byte, answered bool) ([]byte, error) {
 	answer, err := s.c.exchangeToken(s.ctx, token, answered)
 	if KindOf(err) == Unreachable {

@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	// Below minIterations, a recorded authentication is easy to crack (RFC 7677, section 4). maxIterations keeps a
-	// broker from tying up our CPU: a million iterations of SHA-512 take about a second.
+	// minIterations and maxIterations limit the number of SCRAM iterations that a broker may ask for. With fewer than
+	// minIterations, someone who has recorded a login can easily crack the password (RFC 7677, section 4). maxIterations
+	// keeps a broker from tying up our CPU: a million iterations of SHA-512 take about a second.
 	minIterations = 4096
 	maxIterations = 1_000_000
 	// maxConversations is the number of logins after which the cached SCRAM client is replaced. That bounds its memory,

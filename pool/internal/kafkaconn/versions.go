@@ -17,14 +17,15 @@ type Versions struct {
 	// Metadata v0 and FindCoordinator v0. That allows only lookups of groups, because such a broker would mistake a
 	// transactional id for a group id.
 	Assumed bool
-	// Guessed reports that the broker is not proven to be older than Kafka 0.10. We only inferred its age from requests that
-	// got no response. The connection must then be replaced after [GuessedFor].
+	// Guessed reports that the broker only seems to be older than Kafka 0.10, because it left requests unanswered. The guess
+	// may be wrong, so the connection must be replaced after [GuessedFor].
 	Guessed bool
 	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or "4.4 or later". It
 	// is "" if no release matches.
 	Release string
 
-	// APIVersions is the version of ApiVersions that the broker responded to, or -1.
+	// APIVersions is the version of the ApiVersions request that the broker responded to. It is -1 if the broker is treated
+	// as older than Kafka 0.10, and so lacks that API.
 	APIVersions kafkawire.Version
 
 	// These are the highest versions of other APIs that both sides support, or -1 if there is none.
