@@ -99,8 +99,9 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// A hedged batch was so slow that its keys were queued again. The newer attempt may already have recorded an error for
-		// the key. This batch may replace the recorded error with an error code from Kafka, but not with a connection error.
+		// Record the error for a key that will be retried. If this batch is hedged (so slow that its keys were queued again),
+		// a newer attempt may already have recorded an error. So a hedged batch records only error codes from Kafka, and not,
+		// for example, connection errors.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
@@ -116,9 +117,9 @@ func (b *batch) decide(i, brokers int) decision {
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// Blame this key only if it was alone in the request that failed. Otherwise another key may be the
-		// cause. If each key has its own request, the failed request is the first unanswered one, because the
-		// broker never read the later requests.
+		// A request failed before this key got a response. Blame the key only if it was the only key in that request, because
+		// otherwise another key may be the cause. With one request per key (b.single), blame only the first unanswered key.
+		// The broker never read the requests for the later keys.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

@@ -10,9 +10,9 @@ import "time"
 // A batch is hedged at most once, at the earlier of the two times below. Both depend on how much time the waiting calls
 // have left when the batch begins.
 //
-//   - If there is another broker, and the batch's broker has been silent on all connections: after half of the shortest
-//     time left, but after at least 0.25 s and at most 1 s.
-//   - In any case: after half of the longest time left, but after at least 1 s, and never later than RequestTimeout.
+//   - After half of the time that the most urgent call has left, but at least 0.25 s and at most 1 s. This time applies
+//     only if there is another broker, and the batch's broker has been silent on all connections.
+//   - After half of the time that the least urgent call has left, but at least 1 s, and never later than RequestTimeout.
 //
 // The first request stays in flight until the latest deadline of the waiting calls, but for at least minExchange, and
 // never longer than RequestTimeout.
@@ -55,8 +55,9 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft returns the shortest and the longest time until a deadline, among the calls that wait for the lookups. A call
-// without a deadline counts as having requestTimeout left. The shortest time is capped at requestTimeout.
+// timeLeft looks at the calls that are waiting for the given lookups. It returns the shortest and the longest time that
+// any of these calls has left until its deadline. A call without a deadline counts as having requestTimeout left. The
+// shortest time is capped at requestTimeout.
 func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
 	shortest = requestTimeout
 	for _, l := range lookups {
@@ -80,9 +81,9 @@ func (b *batch) armHedge() {
 	}
 }
 
-// hedgeIfDue runs when the timer b.hedge fires, and queues the unanswered keys for another broker. But if the batch's
-// broker is answering other requests, that broker is only slow and not frozen. In that case hedgeIfDue first waits until
-// b.times.hedge.
+// hedgeIfDue runs when the batch's response is late, and queues the unanswered keys for another broker. But a broker that
+// is still answering other requests is only slow, and not frozen. For such a broker, hedgeIfDue postpones that step until
+// the later of the two hedge times, b.times.hedge.
 func (b *batch) hedgeIfDue() {
 	f := b.p.f
 	f.mu.Lock()
@@ -102,9 +103,9 @@ func (b *batch) hedgeIfDue() {
 	b.sendElsewhere()
 }
 
-// sendElsewhere queues copies of the unanswered lookups for another broker. A new call for the same key can share a queued
-// lookup, but must not get the response to a request that was sent before the call began. The original lookups are still
-// waiting for such a response, which is why sendElsewhere queues copies. The caller holds Finder.mu.
+// sendElsewhere queues the unanswered lookups again, for another broker. It queues copies, because a new call for the same
+// key can share a queued lookup. If the new call shared the original lookup, it could get the response to a request that
+// was sent before the call began. The caller holds Finder.mu.
 func (b *batch) sendElsewhere() {
 	p := b.p
 	brokers := p.f.cluster.Known()

@@ -61,8 +61,9 @@ type isolation struct {
 	lateTook time.Duration
 }
 
-// timeoutAfter returns the timeout for a batch of suspects (keys that may cause lost requests). took is how long a recent
-// response took. The timeout leaves ample time for another response that is just as slow, up to maxSuspectTimeout.
+// timeoutAfter returns the timeout for a batch of suspects, which are keys whose requests keep getting no valid response.
+// The argument is the duration of a recent request. The timeout leaves ample time for another request that is just as
+// slow, but is at most maxSuspectTimeout.
 func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
@@ -70,9 +71,9 @@ func timeoutAfter(took time.Duration) time.Duration {
 // timeoutFor returns the timeout for a batch of suspects (keys whose requests keep getting no valid response).
 //
 // Requests may fail because a broker is slow, and not because a key is bad. A short timeout would then close a working
-// connection, and make the pool avoid a healthy broker. So timeoutFor checks whether a slow batch has ended (s.lateAt)
-// since one of the suspects began to fail. If so, the timeout leaves room for another response that is just as slow, up to
-// maxSuspectTimeout.
+// connection, and make the pool avoid a healthy broker. So timeoutFor looks at the last batch that was slow but didn't
+// time out. If that batch ended after one of the suspects began to fail, the timeout leaves room for a response that is
+// just as slow, up to maxSuspectTimeout.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -101,8 +102,9 @@ func (p *pending) isolate(b *batch) {
 	}
 }
 
-// mergeHeldCalls adds to l the calls that asked for l's key while the key was in flight as a suspect. Until now, those
-// calls have waited on a placeholder lookup (see [pending.isolate]). The caller holds Finder.mu.
+// mergeHeldCalls adds the calls that were held back for l's key to the lookup l. A call is held back if it asks for a key
+// while that key is in flight as a suspect (a key that may be breaking its requests). Such calls wait on a placeholder
+// lookup (see [pending.isolate]). The caller holds Finder.mu.
 func (p *pending) mergeHeldCalls(l *lookup) {
 	if !l.held {
 		return
@@ -114,9 +116,10 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding queues an ordinary lookup for the calls that asked for l's key while l was in flight as a suspect (a key
-// that may be breaking its requests). [pending.isolate] made those calls wait. Call stopHolding if l won't be retried as a
-// suspect, or else no batch would serve them. It does nothing if l was not sent as a suspect. The caller holds Finder.mu.
+// stopHolding releases the calls that [pending.isolate] has held back. Those calls asked for l's key while l was in flight
+// as a suspect (a key that may be breaking its requests). stopHolding queues an ordinary lookup for them. Call it if l
+// won't be retried as a suspect, or else no batch would serve those calls. It does nothing if l was not sent as a suspect.
+// The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -173,9 +176,9 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame adds "this happens only for this key" to the error of a lost request, if its key is evidently the cause. Three
-// things must all be true: the key was alone in the request, several requests in a row for that key were lost, and brokers
-// have answered other lookups in the meantime.
+// blame adds "this happens only for this key" to a lookup's error if the key is evidently the cause. lost holds the
+// lookups of a request that got no valid response. Three things must all be true: the key was alone in that request,
+// several requests in a row for the key got no valid response, and brokers have answered other lookups in the meantime.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)

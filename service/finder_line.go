@@ -98,10 +98,10 @@ func (n *line) first() *lookup {
 	return nil
 }
 
-// take removes and returns up to limit lookups for a batch that goes to the given broker. It takes them from the queue
-// whose turn it is, and then gives the turn to the other queue. It stops early once the keys add up to maxBatchBytes. A
-// lookup stays queued if its key was already sent to this broker, or if the batch would be larger than the lookup allows
-// (suspicion.atMost).
+// take removes and returns up to limit lookups for a batch that goes to the given broker. All of them come from one queue,
+// and the next batch tries the other queue first. take stops early once the keys add up to maxBatchBytes. It leaves a
+// lookup queued if the lookup has already tried this broker. A lookup whose requests keep getting lost has its own limit
+// on the batch size (suspicion.atMost), and stays queued if the batch has already reached that size.
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil

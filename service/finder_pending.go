@@ -9,10 +9,10 @@ import (
 
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
-// Only one ordinary batch at a time waits for a connection. One batch of suspects may wait too. A suspect is
-// a key whose requests keep getting no valid response, perhaps because of the key itself. A batch takes its
-// keys only once it has a connection. So while all connections are busy, keys accumulate for one larger
-// batch, and the pool's own queue stays short.
+// A batch takes its keys only once it has a connection, and only one ordinary batch at a time waits for a connection. So
+// while all connections are busy, keys accumulate for one larger batch, and the pool's own queue stays short. One batch of
+// suspects may wait in addition to the ordinary batch. A suspect is a key whose requests repeatedly get no valid response,
+// perhaps because of the key itself.
 type pending struct {
 	f          *Finder
 	keyType    kafkawire.KeyType
@@ -115,9 +115,9 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues retries after a pause. A new call that asks for one of these keys during the pause normally gets its own
-// lookup, and doesn't wait. The exception is a suspect, which is a key that may be breaking its requests. A new call for a
-// suspect may have to wait for the retry (see [pending.isolate]).
+// addLater queues retries after a pause. If a new call asks for one of these keys during the pause, the call gets its own
+// lookup and doesn't wait. The exception is a suspect: a key that may be the reason why its requests get no valid
+// response. A new call for a suspect may have to wait for the retry (see [pending.isolate]).
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -155,10 +155,10 @@ func (p *pending) startBatch(from *line) {
 	p.f.work.Go(func() { p.send(from) })
 }
 
-// gather runs before a new batch asks for a connection, and may delay the batch. If the Finder is busy, an
-// ordinary batch waits briefly so that more keys can join. A batch of suspects (see finder_isolate.go) waits
-// if several such batches have failed in a row. gather returns the brokers that the batch should avoid,
-// because they gave no final result for the first queued key.
+// gather may delay a new batch before the batch asks for a connection. If the Finder is busy, an ordinary batch waits
+// briefly so that more keys can join. A batch of suspects (keys that may be breaking their requests) waits if several such
+// batches have failed in a row. gather returns the addresses of the brokers that the batch should avoid. These brokers
+// were already asked for the first key in the queue, and gave no final result.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
@@ -218,9 +218,9 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 
 // keysToSpread returns how many keys [pending.capacity] divides among the connections. The caller holds Finder.mu.
 //
-// Normally it counts both the queued keys and the keys in flight, which gives batches of equal size and few round trips.
-// If the lease's broker is slower than the others, or if round trips are very fast, it counts only the queued keys. The
-// batches then shrink as the queue drains, so a slow broker can't hold up many of the last keys.
+// The count includes both the queued keys and the keys in flight, which gives batches of equal size and few round trips.
+// But if the lease's broker is slower than the others, or if round trips are very fast, the count includes only the queued
+// keys. The batches then shrink as the queue drains, so a slow broker can't hold up many of the last keys.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 	if lease.Latency() < fastLink || lease.IsSlower() {

@@ -30,7 +30,8 @@ func (x *lookupExchange) add(keys []string) {
 	x.responses = append(x.responses, &response{x: x, keys: keys})
 }
 
-// A response decodes one FindCoordinator response, and passes its results on.
+// A response receives the broker's answer to one FindCoordinator request. Its Decode method matches the coordinators to
+// the requested keys, and passes the results to the lookupExchange.
 type response struct {
 	kafkawire.FindCoordinatorResponse
 
@@ -57,8 +58,8 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	}
 
 	results := make([]Result, len(keys))
-	// If a key's row is out of order or missing, misplaced holds that key's index. We build the map from our keys and not
-	// from the broker's rows, so that an oversized response can't make it grow.
+	// misplaced maps a key to its index in keys, if the response has no row for the key at that index. We build the map from
+	// our keys and not from the broker's rows, so that an oversized response can't make the map grow.
 	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {

@@ -38,8 +38,8 @@ type LookupError struct {
 	Contract
 	// Detail adds specifics, such as the text of a connection error or the broker's own error message. It may be empty.
 	Detail string
-	// doubted means that the broker may have denied the key only because the SASL session is expiring; see
-	// doubtRefusals.
+	// doubted marks an authorization error that arrived shortly before the SASL session expired. The cause may be the
+	// session rather than the key's ACLs, so the lookup is worth a retry (see doubtRefusals).
 	doubted bool
 }
 

@@ -98,8 +98,8 @@ func maxRechecks(e *LookupError, brokers int) int {
 	}
 }
 
-// afterError returns a copy of l for the next attempt. e is the error of the last attempt, which went to the broker at
-// addr. brokers is the number of known brokers.
+// afterError returns a copy of the lookup for a retry. Its arguments are the error of the failed attempt, the address of
+// the broker that got that attempt, and the number of known brokers.
 func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	next := l.again(addr, brokers)
 	next.retries++
@@ -115,9 +115,9 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	return next
 }
 
-// again returns a copy of the lookup for another batch, with the calls that are still waiting. The copy avoids the broker
-// at addr, in addition to the brokers that l avoids. If no known broker would be left, the copy avoids only addr.
-// brokerCount is the number of known brokers.
+// again returns a copy of the lookup for another batch, with the calls that are still waiting. addr is the broker that was
+// just tried, or "". again adds addr to the copy's list of tried brokers, which later batches avoid for this key. If the
+// list would then be as long as brokerCount, the number of known brokers, the list starts over with only addr.
 func (l *lookup) again(addr string, brokerCount int) *lookup {
 	next := *l
 	next.slots = nil

@@ -20,8 +20,9 @@ type sample struct {
 // coordsvc does could still return the expected coordinator for every sampled key, by coincidence. See [sample.proves].
 const maxChance = 1e-9
 
-// newSample returns a sample of the keys that is large enough to confirm that the brokers assign keys to partitions as
-// coordsvc does (see [sample.proves]). It returns nil if it finds no such sample with at most half of the keys.
+// newSample chooses a few keys from each partition to look up first. It chooses enough keys to confirm that the brokers
+// assign keys to partitions as coordsvc does (see [sample.proves]). It returns nil if it can't do that with at most half
+// of the keys.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {
@@ -42,9 +43,10 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 
 // choose puts up to perPartition distinct keys of each partition into the sample.
 //
-// The sample should also reveal whether partitions were added since s.topic was read. So among the keys of one partition,
-// choose prefers keys that would hash to different partitions if the partition count doubled. If partitions were added,
-// such keys are likely to get different coordinators, which shows that s.topic is out of date.
+// The sample should also reveal whether the internal topic has gained partitions since s.topic was read from
+// Metadata. So among the keys of one partition, choose prefers keys that would hash to different partitions
+// if the partition count doubled. If the topic has grown, such keys are likely to get different
+// coordinators. That shows that s.topic is out of date.
 func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
 	s.chosen = nil
@@ -69,8 +71,9 @@ func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 // proves reports whether the confirmed keys are enough evidence that the brokers assign keys to partitions as coordsvc
 // does. confirmedKeys holds the indexes of the keys whose coordinator is the expected one, the leader of their partition.
 //
-// If the brokers assigned keys differently, a key could still get the expected broker by chance. The probability of that
-// is the fraction of the partitions that this broker leads. The product of these probabilities must not exceed maxChance.
+// Suppose that the brokers assigned keys differently. A key could then still get the expected broker by chance: for a
+// broker that leads a third of the partitions, the probability is one third. proves multiplies these probabilities for all
+// confirmed keys, and returns true if the product is at most maxChance.
 func (s *sample) proves(confirmedKeys []int) bool {
 	led := map[int32]int{}
 	for i := range s.topic {

@@ -44,8 +44,9 @@ type Contract struct {
 	// GRPC and HTTP are the statuses of a GetCoordinator call that fails with this reason.
 	GRPC codes.Code
 	HTTP int
-	// Happened says what failed, and the field Do says how to fix it. Both become parts of one sentence, so they are in
-	// lower case and have no period. %[1]s stands for Kafka's internal topic, and %[2]s for the quoted key.
+	// Happened says what failed. The next field, Do, says how to fix it. Both texts become parts of one error
+	// message, so they are in lower case and have no period. In both texts, %[1]s stands for Kafka's internal
+	// topic, and %[2]s for the quoted key.
 	Happened string
 	Do       string
 }

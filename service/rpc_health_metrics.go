@@ -15,8 +15,8 @@ import (
 type KeyPartitions struct {
 	KeyType                             kafkawire.KeyType
 	Healthy, CommitsFail, NoCoordinator int
-	// NotServed counts the partitions whose leader doesn't respond, is still loading the partition, or refuses its keys.
-	// NotChecked counts the partitions for which coordsvc could not check whether commits work.
+	// NotServed counts the partitions whose leader doesn't respond, is still loading the partition, or rejects requests for
+	// the partition's keys. NotChecked counts the partitions for which coordsvc could not check whether commits work.
 	NotServed, NotChecked int
 	// CommitsKnown is false if coordsvc cannot read min.insync.replicas. In that case Healthy is meaningless, and
 	// CommitsFail may be too low.
@@ -34,14 +34,16 @@ type ClusterHealth struct {
 	DiskFailed map[int32]bool
 }
 
-// A healthSnapshot is the result of one read by WatchKeyPartitions. It is zero if the read failed.
+// A healthSnapshot holds the health of the internal topics and of the cluster, as WatchKeyPartitions read it at one time.
+// It is zero if the read failed, or if the result may be stale or may describe another cluster.
 type healthSnapshot struct {
 	partitions []KeyPartitions
 	health     ClusterHealth
 }
 
-// KeyPartitions returns the counts from the last read by WatchKeyPartitions, or nil if that read failed. It omits a key
-// type whose internal topic is missing or hidden from coordsvc. The caller must not change the result.
+// KeyPartitions returns the counts from the last read by WatchKeyPartitions. The result is nil if there is no read to
+// trust: the pool is not ready, the read failed, or the metadata may be stale or from another cluster. The result omits a
+// key type whose internal topic is missing or hidden from coordsvc. The caller must not change the result.
 func (s *CoordinatorService) KeyPartitions() []KeyPartitions { return s.lastHealth().partitions }
 
 // ClusterHealth returns the state of the quorum and the disks from the last read by WatchKeyPartitions.

@@ -18,9 +18,9 @@ const (
 // keptListings keeps the key lists that ListKeys has read from Kafka, to serve their later pages
 // (docs/adr/0001-no-cache.md).
 //
-// Each list of keys (a listing) is stored in a slot with a random id. A selection is the key type, brokers and partitions
-// that a caller asks for. Callers with the same selection share a slot, which holds the newest of their listings. An
-// incomplete listing never shares a slot with a complete one.
+// Each list of keys (a listing) is stored in a slot with a random id. Callers that ask for the same key type, brokers and
+// partitions (the same selection) share a slot. The slot holds the newest of their listings. An incomplete listing never
+// shares a slot with a complete one.
 //
 // A page token lists the ids of the slots from which the next page may be served. ListKeys adds a slot's id to a caller's
 // token only right after it has read the keys from Kafka for that caller. So a later page never comes from a listing that
@@ -51,9 +51,9 @@ func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	return nil
 }
 
-// keep stores a listing for later pages, and returns the id of its slot. If a newer listing of the same selection is
-// already there, that one stays. The oldest listings are dropped to make room, and the second result is false if there is
-// still not enough memory.
+// keep stores a listing for later pages, and returns the id of its slot. If the slot for this selection already has a
+// newer listing, keep leaves the newer listing there. To make room, keep drops the oldest listings. It returns false if
+// there is still not enough memory.
 //
 // Complete and incomplete listings get separate slots, so that one caller's short timeout doesn't truncate the lists of
 // other callers.

@@ -13,9 +13,9 @@ const maxFullMessageBytes = 512 << 10
 
 // An errorWriter writes the error messages of one response.
 //
-// By default, a gRPC client rejects a response above 4 MiB, so long error messages could make the client lose the
-// coordinators that were found. Once the messages add up to maxFullMessageBytes, a key therefore gets a full message only
-// if no earlier key had the same reason. The other keys get a short message that refers to the earlier one.
+// It shortens messages to keep the response small. By default, a gRPC client rejects a response above 4 MiB, and would
+// then also lose the coordinators that were found. So once the messages add up to maxFullMessageBytes, only the first key
+// with each Reason gets a full message. Later keys with that Reason get a short message that refers to the earlier key.
 type errorWriter struct {
 	keyType kafkawire.KeyType
 	iam     bool // Amazon MSK checks IAM policies instead of ACLs

@@ -23,9 +23,9 @@ type query struct {
 	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
 	// broker's address. The response then gets a warning.
 	//
-	// In an ordinary lookup, replaceIfStale sets this field, and tries to get fresh results by repeating the lookup. The
-	// warning reads this field instead of checking the brokers again, so that such a lookup warns only after that attempt. A
-	// lookup with explanations sets the field too, but is not repeated.
+	// An ordinary lookup first tries to get fresh results by asking again (see replaceIfStale), and the warning must not
+	// appear without that retry. So the code that builds the warning reads staleSource, instead of checking the brokers
+	// itself. A lookup with explanations also sets staleSource, but doesn't retry.
 	staleSource string
 }
 

@@ -12,8 +12,8 @@ import (
 // FindCoordinator makes the broker create the topic. A read-only lookup must not have that side effect. And if the broker
 // is stuck waiting for ZooKeeper to create the topic, each further lookup would block one of its request handler threads.
 //
-// guardInternalTopic returns nil for both results if the lookup may be sent. A refusal is either one failed Result per
-// key, or a gRPC status error for the whole call.
+// guardInternalTopic returns nil, nil to allow the lookup. To refuse it, it returns either one failed Result per key, or a
+// gRPC status error for the whole call.
 func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) ([]Result, error) {
 	switch {
 	case q.readOnly:
@@ -25,7 +25,9 @@ func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) (
 	}
 }
 
-// refuseIfTopicMissing keeps a read-only lookup from creating the internal topic.
+// refuseIfTopicMissing keeps a read-only lookup from creating the internal topic, which FindCoordinator would do. If the
+// topic exists, it returns nil, and the lookup can go ahead. If the topic is missing or coordsvc can't see it, it returns
+// a failed result for each key.
 func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()

@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// LimitResponses limits the total memory of the Kafka responses that are read for lists, health checks such as OkToStop,
-// and explanations. All the given services share the limit. Call LimitResponses before the first call arrives.
+// LimitResponses limits the total memory, in bytes, of the Kafka responses that are read for lists, for explanations, and
+// for health checks such as OkToStop. All the given services share the limit. Call LimitResponses before any of the
+// services receives an RPC.
 func LimitResponses(bytes int64, services ...*CoordinatorService) {
 	memory := reads.NewMemory(bytes)
 	for _, s := range services {

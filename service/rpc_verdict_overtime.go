@@ -22,9 +22,9 @@ func endOfOvertime(timeout time.Duration) time.Time {
 // withOvertime returns the context for the last check of the cluster before a verdict is returned (LookAgain). That check
 // may run after the RPC's timeout. Call withOvertime when the RPC begins.
 //
-// The context expires at the given end time, or shortly before the caller's deadline if that is earlier. The gap before
-// the caller's deadline is half of the safety margin that the RPC's other requests to Kafka leave (see withMargin). So the
-// last check still has time after those requests have timed out.
+// The context expires at the given end time, or shortly before the caller's deadline if that is earlier. The RPC's other
+// requests to Kafka time out a safety margin before the caller's deadline (see withMargin). This context leaves only half
+// of that margin, so that the last check still has time after those requests have timed out.
 func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
 	limit := time.Until(end)
 	if deadline, ok := caller.Deadline(); ok {
