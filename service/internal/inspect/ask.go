@@ -57,9 +57,9 @@ func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, as
 	return ask(ctx, lease)
 }
 
-// askShared is like askNode, but concurrent calls with the same id share one request and its response. A call doesn't share
-// a request that was sent before the given time, which is usually when that call started. Use askShared for
-// large responses.
+// askShared is like askNode, but concurrent calls with the same id share one request and its response. Use it for large
+// responses. The argument began, usually the time when the call started, keeps the response fresh: the call shares only a
+// request that was sent after that time.
 func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
 	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
 	return value, cluster.NameQuota(err, pool.Want{Node: &node})

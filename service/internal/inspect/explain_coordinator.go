@@ -31,8 +31,8 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 }
 
 // askOtherCoordinators handles the keys with the finding PartitionsChanged. If the lookup of such a key named a
-// coordinator, that broker is not the leader of the key's partition. askOtherCoordinators asks it whether it serves the
-// key anyway. The answer goes into the key's AtCoordinator field, and Finding stays unchanged.
+// coordinator, askOtherCoordinators asks that coordinator whether it serves the key anyway. The answer goes into
+// [Explanation.AtCoordinator], and [Explanation.Finding] stays unchanged.
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
@@ -94,9 +94,10 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	}
 }
 
-// askShareCoordinator checks whether a share coordinator serves the partitions of the keys. It asks about made-up keys
-// that hash to the same partitions, because the real keys may name topics that don't exist. The request needs
-// CLUSTER_ACTION. The lookup needed the same permission and has succeeded, so coordsvc has it.
+// askShareCoordinator checks whether a share coordinator serves the partitions of the keys. The real keys may name topics
+// that don't exist, so it asks about made-up keys that hash to the same partitions. The request needs the permission
+// CLUSTER_ACTION. coordsvc is known to have that permission, because FindCoordinator needs it too for share keys, and has
+// already succeeded.
 func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, view *View, node int32, all []*Explanation) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {

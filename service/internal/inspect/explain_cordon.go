@@ -11,7 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// CordonSetting is the broker config that closes log directories to new replicas, from Kafka 4.3 on.
+// CordonSetting is the name of the broker config that lists the log directories in which Kafka places no new replicas.
+// Kafka 4.3 added this config.
 const CordonSetting = "cordoned.log.dirs"
 
 // cordoned returns the running brokers that can't get a new replica, because all their log directories are cordoned. It

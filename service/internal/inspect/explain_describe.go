@@ -43,17 +43,17 @@ type Description struct {
 	Pattern    string
 	// Timeout is the transaction timeout. It is zero for a group.
 	Timeout time.Duration
-	// Blocked reports that a transaction is stuck. For a group, this means that an open transaction kept one of its offsets
-	// pending through repeated checks. For a transactional id, it means that the state stayed PrepareCommit, PrepareAbort or
-	// PrepareEpochFence.
+	// Blocked reports that a transaction is stuck. For a group, one of the group's offsets stayed pending in an open
+	// transaction during repeated checks. For a transactional id, the transaction's state stayed PrepareCommit, PrepareAbort
+	// or PrepareEpochFence.
 	Blocked bool
 	// ShareState explains what is wrong with the share state topic. It is set only for a share group, and only if that
 	// topic does not work.
 	ShareState *Explanation
 
-	// The next two fields are set only if the call has at most MaxDetailed keys. The field consumed lists the topics that
-	// have a partition assigned to a member, and is nil if the group has too many topics to list. The field subscription
-	// is nil unless the group is stable.
+	// The next two fields are set only if the call has at most MaxDetailed keys. Description.consumed lists the topics that
+	// have a partition assigned to a member. It is nil if the group has too many topics to list. Description.subscription
+	// describes the topics that the group subscribes to. It is nil unless the group is stable.
 	consumed     []kafkawire.GroupTopic
 	subscription *subscription
 }
@@ -168,9 +168,10 @@ var groupAPIs = []groupAPI{
 	}},
 }
 
-// describeGroups describes the groups by trying the API of each group type in turn. A group that no API finds is normally
-// reported as not existing. But the broker may be too old to show groups without members, or may have a group type that
-// coordsvc doesn't support. The group might then still exist, so describeGroups sets its DescriptionNotSeen instead.
+// describeGroups describes the groups by trying the API of each group type in turn. If no API finds a group,
+// describeGroups reports that the group doesn't exist, except in two cases. The broker may be too old to show groups
+// without members, or it may have a group type that coordsvc doesn't support. In these cases the group might still exist,
+// so describeGroups sets the group's DescriptionNotSeen instead.
 func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, how detail) error {
 	if !speaks(lease, kafkawire.APIKeyDescribeGroups, 0) {
 		setNotSeen(all, tooOldForGroups)
@@ -250,7 +251,8 @@ func groupDescription(g *kafkawire.DescribedGroup, groupType string, how detail)
 	return d
 }
 
-// clientText returns a shortened, valid UTF-8 copy of text. It copies so that the response can be garbage collected.
+// clientText returns a shortened, valid UTF-8 copy of a text from a Kafka response. Without the copy, the text would keep
+// the whole response in memory.
 func clientText(text string) string {
 	return strings.Clone(strings.ToValidUTF8(keytext.Shorten(text, maxClientText), "\uFFFD"))
 }

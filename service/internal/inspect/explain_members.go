@@ -40,7 +40,8 @@ type detail struct {
 
 func (d detail) maySee(topic string) bool { return IsInternal(topic) || d.maySeeTopic(topic) }
 
-// limit returns how many members or topics a description may name: the given number if d.full is set, and otherwise 1.
+// limit returns how many members or topics a description may name. For a call with at most MaxDetailed keys, the result is
+// the argument. For a larger call, the result is 1.
 func (d detail) limit(full int) int {
 	if d.full {
 		return full
@@ -78,9 +79,10 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
 // judgeMembers marks as Awaited the members that a rebalance is waiting for. These are normally the members that must give
-// up partitions. Some Kafka versions don't report which partitions a member must give up, so judgeMembers looks for an old
-// member epoch instead. However, a member that only gains partitions also keeps its old epoch until its next heartbeat. So
-// members with fewer partitions than their target assignment are marked only if no other members have an old epoch.
+// up partitions. Some Kafka versions don't report those partitions, so judgeMembers looks for members with an old member
+// epoch instead. A member that only gains partitions also has an old epoch, until its next heartbeat. So judgeMembers
+// prefers the members that have at least as many partitions as their target assignment. If none of those has an old epoch,
+// it marks the other members that have an old epoch.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"

@@ -39,9 +39,9 @@ func (e *Explanation) needsOffsetCheck(view *View) bool {
 	return hasOffsets && !commitsMayWait
 }
 
-// pendingOffsets tracks, for the groups of one coordinator, the partitions that had a pending offset in every check so
-// far. An offset is pending while the transaction that wrote it is open. For each group, the inner map holds the last
-// committed offset of each such partition.
+// pendingOffsets tracks the partitions on which the groups of one coordinator may be stuck. These are the partitions that
+// had a pending offset in every check so far. An offset is pending while the transaction that wrote it is open. The map
+// goes from group to partition to the last committed offset.
 type pendingOffsets map[*Explanation]map[topicPartition]int64
 
 type topicPartition struct {
@@ -81,9 +81,10 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch sends one OffsetFetch request per group. It calls keep for each partition in a response. If keep returns true,
-// fetch stores the partition in h with the offset that keep returned. The result lists the groups for which this fetch
-// stored a partition. After an error, the result also includes the groups that got no response.
+// fetch sends one OffsetFetch request per group, and passes each partition of the response to the callback "keep". The
+// callback returns an offset, and whether to keep the partition. If any partitions are kept, they replace the group's
+// entry in h, with those offsets. fetch returns the groups that have a kept partition. After an error, it also returns the
+// groups that got no response.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {

@@ -85,8 +85,7 @@ func (s *subscription) unowned(sizes topicSizes) map[string][]int32 {
 }
 
 // lacksOwner reports whether the group subscribes to the topic, but no subscriber owns the partition. It returns false if
-// the owners are not known. That is the case if s is nil, as for a group that is not stable, or if the group is not a
-// classic group.
+// the owners are not known. They are known only for a stable classic group. s may be nil.
 func (s *subscription) lacksOwner(topic string, partition int32) bool {
 	if s == nil {
 		return false
@@ -97,8 +96,9 @@ func (s *subscription) lacksOwner(topic string, partition int32) bool {
 	return isSubscribed && !isOwned
 }
 
-// check sends DescribeGroups for the suspect groups again, and updates each suspect's Description. It returns the groups
-// in which at least one partition has stayed unassigned in every response so far. It is a [keyCheck].
+// check is a [keyCheck] for groups that seem to have unassigned partitions. It sends DescribeGroups for these groups
+// again, and updates each group's Description. It returns the groups in which at least one partition has been unassigned
+// in every response so far.
 func (w *ownerWatch) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	classic := groupAPIs[0]
 	groups, err := classic.do(ctx, lease, distinctKeys(suspects))

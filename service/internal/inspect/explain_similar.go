@@ -15,8 +15,9 @@ const (
 	// searchTimeout limits how long Explain waits for the brokers to list their keys, for example to suggest a similar
 	// name.
 	searchTimeout = 2 * time.Second
-	// A search for a similar name is cached for up to keepSimilar if it covered more than longList keys. Without the
-	// cache, running "coordsvc watch" on a key that does not exist would make the brokers list all keys every second.
+	// The search for a similar name has a cache. A result is cached only if the search covered more than longList keys, and
+	// stays cached for at most keepSimilar. Without the cache, running "coordsvc watch" on a key that does not exist would
+	// make the brokers list all keys every second.
 	longList    = 5_000
 	keepSimilar = time.Minute
 	maxSearches = 100
@@ -59,8 +60,8 @@ func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, 
 }
 
 // closest returns, for each key, the name in the lists that is the fewest typos away, or "" if none is close. It skips the
-// key itself, and the names that maySee rejects. On a tie, the first name in sort order wins. It returns nil if ctx ends
-// during the search of a long list.
+// key itself, and the names that maySee rejects. On a tie, the first name in sort order wins. The second result is the
+// number of names searched. If ctx ends during a long search, the first result is nil.
 func closest(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {
@@ -97,7 +98,8 @@ func closest(ctx context.Context, keys []string, lists []Keys, maySee func(strin
 	return names, searched
 }
 
-// A searches value caches the results of recent searches for similar names in long lists of keys.
+// searches is a cache for [Inspector.suggest]. For a key that doesn't exist, it remembers the most similar existing name,
+// or "" if there is none. Only searches through long lists of keys are cached.
 type searches struct {
 	mu     sync.Mutex
 	since  time.Time

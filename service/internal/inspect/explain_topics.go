@@ -33,7 +33,8 @@ func (s *SomePartitions) add(topic string, count int, how detail) {
 	}
 }
 
-// A subscription describes the topics of a stable group, for checkTopics and checkOwners.
+// A subscription says which topics a stable group uses. checkTopics and checkOwners need it to find missing topics, and
+// partitions that are assigned to no member.
 type subscription struct {
 	topics      []string // sorted
 	isTruncated bool     // the group has more topics than are listed here

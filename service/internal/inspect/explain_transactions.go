@@ -20,8 +20,9 @@ const (
 	// time, but at least minStuckAfter.
 	stuckAfter    = 2 * time.Second
 	minStuckAfter = 500 * time.Millisecond
-	// firstPause is the time between the first two checks of a key (see [keyCheck]). Each further pause is twice as long,
-	// but the last pause ends when the state would count as stuck.
+	// firstPause is the time between the first two checks of a key that may be stuck (see [keyCheck]). Each further pause is
+	// twice as long as the one before. The last pause is cut short, so that the final check comes as soon as the state can
+	// count as stuck.
 	firstPause = 50 * time.Millisecond
 )
 
@@ -72,8 +73,9 @@ func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Exp
 	wait.Wait()
 }
 
-// repeatCheck repeats a [keyCheck] at one coordinator until no key seems stuck, or for about stuckAfter. It returns the
-// keys that are still stuck. It releases the connection during the pauses between checks.
+// repeatCheck repeats a [keyCheck] at one coordinator until no key seems stuck, or for about stuckAfter. It stops sooner
+// if a check fails or the deadline of ctx is near. It returns the keys that still seem stuck. It releases the connection
+// during the pauses between checks.
 func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Explanation, check keyCheck) ([]*Explanation, error) {
 	window := stuckAfter
 	if deadline, ok := ctx.Deadline(); ok {
@@ -99,9 +101,9 @@ func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Exp
 // coordinator has yet to write the transaction's markers. d may be nil.
 func (d *Description) isEnding() bool { return d != nil && strings.HasPrefix(d.State, "Prepare") }
 
-// stillEnding is the [keyCheck] for transactional ids. It returns the ids whose transaction is still in PrepareCommit,
-// PrepareAbort or PrepareEpochFence. It leaves out an id whose transaction has a different start time than before. Such an
-// id has begun a new transaction, so it isn't stuck.
+// stillEnding is the [keyCheck] for transactional ids: it asks the coordinator again, and returns the ids that still seem
+// stuck. An id seems stuck if its transaction is in PrepareCommit, PrepareAbort or PrepareEpochFence, and has the same
+// start time as in the id's Description. A different start time means that a new transaction has begun.
 func stillEnding(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	started := map[string]int64{}
 	for some := range slices.Chunk(distinctKeys(suspects), describedPerRequest) {

@@ -18,9 +18,9 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// internalDefault returns the brokers' highest default min.insync.replicas. It calls readDefault with an internal topic
-// that inherits this default, so it works before the user topics are known. It returns the zero value if no internal topic
-// inherits the default.
+// internalDefault returns the highest default min.insync.replicas among the brokers. Reading a broker's default may
+// require a topic that inherits the default. internalDefault uses an internal topic for that, so it works before the user
+// topics are known. It returns the zero value if no internal topic inherits the default.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -30,9 +30,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 }
 
 // readDefault returns the highest default min.insync.replicas of all brokers. It prefers the values that beginOwnDefaults
-// has read from the broker configs. Each broker without such a value is asked for the configs of the given topic instead,
-// so that topic must inherit the default. This fallback is slower in a ZooKeeper cluster, because there coordsvc sends
-// only one request for topic configs at a time.
+// has read from the broker configs. If a broker's value is missing, readDefault asks that broker for the configs of the
+// given topic instead. The topic must therefore inherit the default. Asking for topic configs is slower in a ZooKeeper
+// cluster, where coordsvc sends only one such request at a time.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -52,8 +52,9 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 // The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not asked or
 // did not report one.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Some Kafka-compatible servers close the connection on a request for broker configs. So ask only the brokers that
-	// have already answered such a request, which the pool sends to verify a broker's id.
+	// Some Kafka-compatible servers close the connection on a request for broker configs. So ask only the brokers that are
+	// known to answer such a request. The pool requests a broker's configs to verify the broker's id, so Identified shows
+	// which brokers have answered.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request
 		nodes = nil
@@ -106,11 +107,12 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 // configs of the given topic, which must inherit the default. The brokers' defaults differ while a rolling restart changes
 // the setting. Kafka applies the default of a partition's leader, and any of the brokers may become the leader.
 //
-// Each broker first gets a small Metadata request, which shows whether the broker responds at all. If the broker responds
-// but the request for the configs fails, notSeen says why. A broker may simply be down if it fails the Metadata request,
-// or if it timed out earlier in the call. A failure at such a broker goes to [Facts.Unread] instead of notSeen, and
-// package verdict decides whether the failure matters. One error sets notSeen even after an earlier timeout: a
-// [pool.OverdueError] on the request for the configs.
+// Each broker first gets a small Metadata request, which shows whether the broker responds at all. A failure is reported
+// in one of two places:
+//   - If the broker fails the Metadata request, it may simply be down. The failure goes to [Facts.Unread], and package
+//     verdict decides whether it matters.
+//   - If the request for the configs fails, notSeen says why. But if the broker also timed out earlier in the call, the
+//     failure goes to [Facts.Unread] instead, unless the error is a [pool.OverdueError].
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {

@@ -18,11 +18,12 @@ type Visibility struct {
 	Hidden []string
 	// Unlisted says why coordsvc could not find out which topics are hidden. If it is set, Hidden is not known.
 	Unlisted Cause
-	// Likely reports that probably no topic is hidden, although Unlisted is set. The evidence is that coordsvc is
-	// authorized to describe a topic with a random name, so only a DENY ACL for specific topics could hide any.
+	// Likely reports that probably no topic is hidden. It is a guess, and is set only along with Unlisted. The evidence is
+	// that coordsvc is authorized to describe a topic with a random name. In that case, only a DENY ACL for specific topics
+	// could hide a topic.
 	Likely bool
-	// NoACLs reports that the brokers don't support Kafka's ACL APIs, so they might be hiding topics through another kind
-	// of authorization. It is set only along with Unlisted.
+	// NoACLs reports that the brokers don't support Kafka's ACL APIs. Such brokers might still hide topics through another
+	// kind of authorization. NoACLs is set only if Unlisted is set too.
 	NoACLs bool
 }
 
@@ -50,9 +51,9 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess estimates whether ACLs hide topics on a broker, if hiddenOn could not find out. Before calling guess, the caller
-// checks whether coordsvc is authorized to describe a topic with a random name. mayDescribeRandom and err are the result
-// of that check.
+// guess estimates whether ACLs hide topics on a broker. It is the fallback for when coordsvc could not list the hidden
+// topics. The estimate rests on one check: is coordsvc authorized to describe a topic with a random name?
+// mayDescribeRandom is the answer, and err is the error if the check failed.
 func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic
@@ -80,8 +81,9 @@ func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibili
 	case err != nil:
 		return Visibility{Unlisted: failed(err)}
 	}
-	// A topic may also be missing from the snapshot because it was just created or deleted. So request these topics by
-	// name, which makes Kafka say which ones coordsvc isn't authorized to describe.
+	// A stored topic may be missing from the snapshot because an ACL hides it, or because it was just created
+	// or deleted. To tell these cases apart, request the missing topics by name. Kafka then says which of them
+	// coordsvc isn't authorized to describe.
 	omitted := slices.DeleteFunc(slices.Clone(stored), s.has)
 	hidden, err := i.deniedTopics(ctx, f.View, omitted)
 	if err != nil {

@@ -23,8 +23,8 @@ type storedTopics struct {
 // storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list.
 //
 // Concurrent calls share one DescribeLogDirs request, so its response may have been compared with another call's snapshot
-// instead of s. If that snapshot is older than s, the request is repeated. The reason is that a new ACL may have hidden a
-// topic after the older snapshot was taken, and the comparison would have missed that topic.
+// instead of s. If the other snapshot is older than s, it may still list a topic that a new ACL has hidden since. The
+// comparison would miss that topic, so storedTopicsNotIn then repeats the request.
 func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt
@@ -52,9 +52,9 @@ func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int
 	}
 }
 
-// readStored returns the user topics that are in a broker's log directories, but not in the Metadata snapshot that known
-// points to. The pointer is weak, so the snapshot may have been garbage collected. readStored then returns all of the
-// broker's user topics.
+// readStored returns the user topics that are in a broker's log directories, but not in the given Metadata
+// snapshot. The pointer to the snapshot is weak. If the snapshot has been garbage collected, readStored
+// returns all of the broker's user topics.
 func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snapshot]) ([]string, error) {
 	resp := &logDirs{known: known}
 	switch err := lease.Do(ctx, new(kafkawire.DescribeLogDirsRequest), resp); {
@@ -70,8 +70,9 @@ func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snaps
 	return slices.Compact(resp.unknown), nil
 }
 
-// logDirs is a DescribeLogDirs response that keeps only the names of the topics that are missing from a snapshot. Its
-// Decode method drops the rest right away, because the memory limit accounts for the full response only during decoding.
+// logDirs is a DescribeLogDirs response that finds the user topics that a broker has on disk, but that a Metadata snapshot
+// doesn't list. Its Decode method keeps the names of these topics, and drops the other data right away. The reason is that
+// the memory limit counts the full response only during decoding.
 type logDirs struct {
 	kafkawire.DescribeLogDirsResponse
 

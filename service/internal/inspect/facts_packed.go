@@ -15,8 +15,9 @@ type packedTopic struct {
 	data []int32
 }
 
-// These constants are the positions of the fields in a partition's header. For each of the partition's three lists of
-// replicas, the header stores only where it starts in packedTopic.data. A list ends where the next one starts.
+// These constants are the positions of the fields in a partition's header. A partition has three lists: its replicas, its
+// in-sync replicas and its offline replicas. The header stores only the index in packedTopic.data at which each list
+// starts. A list ends where the next list starts.
 const (
 	packedIndex = iota
 	packedLeader

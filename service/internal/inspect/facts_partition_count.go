@@ -33,8 +33,9 @@ func (r Resize) Gap() Gap {
 	return Gap{Kind: GapPartitionCount, Fact: "whether the number of partitions of " + r.Topic.Name + " has changed", Cause: r.NotSeen, Topic: r.Topic}
 }
 
-// resizeCheckKeys is the number of keys that we look up at each broker. If a new partition count moves a quarter of all
-// keys to another coordinator, the chance that none of our keys shows this is 1 in 10,000.
+// resizeCheckKeys is how many made-up keys we look up at each broker to detect a changed partition count.
+// Suppose that the change moves a quarter of all keys to another coordinator. The chance that none of our
+// keys has moved is then 1 in 10,000.
 const resizeCheckKeys = 32
 
 // checkResizes checks each existing internal topic for a changed partition count.
@@ -99,16 +100,18 @@ func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, nod
 	return nil
 }
 
-// A resizeCheck holds the state of one topic's check for a changed partition count. The check looks up made-up keys, whose
-// hashes are far apart so that they spread over the partitions.
+// A resizeCheck holds the state for checking whether the partition count of one internal topic has changed. The check
+// looks up made-up keys, and compares each key's coordinator with the leader of the key's partition. The keys' hashes are
+// far apart, so that the keys spread over the partitions.
 type resizeCheck struct {
 	keyType kafkawire.KeyType
 	keys    []string
 	lookUp  LookUp
 
-	// turn is a lock, so that only one broker at a time is asked to confirm a mismatch between coordinators and leaders.
-	// That broker's answer usually proves that the partition count has changed, or reveals new leaders that explain the
-	// mismatch. Either way, the other brokers then need no more requests.
+	// turn is a lock. If a broker's coordinators don't match the partition leaders, compareCoordinators asks that broker
+	// again to confirm the mismatch. The lock allows only one such confirmation at a time, because the first one usually
+	// makes the others unnecessary. A confirmation tends to prove that the partition count has changed, or to find new
+	// leaders that explain the mismatch.
 	turn    chan struct{} // guards the fields below
 	topic   *Topic
 	changed bool
@@ -132,8 +135,8 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
 // lookUpAll returns a request that looks up all of s.keys. Kafka logs each key to which it denies access. So the request
-// first looks up a single key, and stops if that key is denied. The request skips this first step if allowed is true,
-// which means that the ACLs seem to allow requests about made-up keys. The full lookup updates allowed.
+// first tries a single key, and stops if that key is denied. The flag "allowed" remembers whether the ACLs seem to permit
+// lookups of made-up keys. If the flag is true, the request skips the single key. The lookup of all keys updates the flag.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -181,11 +184,10 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether the lookup of any of s.keys contradicts the topic's leaders. There are two kinds of
-// contradiction: the coordinator doesn't lead the key's partition, or the lookup returned COORDINATOR_NOT_AVAILABLE
-// although the partition has a leader. topics holds one or more versions of the same topic, read at different times. A key
-// counts only if its result contradicts every version. If no key got a coordinator, the broker is probably just starting,
-// so disagrees returns false.
+// disagrees reports whether the lookup results for s.keys contradict the topic's leaders. A result is a contradiction if
+// its coordinator doesn't lead the key's partition. So is COORDINATOR_NOT_AVAILABLE for a partition that has a leader. The
+// caller may pass several copies of the topic, read at different times. A result then counts only if it contradicts every
+// copy. If no key got a coordinator, the broker is probably just starting, so disagrees returns false.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false
@@ -204,9 +206,9 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 }
 
 // confirm rechecks a lookup whose coordinators didn't match the partitions' leaders, because a leader may just have
-// changed. On one connection, confirm reads Metadata and repeats the lookup. If the two still disagree, it reads Metadata
-// again. Changed is true only if the lookup contradicts both Metadata responses. The result's Topic comes from the last
-// Metadata response.
+// changed. It reads Metadata and repeats the lookup, both on the same connection. If the coordinators still don't match
+// the leaders, confirm reads Metadata a second time. In the result, Changed is true only if the lookup contradicts both
+// Metadata responses. The result's Topic comes from the last Metadata response.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

@@ -114,11 +114,10 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic drops the results that would be false alarms for a topic whose partition count has changed. A
-// broker uses the old count until it restarts. We chose the made-up keys of our probes with the new count,
-// so the broker may reject them. discardTopic therefore clears topic.Responses. A transaction coordinator
-// may also keep reporting that it is loading a partition. So if the topic is __transaction_state,
-// discardTopic also removes the topic's entries from s.Loading.
+// discardTopic drops the results that would be false alarms for a topic whose partition count has changed. Our probes use
+// made-up keys that were chosen with the new count. A broker uses the old count until it restarts, and may reject those
+// keys. So discardTopic clears topic.Responses. After such a change, a transaction coordinator may also keep reporting
+// that it is loading a partition. So for __transaction_state, discardTopic also removes those reports from s.Loading.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {

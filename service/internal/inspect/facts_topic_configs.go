@@ -215,9 +215,10 @@ func nextSize(size int, worked time.Duration) int {
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted rechecks the topics that the given map marks as deleted, and updates their entries. The broker that
-// reported them as unknown may just not have heard of them yet. So confirmDeleted asks the broker that supplied the
-// snapshot, which listed these topics. If even that broker doesn't know a topic now, the topic really was deleted.
+// confirmDeleted rechecks the topics that the given map marks as deleted, and updates their entries. A topic gets that
+// mark when a broker reports it as unknown, but the topic may just be too new for that broker. So confirmDeleted asks the
+// broker at s.addr, whose Metadata listed the topic earlier. If this second broker no longer knows the topic, the topic
+// really was deleted.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

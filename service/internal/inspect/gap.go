@@ -44,11 +44,12 @@ const (
 type Cause struct {
 	Text       string
 	MissingACL ACL // the ACL that would let coordsvc check the fact; zero if there is none
-	// Failed reports that a request failed, so trying again may help.
+	// Failed reports that a request failed. Trying again may help, unless the field Final is set.
 	Failed bool
-	// Overdue reports that the pool is holding the request back, because a broker still hasn't answered an earlier request.
-	// A longer timeout doesn't help then. The field ZooKeeper reports that ZooKeeper is probably down. The field Final
-	// reports that the request is held back and that retrying later won't help. See [pool.OverdueError].
+	// Overdue reports that the request failed with a [pool.OverdueError]. Usually the pool has held the request back,
+	// because a broker hasn't answered an earlier request. A longer timeout doesn't help then. Overdue is also set if the
+	// request itself timed out, and ZooKeeper is the likely cause. The field ZooKeeper reports that ZooKeeper is probably
+	// down, and the field Final reports that retrying later won't help. Both are set only together with Overdue.
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool

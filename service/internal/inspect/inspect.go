@@ -31,16 +31,16 @@
 //  1. Write a request: a function that takes a lease, calls [pool.Lease.Do], and returns the fact. readFenced is a short
 //     example. Use [speaks] to skip brokers that are too old for the API, and return a codeError if the response has an
 //     error code. If the API is new to coordsvc, add it to kafkawire, and give it a row in pool/kinds.go.
-//  2. Send it from [Inspector.Complete], which serves the commands ok-to-stop, is-whole and partitions. The last two
-//     treat every broker as one that may stop. Start the request with survey.Go, so that it runs in parallel with the
-//     other requests. Pass on the context, which carries the call's deadline and counts the response against the memory
-//     limit. Use askAny with f.sources() for a fact about the cluster, so that it comes from a broker that is up to
-//     date. Use askNode for a fact about one broker, and [each] for many brokers.
+//  2. Send the request from [Inspector.Complete]. The command ok-to-stop calls Complete with the brokers that would stop.
+//     The commands is-whole and partitions call it with all running brokers. Start the request with survey.Go (survey is
+//     a WaitGroup in Complete), so that it runs in parallel with the other requests. Pass on the context, which carries
+//     the call's deadline and counts the response against the memory limit. For a fact about the cluster, use askAny
+//     with f.sources(), so that an up-to-date broker answers. Use askNode for one broker, and [each] for many brokers.
 //  3. Store the result in [Facts]. If the request fails, append a [Gap] with failed(err) to f.Gaps, after survey.Wait.
 //     Use GapCluster as its kind, or add a kind to gap.go and describe it at Gap.kind in the .proto. Either way, the gap
-//     rules out a SAFE verdict. There are two alternatives to f.Gaps. If the rules can do without the fact, store the
-//     failure in a field whose name ends in NotSeen. If every broker gets the request, pass each failure to
-//     [View.noteUnread]. To ignore a failure on purpose, always use [orZero].
+//     rules out a SAFE verdict. There are two alternatives to f.Gaps. If the rules of package verdict can do without the
+//     fact, store the failure in a field whose name ends in NotSeen. If every broker gets the request, pass each failure
+//     to [View.noteUnread]. To ignore a failure on purpose, always use [orZero].
 //  4. Judge the fact with a rule in package verdict.
 package inspect
 

@@ -33,8 +33,8 @@ type Keys struct {
 	probeDenied bool  // coordsvc isn't authorized to ask whether the broker serves its partitions
 }
 
-// isCutShort reports whether the broker failed to return its whole list, for example because of a timeout. Two values of
-// k.Incomplete don't count as such a failure: a missing ACL, and an empty list from a broker that may still be starting.
+// isCutShort reports whether a failure, such as a timeout, kept the broker from returning its whole list. A missing ACL
+// doesn't count as a failure. Neither does an empty list from a broker that may still be starting.
 func (k *Keys) isCutShort() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }
@@ -125,10 +125,10 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing decides whether the broker's list of keys can be trusted, and sets k.Incomplete if not. The
-// list may lack keys if the broker doesn't serve all the partitions that it leads. Call askLeader first:
-// checkServing reads the broker's answers from topic.Responses, and the argument why is the Cause from
-// askLeader. The result is true if a retry would not help.
+// checkServing decides whether the broker's list of keys can be trusted, and sets k.Incomplete if not. The list may lack
+// keys if the broker doesn't serve all the partitions that it leads. Call askLeader first, which records the broker's
+// answers in topic.Responses, and pass the Cause that askLeader returns. checkServing returns true if the list has not
+// been confirmed as complete, and asking the broker again would not help.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)
@@ -160,7 +160,8 @@ func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (fina
 	return true
 }
 
-// Plural returns the plural noun for keys of a type, such as "groups".
+// Plural returns "transactional ids" for the transaction key type, and "groups" for every other key type,
+// including share partitions.
 func Plural(t kafkawire.KeyType) string {
 	if t == kafkawire.KeyTypeTransaction {
 		return "transactional ids"

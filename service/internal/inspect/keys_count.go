@@ -63,9 +63,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// HiddenKeys checks whether ACLs hide keys. For transactional ids, skip that check if a broker has already served a
-	// made-up id, because coordsvc may then probably see all ids. Look only at the responses of the brokers in nodes. Other
-	// goroutines may still be storing the responses of the other leaders.
+	// Check whether ACLs hide keys. Skip the check for transactional ids if a broker has already served a made-up id: that
+	// suggests that coordsvc is authorized to see all ids. Read only the responses of the brokers that were passed to
+	// countTopic, because other goroutines may still be storing the responses of the other leaders.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
@@ -122,10 +122,10 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	return keys, gaps
 }
 
-// Leaderless returns a gap for the keys that can't be listed because their partitions have no leader. It looks only at the
-// partitions that the callback selects. It returns nil if these all have a leader, or if Kafka can never list keys of this
-// type. A partition can be leaderless even if all brokers are up, because a broker that has just started doesn't lead
-// anything yet.
+// Leaderless returns a [Gap] for the keys that can't be listed because their partitions have no leader. It looks only at
+// the partitions that the callback selects, and returns nil if each of them has a leader. It also returns nil if Kafka has
+// no way to list keys of the topic's key type. A partition can be leaderless even if all brokers are up, because a broker
+// that has just started doesn't lead anything yet.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {

@@ -62,9 +62,9 @@ func selects(list []int32, n int32) bool {
 	return found || len(list) == 0
 }
 
-// coordinators returns the brokers that ListKeys must ask. A broker qualifies if it is in brokers, and leads a partition
-// in indexes. An empty brokers means all brokers, and an empty indexes means all partitions. If the topic's partitions are
-// unknown, every broker counts as a leader.
+// coordinators returns the brokers that ListKeys must ask: the leaders of the topic's partitions. If the topic's
+// partitions are unknown, every broker counts as a leader. The parameters brokers and indexes narrow the result to certain
+// node ids and to the leaders of certain partitions. An empty list doesn't narrow the result.
 func (t *Topic) coordinators(view *View, brokers, indexes []int32) []int32 {
 	nodes := t.Leaders()
 	if t.Size() == 0 {

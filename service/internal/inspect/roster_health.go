@@ -10,8 +10,9 @@ import (
 )
 
 // BrokerStates finds out the state of each broker, such as up or down. It returns a view that has no topics, with the
-// states in [View.Evidence]. To stay quick in an outage, its roll call skips the brokers that the pool has already failed
-// to reach. It does try briefly to connect to brokers that Metadata omits (see [Inspector.VisitMissing]).
+// states in [View.Evidence]. To check the brokers, it asks them for their broker lists. To stay quick in an outage, this
+// check skips a broker unless the pool considers that broker up or suspect. BrokerStates also tries briefly to connect to
+// brokers that Metadata omits (see [Inspector.VisitMissing]).
 func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, error) {
 	connections := map[int32]pool.BrokerState{}
 	unreachable := map[int32]error{}
@@ -52,8 +53,9 @@ func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, er
 	return view, nil
 }
 
-// readBrokersOnly reads a view without topics. Before Kafka 0.10, Metadata always includes all topics. So for such a
-// broker, readBrokersOnly sends no request, and uses the brokers that the pool has discovered.
+// readBrokersOnly reads a view that has brokers but no topics. A broker older than Kafka 0.10 can't return Metadata
+// without topics. If the lease is for such a broker, readBrokersOnly sends no request, and lists the brokers that the pool
+// has discovered.
 func (i *Inspector) readBrokersOnly(ctx context.Context, lease *pool.Lease) (*View, error) {
 	if speaks(lease, kafkawire.APIKeyMetadata, 1) {
 		m, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))

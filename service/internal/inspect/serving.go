@@ -104,8 +104,8 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 const refusalTimeout = 2 * time.Second
 
 // askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
-// the broker refuses a partition, askLeader asks again for up to refusalTimeout. The first result says why there is no
-// usable answer, and is empty otherwise. The second result reports whether askLeader asked again after a refusal.
+// the broker refuses a partition, askLeader keeps asking for up to refusalTimeout, and the result named late is true if it
+// asked again. If askLeader gets no usable answer, the returned Cause says why. Otherwise the Cause is empty.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -135,8 +135,8 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 		}
 
 		unresolved = topic.ledWith(node, partitions.Refuses)
-		// Before Kafka 4.0, a broker refuses the partitions that are still queued for loading. So if it is loading any
-		// partition, count those that it refuses as loading too.
+		// Before Kafka 4.0, a broker refuses the partitions that are still queued for loading. So if this broker is loading
+		// any partition, count the refused partitions as loading too.
 		if topic.ledWith(node, partitions.Loads) != nil {
 			topic.Responses.set(unresolved, partitions.Loads)
 			return Cause{}, late
@@ -147,8 +147,9 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	}
 }
 
-// probeLeader gets a connection to the leader and calls askLeaderOn. After a timeout it tries once more, except for share
-// partitions. Their timeouts usually come from a pending commit, which would delay the second attempt too.
+// probeLeader gets a connection to the leader, and asks whether the leader serves the partitions in indexes. If the
+// response is late, probeLeader may ask once more (see askTwice). It never asks twice about partitions of the share
+// coordinator. There, a timeout usually comes from a pending commit, which would delay the second attempt too.
 func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	ask := func(ctx context.Context, lease *pool.Lease) (Cause, error) {
 		return i.askLeaderOn(ctx, lease, view, topic, node, indexes)
@@ -199,9 +200,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// A leader that serves the partitions responds only after its earlier writes are committed. So a failed follower would
-		// explain a missing response. If no follower has failed, report a gap, because the missing response might have been a
-		// refusal to serve the partitions.
+		// A leader that serves the partitions responds only after its earlier writes are committed, and a failed follower
+		// delays those commits. So a missing response is expected if a follower has failed. Otherwise the missing response
+		// could hide a refusal to serve the partitions. In that case, record that coordsvc could not check them.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -243,10 +244,10 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 }
 
 // allowForCreation keeps new partitions of the share coordinator from being reported as broken. A broker can take seconds
-// to create such partitions, and doesn't serve them meanwhile. allowForCreation looks at the partitions that the broker
-// leads but doesn't serve. A partition in its first leader epoch started out empty, so the broker can't have failed to
-// load it. If all unserved partitions are in their first epoch, allowForCreation marks them CannotTell and returns the
-// cause. Otherwise it returns the zero Cause.
+// to create these partitions, and doesn't serve them meanwhile. A partition counts as new if it is in its first leader
+// epoch. It then started out empty, so the broker can't have failed to load it. allowForCreation checks the partitions
+// that the broker leads but doesn't serve. If all of them are new, it marks them CannotTell, and returns a Cause that says
+// why. Otherwise it returns the zero Cause.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
@@ -338,9 +339,9 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns one key for each partition in indexes, which must be sorted. Each key hashes to its partition, and no
-// real client uses it. There is one exception. If Metadata left out partitions, t.Size() is too small, and no key hashes
-// to an index of t.Size() or more. Such an index gets probeKey, which may hash to any partition.
+// madeUpKeys returns, for each partition number in indexes, a key that hashes to that partition and that no real client
+// uses. indexes must be sorted. If Metadata left out partitions, t.Size() is too small, and no key hashes to a partition
+// number of t.Size() or more. The key for such a partition is probeKey, which may hash to any partition.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 	keys := fill(make([]string, len(indexes)), probeKey)
@@ -358,8 +359,8 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 // madeUpKey returns a different unused key for each n.
 //
 // A share key names a group, a topic and a partition, and Kafka logs an error if that partition doesn't exist. So the
-// made-up share keys name partitions of the internal topic itself. Consecutive keys use the same group, so that they fit
-// into one request.
+// made-up share keys name partitions that are known to exist: the internal topic's own. Consecutive keys use the same
+// group, so that they fit into one request.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return probeKey + "-" + strconv.Itoa(n)

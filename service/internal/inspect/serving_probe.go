@@ -42,9 +42,9 @@ func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) tim
 // probeShares asks a broker whether it serves the share keys, like [pool.Lease.Probe]. The keys must all name the same
 // existing topic.
 //
-// An error, such as a timeout, doesn't mean that the broker is unhealthy. A broker that doesn't serve a key says so
-// immediately. A broker that does serve the key responds only after earlier writes to the partition are committed. That
-// wait blocks no broker thread.
+// An error, such as a timeout, doesn't mean that the broker is unhealthy. A broker that serves a key may be slow to
+// respond, because it first waits until earlier writes to the partition are committed. That wait blocks no broker thread.
+// A broker that doesn't serve the key responds immediately.
 func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout time.Duration) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
@@ -84,9 +84,10 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the Kafka error code that resp has for the partition. It accepts only CLUSTER_AUTHORIZATION_FAILED and
-// the codes that show whether the broker serves the partition. For any other code, it returns an error.
-// COORDINATOR_NOT_AVAILABLE, for example, may only mean that a write timed out.
+// shareCode returns the Kafka error code that resp has for the partition, if that code is conclusive. The conclusive codes
+// are CLUSTER_AUTHORIZATION_FAILED and the codes that show whether the broker serves the partition. For any other code,
+// shareCode returns a Go error. For example, COORDINATOR_NOT_AVAILABLE is not conclusive, because it may just mean that a
+// write timed out.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {

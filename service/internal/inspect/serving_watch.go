@@ -24,8 +24,8 @@ type watchedFact struct {
 	kind    GapKind
 }
 
-// NewWatch returns a Watch that waits for deniedFor before it repeats a denied request. The Watch is not safe for
-// concurrent use.
+// NewWatch returns a new Watch. The argument is how long the Watch waits before it repeats a request that Kafka has
+// denied. The Watch is not safe for concurrent use.
 func (i *Inspector) NewWatch(deniedFor time.Duration) *Watch {
 	return &Watch{inspector: i, deniedFor: deniedFor, denied: map[watchedFact]time.Time{}}
 }

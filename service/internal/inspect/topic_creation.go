@@ -55,11 +55,11 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup checks whether an unanswered lookup from lookUpTrialKey can still be blocking a broker thread. A lookup
-// blocks a thread only while the broker waits for ZooKeeper to create the internal topic. So checkLostLookup reads
-// Metadata from the broker that received the lookup. If that broker lists the topic, the response must have been lost, and
-// the pool is told to stop waiting. Another broker's Metadata would prove nothing, because brokers learn of a new topic at
-// different times.
+// checkLostLookup tells the pool to stop waiting for an unanswered lookup, if that lookup can no longer be
+// blocking a broker thread. A lookup, such as the one from lookUpTrialKey, blocks a thread only while the
+// broker waits for ZooKeeper to create the internal topic. So if the broker already lists the topic in its
+// Metadata, the response must have been lost. The Metadata must come from the broker that received the
+// lookup, because brokers learn of a new topic at different times.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -78,12 +78,13 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey tests whether a lookup hangs because the broker needs ZooKeeper to create the internal topic. The test
-// looks up only the first key. If Kafka denies access to that key, the test is repeated with all keys. The test is skipped
-// if the lookup can't create a topic in ZooKeeper (see [Inspector.MayCreateTopic]).
+// lookUpTrialKey tests whether a lookup hangs because the broker needs ZooKeeper to create the internal topic. It looks up
+// only the first key. If Kafka denies access to that key, it looks up all keys. It sends no lookup if a lookup can't
+// create a topic in ZooKeeper (see [Inspector.MayCreateTopic]).
 //
-// harmless is true if the caller can safely look up the keys, even if err is set. If harmless is false, err says why. The
-// test takes at most half of the time that is left in ctx.
+// The first result reports whether the caller can look up the keys without the risk of blocking a broker thread. If that
+// result is false, the error says why. The result can also be true together with an error, if the test failed for a reason
+// unrelated to ZooKeeper. The test takes at most half of the time that is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

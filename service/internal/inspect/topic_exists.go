@@ -33,8 +33,8 @@ type Absence struct {
 // topic exists, and an Absence otherwise. The error wraps [kafkawire.ErrKeyType] if the brokers do not support the key
 // type.
 //
-// TopicAbsent remembers that a topic exists, and then returns nil without sending a request. This matters with old
-// brokers, where the check must request Metadata for all topics, and the response can be megabytes long.
+// Once TopicAbsent has found that a topic exists, later calls return nil without sending a request. This matters with old
+// brokers. There, the check must request Metadata for all topics, and the response can be megabytes long.
 func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	known := i.learned()
 	if known.seen[t].Load() {
@@ -114,7 +114,8 @@ func (i *Inspector) absence(ctx context.Context, view *View, keys []string) (*Ab
 	return a, i.checkKeyType(ctx, topic.KeyType, keys[0])
 }
 
-// confirmMissing runs checkMissing in half of the remaining time, and updates the view.
+// confirmMissing double-checks the internal topics that Metadata reports as unknown, and corrects their state in the view.
+// It may use half of the remaining time.
 func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
@@ -144,8 +145,9 @@ func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	})
 }
 
-// correctMissing applies the results of checkMissing to the topics that seemed to be Missing. A topic becomes Unlisted if
-// the brokers serve its keys, and Hidden if the check failed.
+// correctMissing updates the internal topics that seemed to be Missing, using the results of checkMissing. If the brokers
+// serve a topic's keys, the topic's state becomes Unlisted. If the check failed, the state becomes Hidden, which means
+// that the topic may or may not exist.
 func (view *View) correctMissing(results []keySearch) {
 	for _, r := range results {
 		gap := Gap{Kind: GapPartitions, Fact: "the partitions of " + r.topic.Name, Topic: r.topic}
@@ -183,10 +185,12 @@ const probesPerRound = 100
 // keys. The other sign is that a node returns a non-empty list of its own groups or transactional ids. anyServes asks
 // about all given keys rather than a sample, because ACLs and leaders differ by key.
 //
-// anyServes calls onConclusive as soon as it knows enough, so that the caller can stop waiting for slow brokers. That is
-// the case once one broker serves a key, has listed the keys that it coordinates, or doesn't support or allow listing
-// them. It is also the case once every node that can be asked has said whether it serves the given keys. A single refusal
-// proves nothing, because every broker but the coordinator refuses a key.
+// anyServes calls onConclusive as soon as it knows enough, so that the caller can stop waiting for slow brokers. Any of
+// these is enough:
+//   - One broker serves one of the given keys.
+//   - One broker has listed the keys that it coordinates, or doesn't support or allow such a list.
+//   - Every broker that can be asked has said whether it serves the given keys. One broker's refusal proves nothing,
+//     because every broker except the coordinator refuses a key.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, onConclusive func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
@@ -233,9 +237,10 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a request that asks a broker whether it serves the keys, in batches of probesPerRound. If the broker
-// serves or is loading one of the keys, the request sets *serves. The requests to all brokers share *serves, and each
-// stops after its current batch if *serves is set. The request returns the keys that Kafka denied, with their error codes.
+// probeUntil returns a function that asks one broker whether it serves the keys, probesPerRound keys at a time. The
+// function sets the flag *serves if the broker serves or is loading one of the keys. The functions for all brokers share
+// that flag. Once the flag is set, each function stops after its current round. The function's result holds the keys that
+// Kafka denied, with their error codes.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

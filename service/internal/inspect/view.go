@@ -26,7 +26,8 @@ type View struct {
 	// Gaps are the facts that coordsvc could not check for this view. A gap usually keeps coordsvc from reporting that a
 	// broker is safe to stop. Package verdict decides the exceptions, such as a topic that the caller ignores.
 	Gaps []Gap
-	// SeesAllGroups reports that no ACL hides a group from coordsvc.
+	// SeesAllGroups reports that coordsvc is known to have DESCRIBE on CLUSTER, or that the cluster has no authorizer.
+	// ListGroups then returns all groups. False can also mean that coordsvc doesn't know its permissions.
 	SeesAllGroups bool
 	// ZooKeeper is set if a request failed because ZooKeeper seems to be down, and describes that failure.
 	ZooKeeper Cause
@@ -116,17 +117,18 @@ const (
 	Present TopicState = iota
 	// Missing means that the topic does not exist.
 	Missing
-	// Hidden means that coordsvc can't tell whether the topic exists. There are three possible causes: coordsvc isn't
-	// authorized to describe the topic, this Kafka version reports denied and missing topics in the same way, or
-	// checkMissing failed.
+	// Hidden means that coordsvc can't tell whether the topic exists. One cause is that coordsvc isn't authorized to
+	// describe the topic. Another is a Kafka version that reports denied and missing topics in the same way. The third is
+	// that the topic seemed to be missing, but coordsvc failed to confirm that (see [Inspector.checkMissing]).
 	Hidden
 	// Unlisted means that Metadata reports the topic as unknown, although the brokers serve its keys. Some
 	// Kafka-compatible servers behave like that.
 	Unlisted
 )
 
-// bareView reads a view from one broker's Metadata alone. It doesn't check the other brokers or the quorum, and doesn't
-// read topic configs, so its requests never wait for ZooKeeper.
+// bareView reads a view from the Metadata of one broker. It may also ask an old broker whether it has an authorizer.
+// bareView doesn't check the other brokers or the quorum. It doesn't read topic configs either, so its requests never wait
+// for ZooKeeper.
 func (i *Inspector) bareView(ctx context.Context, sources []int32, types []kafkawire.KeyType) (*View, error) {
 	began := time.Now()
 	view, err := askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (*View, error) {
@@ -247,10 +249,10 @@ func (view *View) resetEvidence() {
 	}
 }
 
-// checkAuthorizer finds out whether the broker has an authorizer. It asks only an old broker whose Metadata leaves a
-// question open. Before v8, Metadata doesn't show coordsvc's permissions. Before v10, coordsvc can't tell a denied
-// internal topic from a missing one, and gives both the state Hidden. Without an authorizer nothing is denied, so
-// checkAuthorizer then changes Hidden to Missing.
+// checkAuthorizer finds out whether the broker has an authorizer, which matters only for old versions of Metadata. Before
+// v8, Metadata doesn't show coordsvc's permissions. Before v10, coordsvc can't tell a denied internal topic from a missing
+// one, and gives both the state Hidden. checkAuthorizer sends a request only in these two cases. A broker without an
+// authorizer denies nothing, so for such a broker, checkAuthorizer changes Hidden to Missing.
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
@@ -338,8 +340,8 @@ func (view *View) topics() []*Topic {
 	return list
 }
 
-// names returns the names of the topics that are in the given state, except those whose configs Kafka has recently
-// denied.
+// names returns the names of the topics that are in the given state, for a request for their configs. It leaves out a
+// topic if Kafka has recently denied coordsvc access to that topic's configs.
 func (view *View) names(state TopicState) (names []string) {
 	for i := range view.Topics {
 		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {
@@ -390,9 +392,9 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting fu
 	return nil
 }
 
-// reportHidden adds a gap for each internal topic in the state Hidden, and for each Present one whose min.insync.replicas
-// is unknown. A topic also becomes Hidden if checkMissing fails for it. reportHidden skips such a topic, because
-// correctMissing adds its gap.
+// reportHidden adds a gap (a fact that coordsvc could not check) for each internal topic that may or may not exist (state
+// Hidden). It skips a topic if [View.correctMissing] has made the topic Hidden, because that method reports the gap
+// itself. reportHidden also adds a gap for each visible internal topic whose min.insync.replicas is unknown.
 func (view *View) reportHidden() {
 	for i := range view.Topics {
 		t := &view.Topics[i]

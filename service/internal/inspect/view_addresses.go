@@ -42,9 +42,9 @@ func (view *View) MayBeDown(p *AddressProblem) bool {
 	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
 }
 
-// askNodeOrAddress is like askNode, but makes a second attempt after an [AddressProblem]. If the node's advertised address
-// is unreachable, the second attempt goes to any broker. Otherwise it goes to the advertised address, even if a different
-// broker responds there.
+// askNodeOrAddress is like askNode, but makes a second attempt after an [AddressProblem]. If the problem is that the
+// node's advertised address is unreachable, the second attempt goes to any broker. For other address problems, the second
+// attempt goes to the advertised address, even if a different broker responds there.
 func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
 	p, isAddressProblem := errors.AsType[*AddressProblem](err)
@@ -82,7 +82,8 @@ var errNotIdentified = errors.New("coordsvc could not check which broker respond
 // distrustUnidentified discards answers that may have come from the wrong broker. The pool verifies an address by asking
 // the broker there for its id. After such a request fails, the pool briefly stops verifying addresses, so a wrong address
 // could go unnoticed. distrustUnidentified acts only during that pause, and only on brokers whose address is unverified.
-// It discards their refusals to serve a partition, and marks them as not checked if they have responded.
+// If such a broker has refused to serve a partition, the refusal is discarded. If the broker has responded, it is marked
+// as not checked.
 //
 // Some Kafka-compatible servers never answer the request for a broker id. So if the pool has verified no broker at all,
 // only the brokers that refused a partition are marked.
@@ -121,18 +122,18 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// canCheckAddress reports whether coordsvc should use a broker's list of keys to verify the broker's address. The keys
-// show which broker the address really leads to. There is no need to check if the pool has already verified the address.
-// The check doesn't work with Redpanda, or if the topic's state is [Unlisted], because servers other than Kafka assign
-// keys to partitions differently.
+// canCheckAddress reports whether coordsvc should verify a broker's address with the groups or transactional ids that the
+// broker lists. These keys show which broker the address really leads to. The check is not needed if the pool has already
+// verified the address. The check requires that the internal topic is [Present] or [Hidden], and that the server is not
+// Redpanda. Redpanda and the servers with an [Unlisted] topic assign keys to partitions differently from Kafka.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// findAddressProblem checks whether the node's address leads to another broker. list holds the keys that the broker at
-// that address has listed, and a few of them are used to identify that broker (see [pool.Lease.Identify]). The result is
-// nil if the address is right, or if the check is inconclusive.
+// findAddressProblem checks whether the node's address leads to another broker. The caller passes the groups or
+// transactional ids that were returned from that address. A few of these keys are used to identify the broker that
+// responded (see [pool.Lease.Identify]). The result is nil if the address is right, or if the check is inconclusive.
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -158,9 +159,9 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals looks for a wrong address as the reason why a coordinator seems to reject its keys. node is the
-// coordinator, and refused holds the explanations of the rejected keys. If the address of node leads to another broker,
-// checkRefusals changes the finding of each key to Unreachable.
+// checkRefusals checks whether a wrong address explains why a coordinator seems to reject its keys. The parameter node is
+// the coordinator, and refused holds the explanations of the rejected keys. If the coordinator's address leads to another
+// broker, checkRefusals changes the finding of each key to Unreachable.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
@@ -185,9 +186,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 }
 
 // dropDuplicateLists looks for two brokers that returned the same list of keys, which means that both addresses lead to
-// one broker. It empties one of the two lists, and marks that list as incomplete. If one of the two brokers is known to
-// lead the first key's partition, that broker keeps its list. checkList looks for wrong addresses too, but can miss them
-// if coordsvc isn't authorized to describe the keys.
+// one broker. It empties one of the two lists, and marks that list as incomplete. A broker that is known to lead the first
+// key's partition keeps its list. This check is needed in addition to checkList, which can miss a wrong address if
+// coordsvc isn't authorized to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

@@ -15,8 +15,8 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// read reads the view from the brokers. If read is nil, bareView is used. Neither function is called if the call's first
-	// Metadata response already contains an up-to-date view.
+	// read is an optional function that reads the view from the brokers. The default is [Inspector.bareView]. No view is
+	// read if the view from the call's first Metadata response is still up to date.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
 	// complete adds more facts to the view once the view has been read. It runs in parallel with the request for the quorum.
 	// It runs again if currentView has to read the view a second time.
@@ -26,8 +26,8 @@ type viewPlan struct {
 	// brokers, and the brokers that viewPlan.concerned returns. It then asks the rest only if it sees a sign of a fault.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
-	// rollWait is how long currentView waits for a broker to return its broker list. Zero means minSilence. On a slow
-	// network, currentView waits longer.
+	// rollWait is how long currentView waits for a broker to return its broker list. Zero means minSilence.
+	// [Inspector.rollWait] lengthens the wait on a slow network, and shortens it if the call's deadline is near.
 	rollWait time.Duration
 	// mayAsk reports whether currentView may ask a broker for its broker list. Nil allows all brokers.
 	mayAsk func(node int32) bool
@@ -94,9 +94,9 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned reads a view from a broker with up-to-date metadata, and then calls plan.complete. If the call's first
-// Metadata response is still current, readPlanned uses the view from that response instead (see rollCall.view). A response
-// may be shared with other calls, but only if its request was sent after the time in began.
+// readPlanned reads a view from a broker with up-to-date metadata, and then calls plan.complete. It skips the read if the
+// call's first Metadata response already has an up-to-date view (see rollCall.view). The read may reuse the response to
+// another call's request, but only if that request was sent after the time that the last argument gives.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -147,9 +147,9 @@ func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes records that coordsvc may send probes (requests about made-up keys), if the view shows that ACLs don't
-// restrict coordsvc. Kafka logs every denied key, so probeIfAllowed normally tries a single key before it sends the rest.
-// Once probes are known to be allowed, probeIfAllowed skips that trial, which saves a round trip.
+// allowProbes records that Kafka will allow coordsvc's probes, if the view shows that ACLs don't restrict coordsvc. A
+// probe is a request about made-up keys. Without this record, probeIfAllowed first tries a single key, because Kafka logs
+// every key that it denies. With this record, probeIfAllowed sends all keys at once, which saves a round trip.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

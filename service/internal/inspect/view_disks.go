@@ -45,8 +45,8 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 
 	responded := view.roll.responded()
 	confirmed := each(suspects, func(node int32) bool {
-		// Ignoring an error is safe: the broker's replicas still count as offline, so the cluster can't look healthier
-		// than it is.
+		// After an error, the broker counts as restarting. That is safe: its replicas still count as offline, so the cluster
+		// can't look healthier than it is.
 		return responded.Has(node) && orZero(askNode(ctx, i.cluster, node, readOffline)).Has(node)
 	})
 

@@ -56,8 +56,9 @@ func (q *Quorum) Works() (works, known bool) {
 	return hasMajority, q.Silent || q.Voters != nil
 }
 
-// addQuorum stores the state of the quorum in the view. In view.Evidence, it records which nodes are voters and which
-// keep up. If the quorum is down, it sets Evidence.Frozen instead of recording which nodes keep up. q may be nil.
+// addQuorum stores q, the state of the controller quorum, in the view. q may be nil. addQuorum also copies the list of
+// voters to view.Evidence. If the quorum is down, it sets Evidence.Frozen. Otherwise it records which nodes keep up with
+// the quorum's leader, and which are behind.
 func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	view.Quorum = q
 	if q == nil {
@@ -105,11 +106,12 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 // quorumFor adds twice the duration of the call's first request.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the controller quorum, in at most half of the remaining time. It sends no request and
-// returns nil if the call's first Metadata response (first.view) shows that Kafka would deny the request, or that the
-// cluster is Redpanda. If use is quorumAlways, quorumFor asks even then.
+// quorumFor reads the state of the controller quorum, in at most half of the remaining time. The call's first Metadata
+// response (first.view) may show that Kafka would deny the request, or that the cluster is Redpanda. In both cases
+// quorumFor returns nil without asking, unless the caller passes quorumAlways.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
-	// DescribeQuorum needs DESCRIBE on CLUSTER. SeesAllGroups tells us whether coordsvc has that permission.
+	// DescribeQuorum needs DESCRIBE on CLUSTER. Listing all groups needs the same permission, so SeesAllGroups shows whether
+	// coordsvc has it.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
 	if wouldBeDenied && use != quorumAlways {
 		return nil
@@ -123,14 +125,14 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 	return i.sharedQuorum(ctx, roll, began)
 }
 
-// sharedQuorum returns the state of the controller quorum. Concurrent calls share one read from Kafka. So that the result
-// is fresh, sharedQuorum uses only a read that started after the time in began.
+// sharedQuorum returns the state of the controller quorum. Concurrent calls share one read from Kafka. To keep the result
+// fresh, sharedQuorum never uses a read that started before the given time.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
 	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
 	// would need another connection.
 	sources := rotate(roll.sources, 1)
-	// With ZooKeeper, ask the controller last. checkMigration can detect a migration to KRaft only at a broker that
-	// Metadata doesn't name as the controller.
+	// With ZooKeeper, ask the controller last. During a migration to KRaft, checkMigration tests the quorum with a request
+	// that the broker forwards. That test works only at a broker that Metadata doesn't name as the controller.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -144,10 +146,10 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		// A single unanswered request doesn't prove that the quorum is down: the broker may be cut off from the controllers,
-		// or a proxy may have lost the response. So send more requests while there is no response. Send them at short
-		// intervals, so that even the last one has time to complete. Each broker gets at most two, so that it still has a free
-		// connection for other work.
+		// A single unanswered request doesn't prove that the quorum is down. The broker may be cut off from the controllers,
+		// or a proxy may have lost the response. So send more copies of the request while there is no response. Use short
+		// intervals, so that even the last copy has time to complete. Limit the copies to two per broker, so that the pool
+		// still has a connection to each broker for other work.
 		const maxRequests, perBroker = 4, 2
 		requests := min(maxRequests, perBroker*max(1, len(sources)))
 		return askHedged(ctx, i.cluster, sources, requests, enough/maxRequests, i.quorumWait.timed(readQuorum))
@@ -174,10 +176,10 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum keeps a call from wrongly concluding that the cluster has no controller quorum. That could happen if the
-// brokers that coordsvc asked don't support DescribeQuorum, but another broker does. In that case, requireQuorum marks the
-// quorum as not checked. Call it as late as possible, because the pool may connect to that other broker only during the
-// call.
+// requireQuorum keeps a call from wrongly concluding that the cluster has no controller quorum. The view may lack the
+// quorum only because coordsvc asked brokers that don't support DescribeQuorum. If the pool now knows a broker that does
+// support it, requireQuorum marks the quorum as not checked. Call requireQuorum as late as possible, because the pool may
+// still be connecting to such a broker.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 	if wasSkipped && i.quorumDescribers() != nil {

@@ -26,10 +26,12 @@ type rollCall struct {
 	minWait time.Duration       // how long to wait for a reply on a fast link; see rollWait
 	latency latency
 	// sources are the brokers whose metadata is up to date: they have responded, and all other responses list them. The
-	// order is random, except that first.node comes last, because it may still be busy with an earlier request.
+	// order is random, except that the broker that sent the call's first Metadata response comes last. That broker may still
+	// be busy with an earlier request.
 	sources []int32
-	// view is the View that was built from the call's first Metadata response, or nil if that View may be out of date. It
-	// counts as current if the broker that sent the response is in sources, and has returned the same broker list again.
+	// view is the View that was built from the call's first Metadata response. It is set only if that response seems to be
+	// up to date, which takes two things. The broker that sent the response must be in sources, and must have returned the
+	// same broker list again.
 	view *View
 }
 
@@ -38,7 +40,8 @@ type rollReply struct {
 	listed []int32
 	addr   string
 	err    error
-	// Both fields measure the time until the reply. The first includes the wait for a connection, and the second doesn't.
+	// total and request both measure how long the broker took to reply. total includes the wait for a connection, and
+	// request doesn't.
 	total, request time.Duration
 }
 
@@ -62,8 +65,9 @@ type firstResponse struct {
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
-		// Remember that the cluster uses KRaft. CheckCreation is needed only with ZooKeeper, so concurrent lookups can now
-		// skip it. Otherwise a lookup might queue for a connection twice: once for CheckCreation, and once for its keys.
+		// Remember right away that the cluster uses KRaft, so that concurrent lookups can skip [Inspector.CheckCreation]. That
+		// check protects brokers that use ZooKeeper, and isn't needed with KRaft. A lookup that runs the check may have to
+		// queue for a connection twice: once for the check, and once for its keys.
 		if !lease.UsesZooKeeper() {
 			i.learned().kraft.Store(true)
 		}
@@ -81,17 +85,17 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 }
 
 // runRollCall asks brokers for their broker lists, to find out which brokers have up-to-date metadata. It starts with the
-// brokers that [Inspector.witnesses] chooses. If one of these requests fails, or returns a different list than the call's
-// first response did, runRollCall asks all brokers.
+// brokers that [Inspector.witnesses] chooses, and may then ask more (see [Inspector.extendRollCall]).
 func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstResponse) *rollCall {
 	r := &rollCall{first: first, mayAsk: plan.mayAsk, minWait: cmp.Or(plan.rollWait, minSilence), replies: map[int32]rollReply{}}
 	i.extendRollCall(ctx, r, i.witnesses(plan, first))
 	return r
 }
 
-// extendRollCall asks the brokers in witnesses for their broker lists, and adds the replies to r. It compares each list
-// with the list in the call's first Metadata response. If a list differs or a request fails, it also asks the remaining
-// brokers that r.mayAsk allows. It skips brokers whose reply is already in r.
+// extendRollCall asks more brokers for their broker lists, and adds the replies to r. It starts with the brokers in the
+// parameter witnesses. If a request has failed, or a list differs from the list in the call's first Metadata response, it
+// also asks the other brokers of that response. It never asks a broker that has already been asked, or that the filter
+// r.mayAsk excludes.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
@@ -162,8 +166,9 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
-	// Wait several times as long as the first Metadata request or a dial took. If coordsvc has just started, it must still
-	// connect to the other brokers, and each of them may be as slow as the first.
+	// Base the wait on the duration of the first Metadata request or of a dial, whichever is longer. Allow several times
+	// that duration. If coordsvc has just started, it must still connect to the other brokers, and each of them may be as
+	// slow as the first.
 	const slowFactor = 3
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
@@ -183,8 +188,8 @@ func (r *rollCall) isUnanimous() bool {
 }
 
 // chooseSources decides which brokers have up-to-date metadata, and stores them in r.sources. A broker qualifies if it has
-// replied, and the broker list of every reply includes it. chooseSources also sets r.view, or clears it if the call's
-// first response may be out of date.
+// replied, and the broker list of every reply includes it. chooseSources also decides whether the View from the call's
+// first Metadata response is still usable. It sets r.view to that View, or to nil if the View may be out of date.
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 	r.view = nil
@@ -197,8 +202,8 @@ func (r *rollCall) chooseSources() {
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
-// listedByAll returns the given nodes, except those that a reply's broker list omits. It ignores a reply that has no list,
-// or whose list equals the one in r.first.
+// listedByAll returns those of the given nodes that every reply lists as brokers. It ignores a reply that has no broker
+// list. It also ignores a reply whose list is the same as in the call's first Metadata response.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
 		if !slices.Equal(reply.listed, r.first.nodes) {

@@ -12,8 +12,9 @@ import (
 // square of the cluster size. Calls such as ok-to-stop do it anyway, because they need the state of each broker. Most
 // other calls ask only a few brokers, called witnesses, and ask the rest only if they see a sign of a fault.
 
-// fewWitnesses is how many brokers coordsvc asks for their broker lists when it doesn't ask all brokers. The brokers that
-// viewPlan.concerned returns are asked in addition to these.
+// fewWitnesses is the size of the sample of brokers that coordsvc asks for their broker lists, when it doesn't ask all
+// brokers. In addition to the sample, coordsvc asks the brokers that matter to the call, such as the replicas of a key's
+// partition (see viewPlan.concerned).
 const fewWitnesses = 5
 
 // witnesses chooses which brokers to ask first for their broker lists. It normally returns a small sample. It returns all
@@ -31,8 +32,8 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 }
 
 // laterWitnesses returns the brokers to ask for their broker lists in a second round, after the view and the quorum have
-// been read. If the view or the quorum shows a fault, the result is all brokers in the view. Otherwise it is the brokers
-// that plan.concerned selects.
+// been read. If the view or the quorum shows a fault, it returns all brokers in the view. Otherwise it returns only the
+// brokers that matter to this call, as chosen by the function plan.concerned.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
@@ -41,7 +42,8 @@ func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes 
 	return plan.concernedIn(view)
 }
 
-// concernedIn returns the brokers that plan.concerned selects in the view, or nil if the view or that function is nil.
+// concernedIn returns the brokers that matter to this call, and so should be asked for their broker lists. The function
+// plan.concerned picks them from the view. The result is nil if the view or plan.concerned is nil.
 func (plan viewPlan) concernedIn(view *View) partitions.Nodes {
 	if view == nil || plan.concerned == nil {
 		return nil
@@ -72,8 +74,8 @@ func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
 	}
 }
 
-// replicasOf returns a function for viewPlan.concerned. That function selects the brokers that have replicas of the keys'
-// coordinator partitions.
+// replicasOf returns a function that selects the brokers with a replica of any key's coordinator partition. Use that
+// function as viewPlan.concerned, so that currentView asks these brokers for their broker lists.
 func replicasOf(keys []string) func(*View) partitions.Nodes {
 	return func(view *View) (replicas partitions.Nodes) {
 		for _, key := range keys {
