@@ -11,8 +11,8 @@ import (
 // the broker at fault: if several followers lag behind the same leader and no other, that leader is the likely cause.
 type LostLeaders map[int32]Nodes
 
-// Add records the running followers that have left the ISR of a partition. It skips the replicas that a reassignment is
-// still copying (the second argument), because they have never been in the ISR.
+// Add records the running followers that have left the ISR of a partition. The argument "adding" lists the replicas that a
+// reassignment is still copying. Add skips these replicas, because they have never been in the ISR.
 func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	if p.Leader < 0 || len(p.InSync) == len(p.Replicas) {
 		return
@@ -30,9 +30,10 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	}
 }
 
-// Advice looks for several followers that lag behind the same leader, and behind no other. At least one of them must be in
-// lagging. Advice returns a text that tells the operator to check whether these followers can connect to that leader, or
-// "" if there are no such followers. The text begins with a space, so that it can be appended to other advice.
+// Advice looks for a likely connection problem: several followers lag behind the same leader, and behind no other leader.
+// At least one of these followers must be among the given brokers. Advice returns a text that tells the operator to check
+// whether the followers can connect to that leader, or "" if there are no such followers. The text begins with a space, so
+// that it can be appended to other advice.
 func (l LostLeaders) Advice(lagging []int32) string {
 	all := NodesOf(slices.Collect(maps.Keys(l)))
 	for _, node := range lagging {

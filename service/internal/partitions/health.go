@@ -85,14 +85,16 @@ func (p *Partition) SilentFollowers(e *Evidence) Nodes {
 }
 
 // Blocking returns the in-sync followers that hold up commits. A commit waits for every in-sync replica, so one dead
-// follower is enough. A follower is blocking if it doesn't respond to coordsvc (see SilentFollowers) and also lags behind
-// the controller quorum. While the quorum or ZooKeeper is down, every in-sync follower that doesn't respond is blocking.
+// follower is enough. A follower is blocking if it doesn't respond to coordsvc (see SilentFollowers) and has also fallen
+// behind in fetching the KRaft metadata log. While the controller quorum or ZooKeeper is down, every in-sync follower that
+// doesn't respond is blocking.
 func (p *Partition) Blocking(e *Evidence) Nodes {
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }
 
 // onFailedDisks returns the replicas that are offline although their brokers are running. With ZooKeeper, the list of
-// offline replicas can be left over from when a broker was down, so a replica that is back in sync doesn't count.
+// offline replicas can be left over from when a broker was down. So a replica doesn't count if it is in the ISR and the
+// partition has a leader.
 func (p *Partition) onFailedDisks(running []int32) (nodes []int32) {
 	for _, node := range p.Offline {
 		works := p.Leader != kafkawire.NoNode && slices.Contains(p.InSync, node)
@@ -114,8 +116,8 @@ func DiskAdvice(nodes []int32) string {
 		". If any partition is offline, don't wipe the disk, because it may hold that partition's only complete copy."
 }
 
-// NotServedProblem returns a clause such as "broker 2 is rejecting requests for 3 partitions that it leads". The argument
-// names is the text for the partitions, here "3 partitions".
+// NotServedProblem returns a clause such as "broker 2 is rejecting requests for 3 partitions that it leads". The second
+// argument describes the partitions, and is "3 partitions" in this example.
 func NotServedProblem(leaders []int32, names string) string {
 	return english.Brokers(leaders) + english.Form(len(leaders), " is rejecting requests for ", " are rejecting requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
 }

@@ -107,10 +107,10 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether the text from Advice also covers the controllers that are down, and the brokers that are cut
-// off from the controllers. Advice covers these nodes if a broker is unresponsive (o.Silent) and the cluster can elect
-// leaders. The reason is that Advice may suggest restarting the unresponsive broker, which is safe only after all other
-// nodes are back.
+// CoversAll reports whether the text from [Outage.Advice] also has steps for controllers that are down, and for brokers
+// that are cut off from the controllers. The text has these steps if a broker is unresponsive (o.Silent) and the cluster
+// can elect leaders. In that case, the text may suggest restarting the unresponsive broker, which is safe only after all
+// other nodes are back.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to
@@ -183,8 +183,9 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. If a broker keeps up
-// but is missing from Metadata, it has probably just been unfenced, and the other brokers don't know that yet.
+// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. A broker that keeps up
+// is not cut off from the controllers, even if it is missing from Metadata. Such a missing broker has probably just been
+// unfenced, and the other brokers don't know that yet.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".

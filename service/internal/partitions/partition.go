@@ -33,8 +33,8 @@ type Partition struct {
 	// Replicas are in assignment order: Kafka prefers the first one as leader.
 	Replicas []int32
 	InSync   []int32
-	// Offline are the replicas that are down. With KRaft, they also include replicas whose brokers lack the listener that
-	// coordsvc uses.
+	// Offline lists the replicas that are unavailable, because their broker is down or their log directory has failed. With
+	// KRaft, a replica also counts as offline if its broker lacks the listener that coordsvc uses.
 	Offline []int32
 	// OnFailedDisk are the replicas that are offline although their brokers are running, which means that their log
 	// directory has failed.
