@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// A call tracks the memory that one API call uses, both for its own responses and for the results of shared reads.
-// Outside of an API call the *call is nil, and tracks nothing.
+// A call tracks the memory that one RPC uses, both for its own Kafka responses and for the results of shared reads. Code
+// that runs outside of an RPC has a nil *call, which tracks nothing.
 type call struct {
 	Account
 	cancel context.CancelFunc
@@ -113,9 +113,9 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// If no other call holds memory, report this call's total need: the refused bytes plus the bytes that it already holds.
-	// With concurrent calls, that total would mislead. They change the order of this call's reads, and the order decides how
-	// much memory this call holds at once.
+	// If no other call holds memory, report this call's total need: the refused bytes plus the bytes that this call already
+	// holds. Otherwise report only the refused bytes, because the total would mislead. How much memory a call holds at once
+	// depends on the order of its reads, and concurrent calls change that order.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

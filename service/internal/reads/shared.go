@@ -11,15 +11,14 @@ import (
 
 // Shared lets concurrent calls share one read from Kafka. That is worthwhile because listing the groups of a busy broker,
 // or the topics of a large cluster, returns megabytes and takes seconds. An ID identifies what is read, for example the
-// broker whose groups are listed. Reads with the same ID normally run one after another. A call never gets the result of a
-// read that started before the call began.
+// broker whose groups are listed. Reads with the same ID run one after another, except that an urgent call may start a
+// second read (see the field bypass). A call never gets the result of a read that started before the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared. It keeps calls that only list or count (see [ForList]) from delaying more
-	// urgent calls, such as ok-to-stop. While a list call waits for a hung broker, the call holds on to the
-	// results from the other brokers. That could block further reads from those brokers, because each ID may
-	// have at most maxLargeResults large results in use. So while a list call holds a large result for an ID,
-	// the more urgent calls read that ID through bypass.
+	// bypass is a second Shared, which keeps list calls from delaying more urgent calls, such as ok-to-stop. (A list call
+	// only lists or counts; see [ForList].) A list call that waits for a hung broker holds on to its results from the other
+	// brokers. Each ID may have at most maxLargeResults large results in use, so those results could block further reads.
+	// Therefore, while a list call holds a large result for an ID, the urgent calls read that ID through bypass.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -68,9 +67,8 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time for which the result of a finished read stays available. Only calls that
-	// began before the read started may use the result. Such a call may ask for the result late, because the
-	// call had to read something else first.
+	// keepFor is the longest time for which the result of a finished read stays available. The result is kept for calls that
+	// began before the read started, but had to read something else first. Calls that began later may not use the result.
 	keepFor = 5 * time.Second
 
 	// maxLargeResults is how many results larger than largeResult may be in use for one ID of a [Shared], such as one
@@ -94,8 +92,9 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to a list call, which is a call that only lists or counts. If a list call is holding a
-// large result, other kinds of calls start a separate read instead of waiting for that result to be freed.
+// ForList marks ctx as belonging to a list call, which is an RPC that only lists or counts. The mark keeps list calls from
+// delaying more urgent calls, such as ok-to-stop. While a list call holds a large result in memory, the urgent calls start
+// a separate read instead of waiting for that memory (see Shared.bypass).
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
 // Get returns the result of a read from Kafka for id. began is when the calling RPC began, and Get uses only a read that
@@ -149,9 +148,9 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	waits.Of(ctx).Add(w)
 }
 
-// leave drops one reference to a result. When the last reference is gone, leave frees the result's memory, and no further
-// call can get the result. The exception is a result that is too small to count toward the memory limit. Such a result
-// stays available until [Shared.forget] drops it.
+// leave drops one reference to a result. When the last reference is gone, leave frees the memory that is charged to the
+// result, and no further call can get the result. If no memory is charged to the result, as with a small response, the
+// result stays available until [Shared.forget] drops it.
 func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -279,8 +278,8 @@ func (s *Shared[ID, T]) freeSlotIfSmall(id ID, r *sharedRead[T]) {
 	}
 }
 
-// keepRunning reports whether a read is pending for id, so that the goroutine in [Shared.run] should go on. If not, it
-// removes id from s.running, and that goroutine must return.
+// keepRunning reports whether a read for id is waiting to start. If no read is waiting, keepRunning removes id from
+// s.running, and the goroutine in [Shared.run] must then return.
 func (s *Shared[ID, T]) keepRunning(id ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
