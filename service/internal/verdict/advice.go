@@ -40,9 +40,10 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the steps of r's advice, worded so that the report can drop duplicates. The argument holds the
-// reasons whose advice is being combined. Reasons with the same remedy return an identical step, which lists the --ignore
-// flags of all those reasons. That step offers no flags if any reason advises stopping fewer nodes.
+// stepsAmong returns the steps of r's advice, for a report that combines the advice of all the given reasons. Several
+// reasons may have the same remedy. They then all return the same text, so that the report can drop the duplicates. That
+// text offers the --ignore flags of every reason with this remedy. If any of the given reasons advises stopping fewer
+// nodes, the text offers no flags.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
@@ -77,8 +78,9 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	return s.reasonFor(t, t.String()+" "+predicate, distinct(t.noListener))
 }
 
-// reasonFor returns a reason with the given message, and picks the advice that suits the partitions counted in t.
-// hiddenLeaders lists the brokers that would have to lead these partitions, but lack the listener that coordsvc uses.
+// reasonFor returns a Reason with the given message, and with advice that suits the affected partitions. The tally t
+// summarizes those partitions. hiddenLeaders lists the brokers that lead them or would have to lead them, but that lack
+// the listener that coordsvc uses.
 func (s *Stop) reasonFor(t *tally, message string, hiddenLeaders []int32) *Reason {
 	switch {
 	case t.obstacle == tooFewReplicas && s.whole: // more replicas may need more brokers, so offer a second remedy
@@ -114,8 +116,8 @@ func (t *tally) choice() choice {
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	// t.obstacle is the worst obstacle of any topic. With several topics, oneReplica may apply to only some of them, so use
-	// the more general wording.
+	// The topics may have different obstacles, and t.obstacle is only the worst one. So with several topics, don't claim
+	// that they all have only one replica.
 	if t.obstacle == oneReplica && t.withObstacle.Count > 1 {
 		c.cause = factorTooLow
 	}
@@ -175,8 +177,8 @@ func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	}
 }
 
-// blameCutOff gives r the cause that these brokers are cut off from the controllers. It also sets the matching action,
-// unless the general advice for the outage already covers it. It does nothing if nodes is nil.
+// blameCutOff sets r.cause to say that the given brokers are cut off from the controllers. It also sets r.action to the
+// advice for these brokers, unless s.outage already includes that advice. It does nothing if nodes is nil.
 func (s *Stop) blameCutOff(r *Reason, nodes []int32) {
 	if nodes == nil {
 		return

@@ -66,8 +66,8 @@ type stuckPartitions struct {
 	byLeader, byFollower tally
 }
 
-// noteStuck checks whether a partition is stuck, because its leader or an in-sync follower has failed and Kafka hasn't
-// noticed yet. If so, it records the partition in s.damage, and returns true.
+// noteStuck records a stuck partition in s.damage, and reports whether p is stuck. A partition is stuck if its leader or
+// an in-sync follower has failed, and Kafka hasn't noticed yet.
 func (s *Stop) noteStuck(topic string, p *placement) bool {
 	if p.leaderless() || !slices.ContainsFunc(p.InSync, s.failingBrokers.Has) {
 		return false

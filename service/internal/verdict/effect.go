@@ -118,14 +118,16 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether a reassignment is stuck because the node is not running. Pass a node to which the
-// reassignment is adding a replica. The result is false if the node is in --ignore-broker, or if coordsvc could not check
-// its state. It is always false for ok-to-stop, because only is-whole reports this problem.
+// blocksMove reports whether a reassignment is stuck because it is adding a replica on a broker that is not running. The
+// caller must pass a node to which the reassignment is adding a replica. The result is false if the node is in
+// --ignore-broker, or if coordsvc could not check the node's state. The result is always false for ok-to-stop, because
+// only is-whole reports this problem.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
 
-// isGone reports whether a node is listed in --ignore-broker, and its replica of the partition is down or out of sync.
+// isGone reports whether two things are true: --ignore-broker lists the node, and the node's replica of the partition
+// doesn't work. A replica doesn't work if its broker is down, or if the replica is out of sync or on a failed disk.
 func (s *Stop) isGone(p *placement, node int32) bool {
 	serves := s.runs(node) && s.inSync(p, node) && !slices.Contains(p.OnFailedDisk, node)
 	return slices.Contains(s.IgnoreBrokers, node) && !serves
@@ -146,11 +148,12 @@ func (s *Stop) isGivenUp(p *placement) bool {
 // recover first.
 func (s *Stop) repairs(p *placement) bool { return slices.ContainsFunc(p.OnFailedDisk, s.stops) }
 
-// An obstacle is a problem that waiting can't fix, such as a replication factor of 1. With an obstacle, stopping the
-// brokers would harm a partition even if all its replicas were in sync.
+// An obstacle is a problem that waiting can't fix, such as a replication factor of 1, or too many brokers stopping
+// together. It would harm a partition even if all lagging replicas caught up.
 type obstacle int
 
-// If partitions have different obstacles, the advice addresses the obstacle with the greatest value.
+// The order of these constants matters. If partitions have different obstacles, the advice addresses the one that comes
+// last in this list.
 const (
 	noObstacle obstacle = iota
 	noListener

@@ -40,9 +40,10 @@ func (s *Stop) repairDisks(message string) *Reason {
 	}
 }
 
-// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. If the command
-// is-whole must report the partition as leaderless, these are all brokers in p.OnFailedDisk. Otherwise, the result leaves
-// out ignored brokers and stopping brokers. Stopping brokers are left out because a disk repair requires a stop anyway.
+// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It leaves out
+// the brokers in --ignore-broker. It also leaves out the brokers that are about to stop, because a disk repair requires a
+// stop anyway. The exception is a partition that the is-whole command must report as leaderless. For such a partition, no
+// broker is left out.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk
@@ -72,8 +73,8 @@ func notServed(s *Stop) *Reason {
 	return r
 }
 
-// cutOff returns the brokers that the verdict depends on, but that are cut off from the controllers. It leaves out
-// stopping brokers.
+// cutOff returns the brokers that are cut off from the controllers and that matter to the verdict. For example, a broker
+// matters if it has an in-sync replica of an affected partition. The result leaves out the stopping brokers.
 func (s *Stop) cutOff() []int32 {
 	matters := partitions.NodesOf(s.involved, s.lagging, s.withoutLeader, s.expected)
 	return s.remaining(s.in(partitions.BrokerCutOff).Where(matters.Has))

@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ignorableBrokers returns the stopped brokers for which the advice can suggest --ignore-broker. It returns nil unless the
-// report's worst reason has the verdict Wait. To find out whether the flag would help, it reruns the rules that blamed the
-// stopped brokers, as if the flag were set. If one of these rules still finds a problem, the result is nil too.
+// ignorableBrokers returns the brokers that are already down and for which the advice can suggest --ignore-broker. To find
+// out whether the flag would help, it reruns the rules that blamed these brokers, as if the flag were set. It returns nil
+// if one of those rules still finds a problem. It also returns nil unless the report's worst reason has the verdict Wait.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	var stopped partitions.Nodes
 	var caused []string
@@ -56,16 +56,16 @@ func (r *Report) goOnWithout(brokerText string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), brokerText, state)
 }
 
-// awaitsLeader reports whether is-whole must report p as leaderless. For ok-to-stop, the result is always false. A
-// leaderless partition is not reported if all its replicas are down or out of sync, and are on brokers that
-// --ignore-broker lists.
+// awaitsLeader reports whether is-whole must report p as leaderless. For ok-to-stop, the result is always false. The
+// result is also false if every replica is gone. A replica is gone if --ignore-broker lists its broker, and the replica is
+// down or out of sync (see [Stop.isGone]).
 func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
 
-// noteIndispensable adds to s.indispensable the brokers that could give p a leader again, if all of them are in
-// --ignore-broker. These brokers must come back despite the flag. It does nothing unless is-whole must report p as
-// leaderless (see [Stop.awaitsLeader]).
+// noteIndispensable finds ignored brokers that must come back anyway. It applies only if is-whole must report p as
+// leaderless (see [Stop.awaitsLeader]). If --ignore-broker lists all of the brokers that could give p a leader again,
+// noteIndispensable adds these brokers to s.indispensable.
 func (s *Stop) noteIndispensable(p *placement) {
 	if s.awaitsLeader(p) && partitions.NodesOf(p.ToStart()).Without(s.IgnoreBrokers) == nil {
 		s.indispensable = partitions.NodesOf(s.indispensable, p.ToStart())

@@ -41,8 +41,8 @@ type resilientTopics struct {
 	reliesOn           []bool // reliesOn[i] is true if it is safe to stop the broker only while facts.Brokers[i] works
 }
 
-// addIfResilient adds a topic to the totals in j.resilient if all its partitions are resilient (see
-// [Judge.isResilient]), and reports whether it did. An ignored topic is never added, and neither is a topic
+// addIfResilient adds a topic to the totals in j.resilient if the topic can lose any single broker without harm (see
+// [Judge.isResilient]). It reports whether it added the topic. An ignored topic is never added, and neither is a topic
 // whose min.insync.replicas is unknown.
 func (j *Judge) addIfResilient(topic *inspect.UserTopic) bool {
 	if topic.MinInSync == 0 || j.ignored[topic.Name] {
@@ -103,9 +103,9 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, clusterSize int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addResilientTopics accounts for the topics that can safely lose any single broker, without looking at their partitions.
-// It updates s.Topics with the stopping broker's precomputed totals. It does nothing unless [Judge.IndexByBroker] has run
-// and exactly one broker stops.
+// addResilientTopics adds the stopping broker's resilient topics to the counts in s.Topics. A topic is resilient if it can
+// safely lose any single broker, so its partitions need no further check. The counts come from [Judge.IndexByBroker].
+// addResilientTopics does nothing unless that method has run and exactly one broker stops.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return
@@ -121,10 +121,10 @@ func (s *Stop) addResilientTopics() {
 	}
 }
 
-// concernedTopics yields each user topic to check, together with the partitions to check in that topic. For ok-to-stop,
-// these are the topics with a replica on a stopping broker, except for the topics that addResilientTopics covers. For
-// is-whole, they are all user topics. A yielded partition doesn't always have a replica on a stopping broker. The slice of
-// partitions is valid only until the next iteration.
+// concernedTopics yields each user topic to check, together with the partitions to check in that topic. For is-whole, it
+// yields all user topics. For ok-to-stop, it yields the topics that have a replica on a stopping broker, except for the
+// topics that addResilientTopics has already counted as safe. It may yield all partitions of such a topic, even partitions
+// without a replica on a stopping broker. The slice of partitions is valid only until the next iteration.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

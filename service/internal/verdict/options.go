@@ -45,8 +45,8 @@ type Judge struct {
 }
 
 // NewJudge returns a Judge. The caller must first run [inspect.Inspector.Complete] on facts, with all brokers that the
-// Judge will be asked about. Matching the --ignore-topic patterns against all topics can be slow, so NewJudge regularly
-// calls the given function, and gives up if it returns an error.
+// Judge will be asked about. Matching the --ignore-topic patterns against all topics can be slow. So NewJudge regularly
+// calls the callback interrupted, and gives up if the callback returns an error.
 func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (*Judge, error) {
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
 	j.failingBrokers = facts.Evidence.In(partitions.BrokerDown, partitions.BrokerSilent).Where(facts.Brokers.Has)

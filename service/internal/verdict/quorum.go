@@ -34,10 +34,10 @@ func (s *Stop) votersLeft() int {
 	return len(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.Nodes).Without(s.LaggingVoters()))
 }
 
-// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag lets the operator proceed if the stop
-// would break the controller quorum, or if coordsvc can't read the quorum. The flag has no effect while the quorum is
-// known to be down, because Kafka then can't move any leader. The exception is a stop of only dedicated controllers, which
-// host no partitions.
+// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag lets the operator proceed if
+// the stop would break the controller quorum, or if coordsvc can't read the quorum. While the quorum is
+// known to be down, Kafka can't move any leader. The flag then takes effect only if all nodes to stop are
+// dedicated controllers, which host no partitions.
 func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
 
 func (s *Stop) maySkipQuorum() bool {
@@ -46,9 +46,10 @@ func (s *Stop) maySkipQuorum() bool {
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority returns a reason if the quorum's leader still responds, but has lost its majority. --ignore-quorum can't
-// override that problem if a broker is to stop. If only dedicated controllers are to stop, the result is nil (see
-// [Stop.skipsQuorum]). Call it only if --ignore-quorum is set.
+// lostMajority is the quorum check that still applies with --ignore-quorum. Call it only if that flag is set. It returns a
+// Reason if the quorum's leader still responds, but the up-to-date voters are no longer a majority. Kafka then can't move
+// any partition leader. The result is nil if only dedicated controllers are to stop, because they host no partitions (see
+// [Stop.skipsQuorum]).
 func (s *Stop) lostMajority() *Reason {
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
@@ -149,9 +150,9 @@ func votersLagging(s *Stop) *Reason {
 	return r
 }
 
-// rackMayHaveVoter returns a reason if the caller wants to stop a rack while a voter is down or lagging, and the quorum
-// can't afford to lose another. Kafka doesn't report racks for controllers, so coordsvc can't rule out that the rack
-// contains a voter.
+// rackMayHaveVoter returns a reason if stopping a rack could break the controller quorum. That is possible if some voters
+// are already down or lagging, and the quorum needs all of the remaining voters. Kafka doesn't report racks for
+// controllers, so coordsvc can't rule out that one of the remaining voters is in the rack.
 func rackMayHaveVoter(s *Stop) *Reason {
 	voters, lagging := s.facts.Quorum.Voters, s.LaggingVoters()
 	current := filter(s.remaining(voters), func(node int32) bool { return !slices.Contains(lagging, node) })

@@ -9,8 +9,8 @@ import (
 )
 
 // resizes returns, for each internal topic, whether its partition count has changed. It returns nil if the verdict doesn't
-// depend on partition counts. It does not skip the topics in --ignore-topic. With that flag, the operator accepts a
-// temporary outage, but a restart after the count has changed loses offsets or transaction state.
+// depend on partition counts. The result includes the topics in --ignore-topic, because that flag accepts only a temporary
+// outage. Restarting a broker after the count has changed is worse: it loses offsets or transaction state.
 func (s *Stop) resizes() []inspect.Resize {
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil

@@ -215,8 +215,8 @@ func (r Reason) urgency() int {
 }
 
 // action returns the operator's next step. The step normally comes from lead, the reason in the headline. But if waiting
-// would resolve lead, the step comes from the first reason that waiting won't resolve, if there is one. That exception
-// doesn't apply if lead blames brokers that are down, or advises stopping fewer nodes.
+// would resolve lead, action prefers the first reason that waiting won't resolve. It always keeps lead if lead blames
+// brokers that are down, or advises stopping fewer nodes.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {

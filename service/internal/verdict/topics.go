@@ -67,8 +67,8 @@ func (t *tally) String() string {
 	return english.Count(t.partitions, "partition") + " of " + t.topics.String()
 }
 
-// addTo counts one partition of the topic in t, and adds the topic to t.topics. Unlike [Stop.count], it doesn't record why
-// the partition is at risk.
+// addTo counts one partition and its topic in the tally t. Unlike [Stop.count], it doesn't record why the
+// partition is at risk.
 func (s *Stop) addTo(t *tally, topic string) {
 	t.partitions++
 	if topic != t.topics.last {

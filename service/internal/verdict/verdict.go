@@ -52,8 +52,8 @@ type Verdict int
 const (
 	// Safe means that no rule has found a problem.
 	Safe Verdict = iota + 1
-	// Wait means that stopping the nodes would break nothing by itself, but the cluster has another problem, such as
-	// lagging replicas. For is-whole, it means that the cluster is not healthy.
+	// Wait means that the cluster has a problem, such as lagging replicas, but coordsvc has found nothing that stopping the
+	// nodes would definitely break. For is-whole, Wait means that the cluster is not healthy.
 	Wait
 	// Unknown means that coordsvc could not check a fact on which the verdict depends.
 	Unknown
@@ -73,8 +73,9 @@ type Reason struct {
 	Brokers      []int32
 	WaitingHelps bool
 
-	// isFault reports that the reason describes a real problem in Kafka, and not just a fact that coordsvc could not
-	// check. Only rules with the verdict Unknown need to set it, because [Reason.complete] sets it for all others.
+	// isFault is true if this Reason describes a real problem in Kafka. It is false if coordsvc merely could
+	// not check something. Only rules with the verdict Unknown need to set isFault, because [Reason.complete]
+	// sets it for all other rules.
 	isFault bool
 	// covers reports whether Reason.action already says what to do about a gap (a fact that coordsvc could not check). If
 	// so, the gap need not be shown separately. The function may be nil.
@@ -87,9 +88,9 @@ type Reason struct {
 	steps       []string // the rule's own advice, split into steps so that the report can drop duplicates
 	explained   []int32  // brokers that could not be checked, for a cause that is already in Reason.effects
 
-	// The remaining fields are used to build the [Summary]. They hold a short clause for the headline (cause), the
-	// operator's next step (action), and clauses that describe the harm (effects). If a rule leaves one of these three
-	// empty, [Reason.complete] supplies the default.
+	// The remaining fields are used to build the [Summary]. The field cause is a short clause for the headline. The field
+	// action is the operator's next step. The field effects holds clauses that describe the harm. If a rule leaves one of
+	// these three fields empty, [Reason.complete] supplies the default.
 	cause, action string
 	effects       []string
 	toStart       []int32 // the brokers that are down, if this reason blames them
@@ -129,8 +130,8 @@ type Report struct {
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists the facts that coordsvc could not check. NotChecked is a subset of Gaps. A gap in NotChecked could hide a
-	// problem, but doesn't make the verdict Unknown.
+	// Gaps lists the facts that coordsvc could not check. NotChecked lists the gaps that could hide a problem, but that
+	// don't make the verdict Unknown. These gaps are in both lists.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
@@ -224,9 +225,9 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons that the report's message gives as the cause of the verdict. It prefers faults (real
-// problems in Kafka), because they tell the operator the most. If there are faults, it returns the faults with the worst
-// verdict. Otherwise it returns all reasons.
+// leading returns the reasons that the report's message gives as the cause of the verdict. Faults (real problems in Kafka)
+// tell the operator more than facts that coordsvc could not check. So if any reason is a fault, leading returns only
+// faults, and only those with the worst verdict among the faults. If no reason is a fault, it returns all reasons.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {

@@ -92,7 +92,7 @@ func (s *Stop) failuresElsewhere() (list []string) {
 	return list
 }
 
-// failureWords lists the health values of a failing partition, each with the words that failuresElsewhere uses for it.
+// failureWords lists the partition failures that failuresElsewhere warns about, each with the words that describe it.
 var failureWords = []struct {
 	health    partitions.Health
 	predicate string
