@@ -5,9 +5,11 @@
 //
 // # Running the drill
 //
-// The drill starts at SEED, and stops after STATES seeds or about MINUTES minutes. "make drill SEEDS=7,12" repeats single
-// states. CLUSTERS=2 runs two clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another build. If the drill
-// finds a wrong answer or can't build a state, it fails and keeps the logs. "make test-kafka" runs a few fixed seeds.
+// SEED, STATES and MINUTES are variables of "make drill". SEED is the first seed. The drill stops once it has checked the
+// number of states in STATES, or has run for about the number of minutes in MINUTES. "make drill SEEDS=7,12" repeats only
+// the states of those seeds. CLUSTERS=2 runs two clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another
+// build. If the drill finds a wrong answer or can't build a state, it fails and keeps the logs. "make test-kafka" runs a
+// few fixed seeds.
 //
 // Some states have a transient fault, such as a quick restart of a broker. Whether that fault exposes a wrong answer
 // depends on timing, so REPEATS sets how many times the drill injects it. Repetitions that could not have caught a wrong
@@ -34,11 +36,12 @@
 //   - In two, Kafka is healthy, but coordsvc has a slow link, a lost or late response, or connections that are reset or
 //     silently dropped. In some of these states, topics are being created and reassigned instead.
 //
-// Six out of sixty seeds get a transient fault instead of the state that one of the first two list items would give them.
-// For each Kafka version, one seed kills a broker and restarts it at once, and another seed pauses a broker until its
-// session expires. The drill then keeps one of that broker's replicas out of sync. Meanwhile, the drill polls ok-to-stop
-// and is-whole, on the command line and over REST, through proxies that accept every connection. The drill also starts
-// four calls before the fault, and holds back their ListGroups responses until the broker is back.
+// Six out of sixty seeds get a transient fault instead. They come from the first two items of the list above. For each
+// Kafka version, one seed kills a broker and restarts it at once, and another seed pauses a broker until its session
+// expires. When the broker is back, the drill keeps one of its replicas out of sync for a while. The drill polls
+// ok-to-stop and is-whole throughout, on the command line and over REST. coordsvc reaches Kafka through proxies that
+// accept every connection. The drill also starts four calls before the fault. It holds back Kafka's ListGroups responses
+// to these calls until the broker is back.
 //
 // After the drill has repaired the faults, coordsvc must recover within two minutes. The limit is one minute if the faults
 // left Kafka healthy, as a slow link does.
@@ -65,7 +68,7 @@
 // answer is on its way. So an answer counts as wrong only if both brokers had been reporting the shrunken
 // ISR for more than one second when the answer arrived.
 //
-// A repetition of the fault counts only if it could have caught a wrong answer. That takes two things. Each polled
-// command must have answered SAFE or "healthy" both before the fault and after the repair. And the calls whose
-// responses were held back must have finished at a time when SAFE or "healthy" would have been wrong.
+// A repetition of the transient fault counts only if it could have caught a wrong answer. Two conditions must hold. First,
+// each polled command must have answered SAFE or "healthy" both before the fault and after the repair. Second, the four
+// calls whose ListGroups responses the drill held back must have finished while SAFE or "healthy" would have been wrong.
 package drill
