@@ -150,7 +150,7 @@ func TestLookupFailsIfTheBrokerAddressIsAWebServer(t *testing.T) {
 }
 
 // A KRaft controller responds to ApiVersions, but doesn't support FindCoordinator.
-func TestLookupExplainsThatTheAddressMayBeAKRaftController(t *testing.T) {
+func TestLookupErrorSaysThatAServerWithoutFindCoordinatorMayBeAKRaftController(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.RemoveAPI(kafkawire.APIKeyFindCoordinator)
 	got := coordsvc(t, "lookup", "--kafka-brokers", stub.Addr(), "orders", "payments")
@@ -262,7 +262,7 @@ func withoutAnsweredBy(t *testing.T, text string) any {
 	return answer
 }
 
-func TestConfigAndServeRejectTheSameInvalidSettings(t *testing.T) {
+func TestConfigAndServeCommandsRejectTheSameInvalidSettings(t *testing.T) {
 	empty := filepath.Join(t.TempDir(), "empty")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
 
@@ -419,7 +419,7 @@ func TestDemoSuggestsRunningGrpcurlWithGoIfItIsNotInstalled(t *testing.T) {
 	require.Equal(t, "grpcurl", grpcurlCommand())
 }
 
-func TestConfigHidesSecretsInEveryOutputFormat(t *testing.T) {
+func TestConfigCommandHidesSecretsInEveryOutputFormat(t *testing.T) {
 	const secret = "hunter2"
 	env := []string{"COORDSVC_KAFKA_BROKERS=127.0.0.1:1"}
 	for s := range config.All() {
@@ -435,7 +435,7 @@ func TestConfigHidesSecretsInEveryOutputFormat(t *testing.T) {
 }
 
 // The service has two certificates: it presents one to its clients, and the other to the brokers.
-func TestMetricsReportWhenTheTLSCertificatesExpire(t *testing.T) {
+func TestMetricsReportTheExpiryTimesOfTheTLSCertificates(t *testing.T) {
 	authority := kafkatest.NewAuthority(t, "ca")
 	ends := func(days int) time.Time {
 		return time.Now().Add(time.Duration(days) * 24 * time.Hour).Truncate(time.Second)

@@ -49,7 +49,7 @@ func TestCLIListsAndSelectsNamedClusters(t *testing.T) {
 	})
 }
 
-func TestServeHandlesSeveralClustersWhileOneIsDown(t *testing.T) {
+func TestServerAnswersLookupsForOneClusterWhileAnotherIsDown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		file := filepath.Join(strings.TrimPrefix(n.twoClusters(t)[0], "XDG_CONFIG_HOME="), "coordsvc", "config.yaml")

@@ -24,7 +24,7 @@ func failedCall(t *testing.T, retriable string) error {
 // Each letter in the field "script" is the result of one OkToStop call, and the last letter repeats. S, N and W are the
 // verdicts SAFE, NOT_SAFE and WAIT. L is WAIT from a call that takes 2 seconds, and P is WAIT with the reason NOT_SERVED.
 // E is a retriable error, and X is a permanent error.
-func TestWaitFlagMakesOkToStopPollUntilTheResultStaysSafe(t *testing.T) {
+func TestOkToStopWithWaitPollsUntilTheVerdictHasBeenSafeLongEnough(t *testing.T) {
 	const second = time.Second
 	for name, c := range map[string]struct {
 		script           string
@@ -140,7 +140,7 @@ func TestOkToStopSelectsBrokersByIDByHostOrByRack(t *testing.T) {
 	})
 }
 
-func TestOkToStopEndsEarlyIfWaitingCannotHelp(t *testing.T) {
+func TestOkToStopFailsDespiteTheWaitFlagIfWaitingCannotHelp(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "scratch").run(t, "ok-to-stop", "2", "--wait", "1h")

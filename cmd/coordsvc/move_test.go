@@ -173,7 +173,7 @@ func requireSameAnswers(t *testing.T, balanced, direct *stage) {
 	}
 }
 
-func TestLoadBalancerDoesNotChangeResultsDuringARollingRestart(t *testing.T) {
+func TestLoadBalancerBeforeKafkaDoesNotChangeResultsDuringARollingRestart(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -193,7 +193,7 @@ func TestLoadBalancerDoesNotChangeResultsDuringARollingRestart(t *testing.T) {
 	})
 }
 
-func TestLoadBalancerPointingAtAnIsolatedBrokerDoesNotChangeResults(t *testing.T) {
+func TestCommandOutputIsTheSameIfTheBootstrapAddressLeadsToAnIsolatedBroker(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

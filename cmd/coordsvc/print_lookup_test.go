@@ -79,7 +79,7 @@ func TestLookupPrintsOneWarningPerUnreachableCoordinator(t *testing.T) {
 	require.True(t, strings.HasSuffix(out.String(), "(2)\n\nWarning: Broker 2 is dead.\nTo find out why, run: coordsvc explain -t transaction b\n"), out.String())
 }
 
-func TestLookupPrintsAdviceOncePerErrorReason(t *testing.T) {
+func TestLookupCommandPrintsAdviceOnceForKeysThatFailForTheSameReason(t *testing.T) {
 	var out bytes.Buffer
 	p := newPrinter("table", coordsvcv1.KeyType_TRANSACTION, &out, style{})
 	for _, key := range []string{"-pay 1", "b"} {
@@ -129,7 +129,7 @@ func TestKeyIsQuotedWhenItIsEmptyOrSpacePaddedOrUnprintable(t *testing.T) {
 	}
 }
 
-func TestColorDetectionChecksTheTerminalAndTheEnvironment(t *testing.T) {
+func TestColorIsOffWithoutATerminalOrIfTheEnvironmentDisablesIt(t *testing.T) {
 	require.False(t, styleFor(new(bytes.Buffer), nil).colors)
 	require.False(t, allowsColor([]string{"NO_COLOR=1"}))
 	require.True(t, allowsColor([]string{"NO_COLOR="}), "an empty NO_COLOR counts as unset (no-color.org)")

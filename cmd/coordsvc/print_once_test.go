@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func TestTableOnlyCountsUnderReplicatedPartitionsIfAnotherHasNoLeader(t *testing.T) {
+func TestUnderReplicatedRowsCollapseToACountIfAPartitionHasNoLeader(t *testing.T) {
 	t.Parallel()
 
 	table := func(fold bool, healths ...string) string {

@@ -23,7 +23,7 @@ var outageScenes = []string{
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
 }
 
-func TestAdviceHasNoRepetitionsAndItsSuggestedIgnoreFlagsWork(t *testing.T) {
+func TestAdviceRepeatsNoSentenceAndEachSuggestedIgnoreFlagRemovesAProblem(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {
@@ -110,7 +110,7 @@ func TestIsWholeCommandDoesNotMistakeALaggingReplicaForAReassignment(t *testing.
 	}
 }
 
-func TestIsWholeCommandWaitsForAnIgnoredBrokerThatIsTheLastInSyncReplica(t *testing.T) {
+func TestIsWholeCommandWaitsForTheLastInSyncReplicaDespiteIgnoreBrokerFlag(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -129,7 +129,7 @@ func TestIsWholeCommandWaitsForAnIgnoredBrokerThatIsTheLastInSyncReplica(t *test
 	})
 }
 
-func TestIsWholeCommandSuspectsAMistypedIDOnlyIfTheBrokerHasNoReplicas(t *testing.T) {
+func TestAdviceSuggestsCheckingTheBrokerIDOnlyIfTheBrokerHasNoReplicas(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

@@ -61,7 +61,7 @@ func errorBody(reason, field string) string {
 		detail + `BadRequest","fieldViolations":[{"field":"` + field + `"}]}]}`
 }
 
-func TestCLIExplainsEachFailedCallToAServiceInOneLine(t *testing.T) {
+func TestCLIPrintsAOneLineErrorIfACallToTheServiceFails(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		ca := kafkatest.NewAuthority(t, "platform")
@@ -157,7 +157,7 @@ func TestCLISplitsLongKeyListsToFitTheLimitsOfAnIngress(t *testing.T) {
 	})
 }
 
-func TestWatchAndOkToStopKeepPollingWhileTheServiceRestarts(t *testing.T) {
+func TestWatchAndOkToStopKeepPollingAfterATemporaryHTTP404(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"watch --until-stable=1ms orders", "ok-to-stop 2 --wait=1m --stable-for=1ms"} {
 		t.Run(command, func(t *testing.T) {
@@ -211,7 +211,7 @@ func TestCLIChoosesServerOrBrokersFromFlagsThenEnvironmentThenFile(t *testing.T)
 	}
 }
 
-func TestCLIOnlySettingsDoNotChangeTheOutputOfTheConfigCommand(t *testing.T) {
+func TestConfigCommandIgnoresTheCLIServerTokenAndClusterSettings(t *testing.T) {
 	args := []string{"config", "--kafka-brokers=a:1", "--config"}
 	with := commandLine{args: append(args, consoletest.File(t, "server: http://a\ntoken-file: /missing")), env: []string{"COORDSVC_TOKEN=x", "COORDSVC_CLUSTER=eu"}}.run(t)
 	require.Equal(t, coordsvc(t, append(args, consoletest.File(t, ""))...), with)

@@ -151,7 +151,7 @@ func okToStopCommandFor(scene string) string {
 	return "ok-to-stop 2 --strict"
 }
 
-func TestOkToStopDetectsAProblemInScenesWhereOnlyOneBrokerReportsIt(t *testing.T) {
+func TestOkToStopDetectsTheProblemInScenesWhereOneBrokerDiffersFromTheRest(t *testing.T) {
 	t.Parallel()
 
 	for name, scene := range unevenScenes {

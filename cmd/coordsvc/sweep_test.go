@@ -16,9 +16,9 @@ import (
 // TestSweep, "the sweep", injects a network fault into one kind of request at a time, and compares the command's result with
 // that of a run without the fault. sweep_rules_test.go defines which differences are mistakes.
 //
-// To reproduce a failure, add it to TestSelectedNetworkFaultsDoNotCauseMisleadingCommandResults. Run that test with -count, because
-// coordsvc chooses brokers at random. If you teach coordsvc to detect a problem that may be visible on only one broker,
-// add a cluster with that problem to unevenScenes in sweep_scenes_test.go.
+// To reproduce a failure, add it to TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults. Run that test with
+// -count, because coordsvc chooses brokers at random. If you teach coordsvc to detect a problem that may be visible on
+// only one broker, add a cluster with that problem to unevenScenes in sweep_scenes_test.go.
 var (
 	sweepRuns = flag.Int("sweep", 25, "how many faults the sweep tries")
 	sweepSeed = flag.Uint64("sweep-seed", 1, "chooses the faults of the sweep")
@@ -179,7 +179,7 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-func TestSelectedNetworkFaultsDoNotCauseMisleadingCommandResults(t *testing.T) {
+func TestClosedOrSilentConnectionsDoNotCauseMisleadingCommandResults(t *testing.T) {
 	t.Parallel()
 
 	const stop, whole, service = "ok-to-stop 2 --strict", "is-whole --strict", ""
