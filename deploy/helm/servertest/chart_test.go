@@ -49,7 +49,7 @@ func check(t *testing.T, name string, run func(context.Context) (detail string, 
 	}
 	printing.Lock()
 	fmt.Fprintf(os.Stdout, "%s %5.1fs  %-17s%s: %s\n", verdict, time.Since(start).Seconds(),
-		strings.TrimPrefix(t.Name(), "TestChartWorksOnRealKubernetesControlPlanes/"), name, detail)
+		strings.TrimPrefix(t.Name(), "TestChartInstallsUpgradesAndUninstallsOnRealKubernetesControlPlanes/"), name, detail)
 	printing.Unlock()
 	if err != nil {
 		t.FailNow() // the error has been printed above
@@ -79,7 +79,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-func TestChartWorksOnRealKubernetesControlPlanes(t *testing.T) {
+func TestChartInstallsUpgradesAndUninstallsOnRealKubernetesControlPlanes(t *testing.T) {
 	for _, version := range kubernetes {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel() // these subtests spend most of their time waiting
