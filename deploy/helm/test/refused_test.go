@@ -472,7 +472,7 @@ func TestErrorForAnInvalidChartValueNamesTheKeyAndTheReason(t *testing.T) {
 	}
 }
 
-func TestSeveralInvalidValuesAreReportedTogether(t *testing.T) {
+func TestChartReportsSeveralInvalidValuesInOneError(t *testing.T) {
 	_, errs, err := helm(helms["Helm 4"], append([]string{"template", "release", chart}, valuesArgs(t, `{replicaCount: 2, podDisruptionBudget: {maxUnavailable: 0}, rollingUpdate: {maxSurge: 0}}`)...)...)
 	require.Error(t, err)
 	for _, key := range []string{"config.kafka.brokers: ", "podDisruptionBudget.maxUnavailable: ", "rollingUpdate.maxUnavailable: "} {

@@ -416,7 +416,7 @@ func TestPackagedChartRendersTheSameAsItsDirectory(t *testing.T) {
 }
 
 // A parent chart can include this chart, define global values, and disable the chart with a condition.
-func TestChartWorksAsASubchart(t *testing.T) {
+func TestChartRendersAsASubchartUnlessTheParentDisablesIt(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.MkdirAll(dir+"/charts", 0o700))
 	absolute, err := filepath.Abs(chart)
