@@ -120,11 +120,11 @@ func TestProtobufAndJSONIncludeTheExplanationOfAResult(t *testing.T) {
 	require.Contains(t, string(text), `"explanation":{"finding":"NO_LEADER"`)
 }
 
-func TestHintOfAFindCoordinatorsResponseEncodesLikeStandardProtobuf(t *testing.T) {
+func TestCodecEncodesTheHintFieldToTheSameBytesAsProtobufGo(t *testing.T) {
 	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Hint: new("a list")})
 }
 
-func TestWarningOfALookupResultEncodesLikeStandardProtobuf(t *testing.T) {
+func TestCodecEncodesALookupResultWithAWarningLikeProtobufGo(t *testing.T) {
 	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Results: []*coordsvcv1.CoordinatorResult{{Key: "a"}, {Key: "b", Warning: new("dead")}}})
 }
 
