@@ -121,7 +121,7 @@ func TestServiceLogBuffersInfoLinesAndFlushesOnWarningOrShutdown(t *testing.T) {
 	require.ErrorContains(t, err, "log.level")
 }
 
-func TestServiceLogKeepsAllLinesOfConcurrentWritersInOrder(t *testing.T) {
+func TestServiceLogKeepsAllLinesOfEachConcurrentWriterInOrder(t *testing.T) {
 	w := &writeRecorder{}
 	logger, err := NewServiceLog(t.Context(), w, config.Log{Level: "info", Format: "json"})
 	require.NoError(t, err)
@@ -169,7 +169,7 @@ func (r *blockedWriter) Write(p []byte) (int, error) {
 	return r.writeRecorder.Write(p)
 }
 
-func TestBlockedLogOutputDropsLinesAndReportsHowMany(t *testing.T) {
+func TestLoggerDropsLinesWhileItsOutputIsBlockedAndReportsHowMany(t *testing.T) {
 	for format, want := range map[string]string{
 		"text": `^.* msg=first\n.* level=WARN msg="dropped log lines.*" lines=10000\n.* msg=last\n$`,
 		"json": `^{.*"msg":"first"}\n{.*"level":"WARN","msg":"dropped log lines.*","lines":10000}\n{.*"msg":"last"}\n$`,
