@@ -225,7 +225,7 @@ func BenchmarkRefusals(b *testing.B) {
 	}
 }
 
-func TestPolicyGrantsTopicPrefixesPerCallerAndCluster(t *testing.T) {
+func TestPolicyGrantsTopicPrefixesOnlyForTheCallersAndClustersInARule(t *testing.T) {
 	p, err := parsePolicy([]byte(`rules:
   - {callers: ["*"], prefixes: [""]}
   - {callers: ["token:ops"], clusters: [eu], topic-prefixes: [orders, pay]}`), []string{"eu", "us"})
