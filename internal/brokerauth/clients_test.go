@@ -95,7 +95,7 @@ func TestBrokerCertificateIsCheckedAgainstTheRevocationList(t *testing.T) {
 	}
 }
 
-func TestEnabledProtocolsPropertyLimitsTheTLSVersion(t *testing.T) {
+func TestSSLEnabledProtocolsPropertyLimitsTheTLSVersion(t *testing.T) {
 	f := newTestDir(t)
 	ca := kafkatest.NewAuthority(t, "ca")
 	for protocols, want := range map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13, "TLSv1.2,TLSv1.3": tls.VersionTLS13} {

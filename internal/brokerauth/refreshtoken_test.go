@@ -126,7 +126,7 @@ func TestRotatedRefreshTokenIsKeptWhenTheDialIsCanceledMidFetch(t *testing.T) {
 	}
 }
 
-func TestDialUsesThePreviousTokenIfTheFetchIsSlow(t *testing.T) {
+func TestUnexpiredTokenIsUsedIfTheDialIsCanceledDuringATokenRefresh(t *testing.T) {
 	dial, cancel := context.WithCancel(t.Context())
 	endpoint := newRotatingEndpoint(t, func(token string) {
 		if strings.HasSuffix(token, "+") {

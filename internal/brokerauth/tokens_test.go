@@ -346,7 +346,7 @@ func TestTokenFetchErrorNamesTheProxyThatRefusedIt(t *testing.T) {
 }
 
 // If the response has no expires_in field, the expiry time comes from the exp claim of the JWT.
-func TestTokenExpiryFallsBackToTheExpClaim(t *testing.T) {
+func TestTokenExpiryComesFromTheJWTIfTheResponseLacksExpiresIn(t *testing.T) {
 	expiry := time.Now().Add(time.Hour).Truncate(time.Second)
 	payload, err := json.Marshal(map[string]any{"exp": expiry.Unix()})
 	require.NoError(t, err)
