@@ -101,7 +101,7 @@ func newClient(t *testing.T, settings config.KafkaKerberos) *Client {
 	return client
 }
 
-func TestClientTriesTheNextKDCOrReportsThatTheServerIsNotAKDC(t *testing.T) {
+func TestServerThatIsNotAKDCIsSkippedOrReportedIfItIsTheOnlyOne(t *testing.T) {
 	for name, reply := range map[string]string{
 		"HTTP":        "HTTP/1.1 400 Bad Request\r\n\r\n",
 		"SSH":         "SSH-2.0-OpenSSH_9.2\r\n",
@@ -155,7 +155,7 @@ func strictKDC(t *testing.T, failures *atomic.Int32, delay time.Duration) string
 	})
 }
 
-func TestLoginWithAWrongKeytabFailsAtOnlyOneKDCEvenIfThatKDCIsSlow(t *testing.T) {
+func TestLoginWithAWrongKeytabIsNotRepeatedAtASecondKDCIfTheFirstIsSlow(t *testing.T) {
 	var failures atomic.Int32
 	settings := settingsFor(t, "", strictKDC(t, &failures, 2*nextKDCAfter), strictKDC(t, &failures, 2*nextKDCAfter))
 	_, err := newClient(t, settings).Begin(t.Context(), "kafka.test")

@@ -75,7 +75,7 @@ func TestLoginFallsBackToAReplicaIfThePrimaryKDCFails(t *testing.T) {
 	}
 }
 
-func TestServiceTicketsAreNotRequestedFromThePrimaryKDC(t *testing.T) {
+func TestRefusedServiceTicketRequestIsNotRetriedAtThePrimaryKDC(t *testing.T) {
 	primary := serveTCP(t, func(encoded []byte) []byte {
 		assert.Error(t, new(messages.TGSReq).Unmarshal(encoded))
 		return nil

@@ -84,7 +84,7 @@ func TestLoginReportsRunningOutOfFileDescriptors(t *testing.T) {
 	require.True(t, pool.IsOutOfFiles(err), err)
 }
 
-func TestShortHostNameIsTriedBeforeTheFullNameIfDNSIsSlow(t *testing.T) {
+func TestBrokerPrincipalIsTriedWithTheShortHostNameFirstIfDNSIsSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := hostsDNS{fixedDNS{reverse: "kafka1.corp.test"}, dnstest.Slow(5*time.Second, "192.0.2.1")}
 		names := new(conf).namesOf("kafka1", &queries{resolver: slow, watch: new(dns.Watch)})
