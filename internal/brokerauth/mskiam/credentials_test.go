@@ -211,7 +211,7 @@ func TestRoleCredentialsAreFetchedOnceForAllConnections(t *testing.T) {
 
 // coordsvc reads the AWS region from a broker's host name. A bootstrap address may be a custom DNS name that contains no
 // region, so a login there reuses the first region that coordsvc saw.
-func TestKnownAWSRegionIsReusedWhenAHostNameContainsNone(t *testing.T) {
+func TestIAMLoginReusesAnEarlierRegionIfTheBrokerHostNameHasNoRegion(t *testing.T) {
 	aws := startFakeAWS(t)
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
@@ -267,7 +267,7 @@ func TestOnlyTemporarySTSErrorsCountAsOutages(t *testing.T) {
 
 // While STS doesn't respond, each connection waits only until its own deadline. When the response arrives, all
 // connections use it without a second request.
-func TestCallersTimeOutIndependentlyWhileSTSHangs(t *testing.T) {
+func TestLoginTimingOutOnSTSDoesNotFailAnotherWaitingLogin(t *testing.T) {
 	aws := startFakeAWS(t)
 	aws.hold = make(chan struct{})
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
