@@ -52,7 +52,7 @@ clusters:
 	require.Equal(t, KafkaSASL{Kerberos: noKerberos}, dev.Kafka.SASL)
 }
 
-func TestConfigEntriesIncludeTheOwnAndInheritedSettingsOfANamedCluster(t *testing.T) {
+func TestLoadedConfigListsANamedClustersOwnAndInheritedSettings(t *testing.T) {
 	path := writeFile(t, "kafka: {sasl: {mechanism: PLAIN, username: u, password: hunter2}}\nclusters: {eu.1: {brokers: 'a:1'}}\n")
 	loaded, err := Load(Sources{File: path})
 	require.NoError(t, err)
@@ -104,7 +104,7 @@ func TestErrorInTheSharedKafkaSectionIsReportedOnce(t *testing.T) {
 	require.Equal(t, 1, strings.Count(err.Error(), "soon"), err)
 }
 
-func TestLoadSkipsNamedClustersIfToldToIgnoreTheKafkaSection(t *testing.T) {
+func TestIgnoringTheKafkaConfigSectionAlsoIgnoresTheClustersSection(t *testing.T) {
 	loaded, err := Load(Sources{File: writeFile(t, "clusters: {a: {brokers: 'x:1'}}"), Ignore: []string{"kafka"}})
 	require.NoError(t, err)
 	require.Empty(t, loaded.Clusters())
@@ -185,7 +185,7 @@ func TestPrintedConfigKeepsTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
 
 // A command that uses only one cluster sets Sources.OneCluster. An invalid value in a named cluster is then reported only
 // when that cluster is selected.
-func TestInvalidClusterDoesNotStopACommandThatUsesAnother(t *testing.T) {
+func TestInvalidSettingsOfOneClusterDoNotPreventSelectingAnother(t *testing.T) {
 	file := writeFile(t, "kafka: {brokers: 'SSL://k:1'}\nclusters: {a: {brokers: 'PLAINTEXT://a:1'}, b: {properties-file: /missing}, c: {brokers: 'c:1', sasl: {mechanism: PLAIN}}}")
 	_, err := Load(Sources{File: file})
 	require.Error(t, err)

@@ -20,7 +20,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite docs/configuration.md from the table")
 
-func TestDefaultsHaveTheExpectedValues(t *testing.T) {
+func TestDefaultSettingsMatchAFixedListOfValues(t *testing.T) {
 	require.Equal(t, Settings{
 		Kafka: Kafka{
 			ClientID:        "coordsvc",
@@ -59,7 +59,7 @@ func TestDefaultsHaveTheExpectedValues(t *testing.T) {
 
 // Each row of the settings table must fill its own field of Settings, and every field must have a row. Each default must
 // be written the way that coordsvc prints it.
-func TestSettingsTableHasOneValidRowForEachField(t *testing.T) {
+func TestEachFieldOfTheSettingsStructHasOneValidDefinition(t *testing.T) {
 	fields := map[any]string{}
 	settings := Defaults()
 	sections := map[string]bool{}
@@ -101,7 +101,7 @@ func countLeafFields(t reflect.Type) (n int) {
 	return n
 }
 
-func TestSettingHasAFlagAnEnvVarASectionAndASummary(t *testing.T) {
+func TestSettingReportsItsFlagNameEnvVarSectionAndSummary(t *testing.T) {
 	s := find(table, "pool.max-connections-per-broker")
 	require.Equal(t, "pool-max-connections-per-broker", s.Flag())
 	require.Equal(t, "COORDSVC_POOL_MAX_CONNECTIONS_PER_BROKER", s.Env())
