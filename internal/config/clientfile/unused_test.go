@@ -148,7 +148,7 @@ func TestConfigProviderErrorsDoNotShowPossibleSecrets(t *testing.T) {
 
 // A suspicious password gets only a warning, because a real password can look like anything. coordsvc still uses the
 // password, and parses it as Kafka's clients do.
-func TestSuspiciousValuesAndMisspelledConfigsGetAWarning(t *testing.T) {
+func TestLikelyMistakesInAClientPropertiesFileCauseAWarning(t *testing.T) {
 	for _, tc := range []struct{ text, warning, password string }{
 		{withPlain + `sasl.password="hunter2"`, "line 3: sasl.password: the value has quotes around it", `"hunter2"`},
 		{withPlain + `sasl.username='a'`, "sasl.username: the value has quotes around it", ""},
