@@ -155,7 +155,7 @@ func TestSuggestedCommandEscapesLeadingDashesAndCommas(t *testing.T) {
 	reply{status: page.Code, html: page.Body.String()}.requireText(t, http.StatusOK, `--strict '--ignore-topic=-d*' --rack 'a\,b' --rack=-c --server`)
 }
 
-func TestSkippedCheckGetsAWarningIconIfAnACLOrKeysAreMissing(t *testing.T) {
+func TestCouldNotCheckNoticeHasAWarningIconForAMissingACLOrUnlistedKeys(t *testing.T) {
 	for gap, colored := range map[string]bool{
 		`"kind":"SERVING"`:         false,
 		`"kind":"PARTITION_COUNT"`: false,

@@ -171,7 +171,7 @@ func TestStartPageMarksFailedDisksAndUnresponsiveBrokers(t *testing.T) {
 	record(pages, "/console").requireText(t, http.StatusOK, "Broker 1 Up", "Broker 2 Disk failed", "Broker 3 Unresponsive")
 }
 
-func TestHeadlineIsColoredOnlyIfTheClusterIsUnhealthy(t *testing.T) {
+func TestLookupPageHeadlineIsColoredOnlyIfTheClusterIsUnhealthy(t *testing.T) {
 	c := startAsOnCall(t)
 	for cluster, want := range map[string][]string{"staging": nil, "healing": {"warn"}, "outage": {"bad"}} {
 		require.Equal(t, want, c.get("lookup?cluster="+cluster).findAll(`class="head[^"]*tint-(\w+)`), cluster)
