@@ -166,7 +166,7 @@ func TestReadableByAllDetectsWorldReadableFiles(t *testing.T) {
 	require.True(t, ReadableByAll(path))
 }
 
-func TestWatchLogsEachErrorAndEachReloadOnce(t *testing.T) {
+func TestFileWatcherLogsARepeatedErrorOrASuccessfulReloadOnlyOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v, a, b := loadPair(t)
 		log := &testenv.Buffer{}
