@@ -87,7 +87,7 @@ func TestNewReaderConvertsAStreamToUTF8(t *testing.T) {
 	require.Equal(t, "a\xfc\n", string(got), "NewReader must pass invalid UTF-8 through unchanged")
 }
 
-func TestSecretFileMustBeOneNonEmptyLineWhoseSpacesAreKept(t *testing.T) {
+func TestSecretFileMustContainExactlyOneLineOfText(t *testing.T) {
 	for name, content := range inAllEncodings(t, " hunter2 ") {
 		got, err := Secret(content)
 		if strings.Contains(name, "without") || strings.Contains(name, "32") {
