@@ -58,7 +58,7 @@ func TestCallDeadlineIsCappedAtTheMaxTimeout(t *testing.T) {
 	}
 }
 
-func TestCallWithoutADeadlineIsNotGivenOne(t *testing.T) {
+func TestDeadlineInterceptorAddsNoDeadlineToACallThatHasNone(t *testing.T) {
 	_, err := deadline(30*time.Second).unaryStep(t.Context(), nil, nil, func(ctx context.Context, _ any) (any, error) {
 		_, given := ctx.Deadline()
 		require.False(t, given, "the service would mistake an added deadline for the caller's own")

@@ -68,7 +68,7 @@ func (l *limitCounter) count(setting string) int {
 	return l.counts[setting]
 }
 
-func TestLimitNamesOfTheServerMatchTheMetricLabels(t *testing.T) {
+func TestEachServerLimitHasAMatchingMetricLabelValue(t *testing.T) {
 	require.ElementsMatch(t, telemetry.Limits, []string{LimitCallsInFlight, LimitMemory, LimitMessageBytes, LimitWaitingKeys, LimitKeys})
 }
 
@@ -226,7 +226,7 @@ func TestCallsWithMoreThanMaxKeysDoNotReachTheService(t *testing.T) {
 
 // When memory runs low, both protocols refuse large calls immediately but still accept small calls. All memory must be free
 // again after the calls have ended.
-func TestLargeCallsAreRefusedWhenCallMemoryRunsLow(t *testing.T) {
+func TestLargeRequestsAreRefusedNearTheMemoryLimitButSmallOnesSucceed(t *testing.T) {
 	const size = 100_000   // bytes per request; each call reserves about four times as much memory
 	const most = 1_204_000 // the memory limit; large calls may use 3/4 of it, which is enough for two of them
 	gate, inside := make(chan struct{}), make(chan struct{}, 10)

@@ -82,7 +82,7 @@ func TestErrorsAreTheSameOverGRPCAndREST(t *testing.T) {
 	require.Contains(t, r.log.String(), "the secret of the house", "the log must contain the error that is hidden from the caller")
 }
 
-func TestResponsesAreTheSameOverGRPCAndREST(t *testing.T) {
+func TestFindCoordinatorsReturnsTheSameResponseOverGRPCAndREST(t *testing.T) {
 	svc := &fakeService{find: func(_ context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 		resp := &coordsvcv1.FindCoordinatorsResponse{Failed: 1}
 		for _, key := range req.GetKeys() {

@@ -596,7 +596,7 @@ func TestOpenAPIIsServed(t *testing.T) {
 }
 
 // In addition to the documented methods, every path allows OPTIONS, and every GET path allows HEAD.
-func TestEachOpenAPIPathAllowsItsDocumentedMethodsPlusOPTIONSAndHEAD(t *testing.T) {
+func TestRESTPathsAllowTheirOpenAPIMethodsPlusOPTIONSAndGETPathsAlsoAllowHEAD(t *testing.T) {
 	var doc struct {
 		Paths map[string]map[string]json.RawMessage
 	}
@@ -625,7 +625,7 @@ func TestPanicInTheRESTHandlerReturnsAJSONError(t *testing.T) {
 	require.Contains(t, log.String(), "panic in a REST request")
 }
 
-func TestErrorsWithUnknownDetailsOrInvalidUTF8AreStillEncoded(t *testing.T) {
+func TestErrorResponsesDropUnknownDetailsAndReplaceInvalidUTF8(t *testing.T) {
 	foreign := status.FromProto(&spb.Status{Code: 14, Message: "no broker", Details: []*anypb.Any{{TypeUrl: "type.googleapis.com/a.B"}}})
 	require.JSONEq(t, `{"code":14,"message":"no broker","details":[]}`, string(statusJSON(foreign)))
 
