@@ -67,7 +67,7 @@ func TestNumberOfPerBrokerSeriesIsBounded(t *testing.T) {
 	require.Contains(t, lines, `reachable{node="other"} 1900`)
 }
 
-func TestSeriesOfARemovedBrokerDisappear(t *testing.T) {
+func TestMetricsOfARemovedBrokerAreNoLongerExported(t *testing.T) {
 	all := brokersOf(1, 2)
 	m := telemetry.NewMetrics(telemetry.Build{}, false)
 	m.Cluster("").Collect(telemetry.Sources{
@@ -94,7 +94,7 @@ func TestCertificateExpiryIsExportedOnlyIfThereIsACertificate(t *testing.T) {
 
 // All series of a metric must have the same label names, or the scrape fails. That is why the series for the server's
 // certificate, which belongs to no cluster, has an empty cluster label.
-func TestEachClusterHasItsOwnLabeledSeries(t *testing.T) {
+func TestMetricsAreLabeledWithTheClusterName(t *testing.T) {
 	m := telemetry.NewMetrics(telemetry.Build{}, true)
 	for _, name := range []string{"", "prod-eu", "staging"} {
 		cluster := m.Cluster(name)

@@ -148,7 +148,7 @@ func TestRetriesAndFailedKafkaRequestsAreCounted(t *testing.T) {
 	require.InDelta(t, retries(), retries(), 0, "no retries must be counted while all brokers are down")
 }
 
-func TestMetricsCountOneRequestPerKeyOnOldBrokers(t *testing.T) {
+func TestMetricsCountOneFindCoordinatorRequestPerKeyOnOldBrokers(t *testing.T) {
 	r := start(t, options{release: "2.8.2"})
 	keys := make([]string, 100)
 	for i := range keys {
