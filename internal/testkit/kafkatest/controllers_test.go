@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestBadControllerOnly(t *testing.T) {
+func TestClusterStartRejectsInvalidDedicatedControllerOptions(t *testing.T) {
 	for want, o := range map[string]Options{
 		"needs 3.3 or later": {Version: "2.8.2", ControllerOnly: []int32{8}},
 		"at least one id":    {Version: "4.4.0", Controllers: NoBrokers},

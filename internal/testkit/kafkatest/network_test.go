@@ -27,7 +27,7 @@ func connect(t *testing.T) (client, server net.Conn) {
 	return client, server
 }
 
-func TestNetworkCarriesBytesBothWays(t *testing.T) {
+func TestInMemoryConnCarriesBytesBothWays(t *testing.T) {
 	client, server := connect(t)
 	require.Equal(t, "broker:9092", client.RemoteAddr().String())
 	require.Equal(t, client.LocalAddr(), server.RemoteAddr())
@@ -42,7 +42,7 @@ func TestNetworkCarriesBytesBothWays(t *testing.T) {
 	}
 }
 
-func TestNetworkRefusesWhereNobodyListens(t *testing.T) {
+func TestInMemoryNetworkRefusesDialsToAnAddressWithoutAListener(t *testing.T) {
 	network := NewNetwork()
 	_, err := network.DialContext(t.Context(), "tcp", "nobody:9092")
 	require.ErrorIs(t, err, syscall.ECONNREFUSED)
@@ -59,7 +59,7 @@ func TestNetworkRefusesWhereNobodyListens(t *testing.T) {
 	require.ErrorIs(t, err, net.ErrClosed)
 }
 
-func TestNetworkSilentAddressHoldsTheDial(t *testing.T) {
+func TestDialToASilentAddressBlocksUntilTheContextDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := NewNetwork()
 		network.SetSilent("broker:9092", true)
@@ -75,7 +75,7 @@ func TestNetworkSilentAddressHoldsTheDial(t *testing.T) {
 }
 
 // The client's reads and writes fail with the same errors as on TCP after either end closes the connection.
-func TestNetworkEndOfConnection(t *testing.T) {
+func TestInMemoryConnectionReturnsTheSameErrorsAsTCPAfterACloseOrReset(t *testing.T) {
 	buf := make([]byte, 16)
 	tests := []struct {
 		name  string
@@ -108,7 +108,7 @@ func TestNetworkEndOfConnection(t *testing.T) {
 	}
 }
 
-func TestNetworkDeadlines(t *testing.T) {
+func TestInMemoryConnTimesOutReadsAndWritesAtTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client, server := connect(t)
 		start := time.Now()
@@ -141,7 +141,7 @@ func TestNetworkDeadlines(t *testing.T) {
 }
 
 // A write blocks when the buffer is full, and continues when the peer reads.
-func TestNetworkWriteWaitsForTheReader(t *testing.T) {
+func TestInMemoryConnDeliversAWriteLargerThanItsBuffer(t *testing.T) {
 	client, server := connect(t)
 	sent := make(chan error, 1)
 	go func() {

@@ -15,7 +15,7 @@ import (
 
 // Brokers with two Kafka versions in one cluster return the same coordinators. After one broker is paused and then
 // killed, it is no longer returned as a coordinator. It can then restart on the same port with a newer version.
-func TestKafkaMixedReleases(t *testing.T) {
+func TestKafkaMixedVersionClusterSurvivesKillingAndUpgradingABroker(t *testing.T) {
 	RequireReal(t, "2.8.2", "3.7.2")
 	c := Start(t, Options{Versions: []string{"2.8.2", "3.7.2", "2.8.2"}, Partitions: FewPartitions, SessionTimeout: 3 * time.Second})
 	require.NoError(t, c.Warm(t.Context()))
@@ -61,7 +61,7 @@ func keyOf(t *testing.T, b *Broker, node int32) string {
 }
 
 // A test can set up a second listener with SCRAM users by using only Options.
-func TestKafkaExtraListener(t *testing.T) {
+func TestKafkaBrokerStartsWithAnExtraListenerThatRequiresSASL(t *testing.T) {
 	RequireReal(t, "4.4.0")
 	const scram = "listener.name.clients.scram-sha-256.sasl.jaas.config"
 	c := Start(t, Options{
@@ -81,7 +81,7 @@ func TestKafkaExtraListener(t *testing.T) {
 }
 
 // If a broker cannot start, the error includes the end of its log, and no process is left running.
-func TestKafkaBadSettings(t *testing.T) {
+func TestKafkaLaunchWithAnInvalidConfigFailsAndLeavesNoProcess(t *testing.T) {
 	for _, test := range []struct{ version, property, value, says string }{
 		{"4.4.0", "num.io.threads", "none", "storage format"},
 		{"4.4.0", "authorizer.class.name", "no.such.Class", "no.such.Class"},
@@ -99,7 +99,7 @@ func TestKafkaBadSettings(t *testing.T) {
 }
 
 // Killing the test binary also kills its brokers.
-func TestKafkaNothingSurvivesTheTestBinary(t *testing.T) {
+func TestKafkaProcessesExitWhenTheTestBinaryIsKilled(t *testing.T) {
 	const role = "KAFKATEST_LAUNCH_IN"
 	if dir := os.Getenv(role); dir != "" { // this is the child process that the test kills
 		_, err := Launch(t.Context(), Options{Version: "1.1.1", Dir: dir})

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestReleaseRules(t *testing.T) {
+func TestReleaseNumberDeterminesKRaftModeProtocolKeyTypesAndJars(t *testing.T) {
 	tests := []struct {
 		version   string
 		kraft     bool
@@ -36,7 +36,7 @@ func TestReleaseRules(t *testing.T) {
 	}
 }
 
-func TestReleaseNamesThatAreNone(t *testing.T) {
+func TestInvalidOrIncompatibleKafkaVersionsAreRejectedForATestCluster(t *testing.T) {
 	for _, name := range []string{"", "4", "4.4", "0.8.1.1", "four", "4.4.0-rc1", "4.-4.0", "../../etc"} {
 		_, err := Launch(t.Context(), Options{Version: name})
 		require.Error(t, err, name)

@@ -85,7 +85,7 @@ func groupRequest(keys ...string) *kafkawire.FindCoordinatorRequest {
 	return &kafkawire.FindCoordinatorRequest{KeyType: kafkawire.KeyTypeGroup, Keys: keys}
 }
 
-func TestStubBehavesWell(t *testing.T) {
+func TestStubBrokerAnswersApiVersionsMetadataAndFindCoordinatorByDefault(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *Network) {
 		stubs := NewStubs(t, 3, StubConfig{Network: network})
 		c := dial(t, stubs[0])
@@ -119,7 +119,7 @@ func TestStubBehavesWell(t *testing.T) {
 }
 
 // RawFind can read the stub's responses in every FindCoordinator version.
-func TestStubAnswersTheRawClient(t *testing.T) {
+func TestRawFindDecodesTheStubsResponseInEveryFindCoordinatorVersion(t *testing.T) {
 	s := NewStub(t, StubConfig{Node: 4})
 	for v := range int16(7) {
 		got, err := RawFind(s.Addr(), v, 0, "g")
@@ -137,7 +137,7 @@ func TestStubAnswersTheRawClient(t *testing.T) {
 }
 
 // A stub that imitates an old Kafka version handles unsupported requests as that version does.
-func TestStubOfAnOldRelease(t *testing.T) {
+func TestStubRespondsLikeTheKafkaVersionItImitates(t *testing.T) {
 	asked := &kafkawire.APIVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}
 	share := &kafkawire.FindCoordinatorRequest{KeyType: kafkawire.KeyTypeShare, Keys: WellFormedKeys(2, "g", 1)}
 	transaction := &kafkawire.FindCoordinatorRequest{KeyType: kafkawire.KeyTypeTransaction, Keys: []string{"t"}}
@@ -188,7 +188,7 @@ func TestStubOfAnOldRelease(t *testing.T) {
 	})
 }
 
-func TestStubScripts(t *testing.T) {
+func TestStubBrokerDisconnectsFailsOrDelaysResponsesAsConfigured(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *Network) {
 		tests := []struct {
 			name   string
@@ -240,7 +240,7 @@ func TestStubScripts(t *testing.T) {
 	})
 }
 
-func TestStubHoldsAnswersAndCounts(t *testing.T) {
+func TestStubCountsConnectionsAndRecordsRequestsBeforeResponding(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *Network) {
 		s := NewStub(t, StubConfig{Network: network})
 		gate := NewGate()
@@ -269,7 +269,7 @@ func TestStubHoldsAnswersAndCounts(t *testing.T) {
 }
 
 // A handler can send two responses in one write, and in the wrong order.
-func TestStubAnswersTwoAtOnceOutOfOrder(t *testing.T) {
+func TestStubHandlerCanSendTwoResponsesOutOfOrder(t *testing.T) {
 	s := NewStub(t, StubConfig{Network: NewNetwork()})
 	var kept *Request
 	s.On(kafkawire.APIKeyFindCoordinator, func(r *Request) {
@@ -289,7 +289,7 @@ func TestStubAnswersTwoAtOnceOutOfOrder(t *testing.T) {
 	require.EqualValues(t, 1, c.receive(6, &kafkawire.FindCoordinatorResponse{}))
 }
 
-func TestStubGoesDownAndUp(t *testing.T) {
+func TestStubRefusesConnectionsWhileDownAndRestartsOnTheSameAddress(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *Network) {
 		s := NewStub(t, StubConfig{Network: network})
 		addr := s.Addr()
@@ -310,7 +310,7 @@ func TestStubGoesDownAndUp(t *testing.T) {
 	})
 }
 
-func TestStubGreetsBeforeTheFirstRequest(t *testing.T) {
+func TestStubRunsItsOnConnectHookWithoutWaitingForARequest(t *testing.T) {
 	s := NewStub(t, StubConfig{})
 	s.OnConnect(func(c *Conn) {
 		c.Write([]byte{0x15, 3, 3, 0, 2, 2, 80}) // a TLS alert
@@ -322,7 +322,7 @@ func TestStubGreetsBeforeTheFirstRequest(t *testing.T) {
 }
 
 // A malformed request closes its connection, but the stub keeps listening.
-func TestStubClosesOnNonsense(t *testing.T) {
+func TestStubBrokerClosesTheConnectionOnAMalformedRequest(t *testing.T) {
 	s := NewStub(t, StubConfig{})
 	for _, nonsense := range []string{
 		"\x7f\xff\xff\xff",     // too large
@@ -338,7 +338,7 @@ func TestStubClosesOnNonsense(t *testing.T) {
 	require.NotZero(t, dial(t, s).LocalAddr())
 }
 
-func TestFakeClusterAnswers(t *testing.T) {
+func TestFakeClusterAnswersFindCoordinatorWithTheExpectedBroker(t *testing.T) {
 	c := Fake(t, 3)
 	require.Len(t, c.ListenAddrs(), 3)
 	got, err := RawFind(c.ListenAddrs()[0], 6, 0, "g")
