@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestOnlyToolsSeeTheShell(t *testing.T) {
+func TestProxyAndCoordsvcEnvVarsAreHiddenFromSubprocessesExceptBuildTools(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("this test needs sh")
 	}
