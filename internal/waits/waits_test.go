@@ -23,7 +23,7 @@ func TestLongestRecordedWaitIncludesWaitsStillInProgress(t *testing.T) {
 	})
 }
 
-func TestWaitIsNotRecordedIfTheContextHasNoRecord(t *testing.T) {
+func TestWaitTimesAreNotRecordedUnlessTheContextEnablesRecording(t *testing.T) {
 	Begin(t.Context(), Wait{Cause: Turn})()
 	require.Zero(t, Of(t.Context()).Longest())
 }
