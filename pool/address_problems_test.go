@@ -75,7 +75,7 @@ func twoClusters(t *testing.T, network *kafkatest.Network) []*kafkatest.Stub {
 	return stubs
 }
 
-func TestBootstrapAddressesOfTwoClustersAreReportedAndLoggedOnce(t *testing.T) {
+func TestPoolWarnsOnceIfBootstrapAddressesBelongToDifferentClusters(t *testing.T) {
 	for name, discover := range map[string]bool{"with discovery": true, "without discovery": false} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -323,7 +323,7 @@ func TestUnreachableAddressWarningSuspectsAHungBrokerOnlyIfDialsTimeOut(t *testi
 	}
 }
 
-func TestBootstrapAddressIsRecheckedPeriodically(t *testing.T) {
+func TestPeriodicBootstrapCheckDetectsAnAddressOfAnotherCluster(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := twoClusters(t, network)
 		stubs[1].On(kafkawire.APIKeyMetadata, kafkatest.Hangup)

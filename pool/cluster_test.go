@@ -503,7 +503,7 @@ func TestBrokerThatAnswersPingsButFailsLookupsIsAvoided(t *testing.T) {
 
 // A broker restart makes four lookups fail at once. The pool must count them as one failure, and use the broker again as
 // soon as a new connection succeeds.
-func TestBrokerIsUsedAgainSoonAfterItsRestartFailsSeveralLookups(t *testing.T) {
+func TestRestartedBrokerIsSoonUsedAgainDespiteSeveralFailedLookups(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -624,7 +624,7 @@ func TestConnectionIsClosedOnReleaseIfItsBrokerDroppedAnotherConnection(t *testi
 }
 
 // Brokers close idle connections after connections.max.idle.ms.
-func TestCallersDoNotNoticeWhenTheBrokerClosesIdleConnections(t *testing.T) {
+func TestLookupsSucceedAfterTheBrokerClosesIdleConnections(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

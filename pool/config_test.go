@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestDefaultConfigHasTheExpectedValues(t *testing.T) {
+func TestDefaultConfigEnablesDiscoveryAndSetsTimeoutsAndLimits(t *testing.T) {
 	cfg := DefaultConfig()
 	require.True(t, cfg.DiscoverBrokers)
 	require.EqualValues(t, 3, cfg.MaxAPIVersions)

@@ -132,7 +132,7 @@ func TestExchangeLimitsRequestsInFlightByCountAndBytes(t *testing.T) {
 }
 
 // Both the requests and the responses are far larger than a socket's buffers, which must not cause a deadlock.
-func TestExchangeHandlesBatchesLargerThanTheSocketBuffers(t *testing.T) {
+func TestPipelinedRequestsLargerThanTheSocketBuffersDoNotDeadlock(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))
@@ -554,7 +554,7 @@ func TestFailedRequestClosesTheConnectionOnlyIfTheRequestWasSent(t *testing.T) {
 
 // Programs that use the deprecated Ask must keep working. Ask takes two contexts, but ignores the second one, so canceling
 // that context must not end the wait for the responses.
-func TestDeprecatedAskMethodIgnoresItsSecondContext(t *testing.T) {
+func TestDeprecatedAskMethodSucceedsEvenIfItsSecondContextIsCanceled(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.After(time.Second, kafkatest.Default))

@@ -92,7 +92,7 @@ func TestStaleMetadataDoesNotMakeARestartedBrokerLookIsolated(t *testing.T) {
 	})
 }
 
-func TestDecommissionedBootstrapBrokerIsNoLongerReportedAsLost(t *testing.T) {
+func TestPoolStopsReportingABrokerAsUnresponsiveOnceItLeavesTheCluster(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))

@@ -125,7 +125,7 @@ func TestDescribeLogDirsIsNotSentAgainToABrokerThatHasYetToAnswerIt(t *testing.T
 
 // The pool can't tell a lost response from a blocked broker thread, so it keeps holding back further requests. The error
 // must tell the user how to get out of that state.
-func TestErrorSuggestsARestartOrRerunIfAnUnansweredRequestBlocksLaterOnes(t *testing.T) {
+func TestErrorForARequestBlockedByAnUnansweredRequestSaysHowToRecover(t *testing.T) {
 	const (
 		heldBack  = "coordsvc is holding the request back, because the broker has not responded to an earlier request (ListTransactions)"
 		zooKeeper = "ZooKeeper is probably down: a broker has not responded to a request that needs it"
@@ -157,7 +157,7 @@ func TestErrorSuggestsARestartOrRerunIfAnUnansweredRequestBlocksLaterOnes(t *tes
 	}
 }
 
-func TestLookupTakesTheConnectionFromARequestThatWaitsForZooKeeper(t *testing.T) {
+func TestAcquireForPreemptsARequestThatIsStuckWaitingForZooKeeper(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		recalled := make(chan error, 2)
 		for broker := range 2 { // the first request is sent, and the second is queued behind it
@@ -180,7 +180,7 @@ func TestLookupTakesTheConnectionFromARequestThatWaitsForZooKeeper(t *testing.T)
 	}, oneConnection)
 }
 
-func TestDescribeConfigsIsRarelyResentAfterDisconnectsWhileZooKeeperIsDown(t *testing.T) {
+func TestDescribeConfigsIsSentOnlyAFewTimesInADayLongZooKeeperOutage(t *testing.T) {
 	t.Parallel()
 	inOutage(t, func(t *testing.T, o *outage) {
 		for range 24 * 60 / 10 { // a day in which brokers close the connections every ten minutes
@@ -193,7 +193,7 @@ func TestDescribeConfigsIsRarelyResentAfterDisconnectsWhileZooKeeperIsDown(t *te
 	}, withoutDiscovery, func(cfg *Config) { cfg.Bootstrap = cfg.Bootstrap[:2] })
 }
 
-func TestBackgroundRequestsResumeAfterAZooKeeperOutageOnceAUserRequestSucceeds(t *testing.T) {
+func TestZooKeeperOutageSuspendsBackgroundRequestsUntilAUserRequestSucceeds(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		background := OneHandler(t.Context())
 		requireOverdue(t, o.describeConfigs(background, 0), "ZooKeeper is probably down")
@@ -236,7 +236,7 @@ func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T)
 	}
 }
 
-func TestOneHandlerOptionStopsRetriesOfALostRequestWhileZooKeeperIsDown(t *testing.T) {
+func TestPoolCanBeConfiguredNotToResendALostRequestWhileZooKeeperIsDown(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
 		o.dropConnections()
@@ -286,7 +286,7 @@ func TestDescribeConfigsTimeoutAtAFrozenBrokerIsNotBlamedOnZooKeeper(t *testing.
 	})
 }
 
-func TestDescribeConfigsWorksAgainAfterAHungBrokerLeavesAZooKeeperCluster(t *testing.T) {
+func TestPoolResumesDescribeConfigsAfterAHungBrokerLeavesAZooKeeperCluster(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		o.stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Silent)
 		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")

@@ -234,7 +234,7 @@ func TestPoolIsNotReadyIfItCannotAuthenticate(t *testing.T) {
 	}
 }
 
-func TestDisconnectDuringSASLSuggestsWrongCredentials(t *testing.T) {
+func TestErrorForADisconnectDuringSASLSaysTheCredentialsAreProbablyWrong(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(kafkawire.APIKeySaslHandshake, func(r *kafkatest.Request) {
@@ -259,7 +259,7 @@ func TestLoginErrorExplainsThatTheBrokerDoesNotSupportSASL(t *testing.T) {
 }
 
 // If ApiVersions fails, the pool normally sends Metadata to check for an old Kafka version. It must not do so with SASL.
-func TestMetadataIsNotSentBeforeAuthentication(t *testing.T) {
+func TestPoolWithSASLDoesNotFallBackToMetadataIfApiVersionsFails(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(apiVersions, kafkatest.Hangup)
@@ -308,7 +308,7 @@ func TestRejectedCredentialsAreRetriedWithBackoff(t *testing.T) {
 }
 
 // The pool must not start a second login while a slow one is in progress, because repeated failures can lock the account.
-func TestPoolTriesOneLoginAtATimeIfTheBrokerIsSlowToRejectThem(t *testing.T) {
+func TestLoginAttemptsDoNotOverlapIfTheBrokerIsSlowToRejectAWrongPassword(t *testing.T) {
 	for name, greets := range map[string]kafkatest.Handler{"slow login": nil, "slow login and ApiVersions": kafkatest.After(time.Second, kafkatest.Default)} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {

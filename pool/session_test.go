@@ -185,7 +185,7 @@ func TestSASLReauthenticationUsesTheLatestOAuthToken(t *testing.T) {
 	})
 }
 
-func TestCloseSucceedsDuringAReauthentication(t *testing.T) {
+func TestPoolClosesWithoutErrorDuringASASLReauthentication(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		sasl := &kafkatest.SASL{Users: testUsers(), Session: 10 * time.Second}
@@ -202,7 +202,7 @@ func TestCloseSucceedsDuringAReauthentication(t *testing.T) {
 	})
 }
 
-func TestRetiringAConnectionWithAnExpiringSASLSessionYieldsAFreshOne(t *testing.T) {
+func TestPoolReplacesAConnectionRetiredForItsExpiringSASLSession(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.RequireSASL(&kafkatest.SASL{Users: testUsers(), Session: time.Minute})

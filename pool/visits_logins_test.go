@@ -38,7 +38,7 @@ func (m *movingNames) startWithPassword(t *testing.T, password func() (string, e
 
 // The pool checks its bootstrap addresses periodically, and logs in each time. Repeating a rejected login that often could
 // lock the account.
-func TestBootstrapChecksBackOffAfterARejectedLogin(t *testing.T) {
+func TestPoolBacksOffFromProbingBootstrapAddressesAfterARejectedLogin(t *testing.T) {
 	for _, until := range []string{"a new password", "another address accepts it", "two hours"} {
 		t.Run(until, func(t *testing.T) {
 			withMovingNames(t, func(t *testing.T, m *movingNames) {
@@ -88,7 +88,7 @@ func TestBootstrapChecksBackOffAfterARejectedLogin(t *testing.T) {
 	}
 }
 
-func TestBootstrapAddressesAreUpAgainSoonAfterEachPasswordRotation(t *testing.T) {
+func TestBootstrapAddressesRecoverOnceTheBrokerAcceptsARotatedPassword(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		var password atomic.Pointer[string]
 		password.Store(new(testPassword))
@@ -106,7 +106,7 @@ func TestBootstrapAddressesAreUpAgainSoonAfterEachPasswordRotation(t *testing.T)
 	})
 }
 
-func TestLoginBackoffStaysAtTwoMinutesIfMoreLoginsAreRejectedDuringIt(t *testing.T) {
+func TestRejectedLoginRestartsARunningBackoffAtTheSameTwoMinutes(t *testing.T) {
 	l := logins{haveWorked: true}
 	for second := range 30 {
 		l.beginPause(int64(second+1) * int64(time.Second))
@@ -115,7 +115,7 @@ func TestLoginBackoffStaysAtTwoMinutesIfMoreLoginsAreRejectedDuringIt(t *testing
 	require.EqualValues(t, 30*time.Second+2*time.Minute, l.refusedUntil)
 }
 
-func TestBootstrapAddressChecksBackOffLongerForKDCThanForBrokerRejections(t *testing.T) {
+func TestBootstrapChecksBackOffLongerIfTheKDCRejectsALoginThanIfABrokerDoes(t *testing.T) {
 	for name, c := range map[string]struct {
 		token string
 		err   error
@@ -174,7 +174,7 @@ func TestRunningOutOfFileDescriptorsIsNotTakenForARejectedLogin(t *testing.T) {
 	})
 }
 
-func TestBootstrapChecksBackOffIfTheBrokerDisconnectsDuringLogin(t *testing.T) {
+func TestPoolRarelyRedialsABootstrapAddressThatDisconnectsDuringLogin(t *testing.T) {
 	for name, bare := range map[string]bool{"with SaslAuthenticate": false, "before Kafka 1.0": true} {
 		t.Run(name, func(t *testing.T) {
 			withMovingNames(t, func(t *testing.T, m *movingNames) {
@@ -199,7 +199,7 @@ func TestBootstrapChecksBackOffIfTheBrokerDisconnectsDuringLogin(t *testing.T) {
 	}
 }
 
-func TestBootstrapAddressChecksBackOffIfTheTokenIssuerRejectsTheClient(t *testing.T) {
+func TestPoolProbesBootstrapAddressesLessOftenIfItsTokenRequestIsRejected(t *testing.T) {
 	refusal := errors.New("invalid_client")
 
 	for _, failure := range []error{refusal, &LoginOutageError{Service: "the token endpoint", Err: errors.New("503")}} {

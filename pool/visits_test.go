@@ -168,7 +168,7 @@ func TestPoolReportsAProblemWhileABootstrapAddressPointsToAnotherCluster(t *test
 	}
 }
 
-func TestDeadBootstrapAddressesDoNotDelayDetectingAClusterChange(t *testing.T) {
+func TestPoolDetectsASecondClusterDespiteManyDeadBootstrapAddresses(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		for n := range 20 {
 			m.point(fmt.Sprint("retired-", n), dropsAddr)
@@ -182,7 +182,7 @@ func TestDeadBootstrapAddressesDoNotDelayDetectingAClusterChange(t *testing.T) {
 	})
 }
 
-func TestClusterChangeIsDetectedWithManySlowBootstrapAddresses(t *testing.T) {
+func TestPoolDetectsThatManySlowBootstrapAddressesNowLeadToAnotherCluster(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.east.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
 		m.west.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
@@ -209,7 +209,7 @@ func TestClusterChangeIsDetectedWithManySlowBootstrapAddresses(t *testing.T) {
 // One periodic check that reaches another cluster is not enough to conclude that a bootstrap address has moved there. A
 // timeout just before that check must not count as confirmation. Here, the checks of the host name "b" cycle through three
 // outcomes: a timeout, the other cluster (west), and the pool's own cluster (east).
-func TestPoolReportsNoClusterChangeAfterATimeoutAndOneWrongClusterID(t *testing.T) {
+func TestTimeoutFollowedByOneWrongClusterIDIsNotReportedAsAClusterChange(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
@@ -221,7 +221,7 @@ func TestPoolReportsNoClusterChangeAfterATimeoutAndOneWrongClusterID(t *testing.
 	})
 }
 
-func TestNoClusterMoveIsReportedIfBootstrapAddressesAreDownOrOnlySomeMoved(t *testing.T) {
+func TestPoolKeepsItsClusterIfBootstrapAddressesFailOrOnlySomeLeadToAnother(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b, down []string
 	}{
@@ -274,7 +274,7 @@ func TestCorrectingTheBootstrapAddressesEndsTheWarningAboutTwoClusters(t *testin
 	})
 }
 
-func TestPoolProbesBootstrapAddressesRarelyWithoutLoggingOrLeakingConnections(t *testing.T) {
+func TestBootstrapChecksAreInfrequentLogNothingAndCloseTheirConnections(t *testing.T) {
 	for name, test := range map[string]struct {
 		prepare  func(*movingNames)
 		min, max int

@@ -149,7 +149,7 @@ func TestAcquireForWithoutDiscoveryFindsOnlyBootstrapBrokers(t *testing.T) {
 }
 
 // Broker 2 moves to a new address. The pool must stop using the old address, although a server still responds there.
-func TestAcquireForUsesTheNewAddressOfABrokerThatMoved(t *testing.T) {
+func TestPoolUsesTheNewAddressOfABrokerThatMoved(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
