@@ -18,7 +18,7 @@ import (
 
 // A bootstrap address has to be corrected in kafka.brokers, whereas a discovered address has to be corrected in the
 // broker's advertised.listeners.
-func TestErrorsNameTheSettingThatTheAddressCameFrom(t *testing.T) {
+func TestConnectionErrorsNameTheSettingThatSuppliedTheBrokerAddress(t *testing.T) {
 	answers := func(h kafkatest.Handler) func(*kafkatest.Stub, *Config) {
 		return func(s *kafkatest.Stub, _ *Config) {
 			s.On(kafkawire.APIKeyAPIVersions, h)
@@ -67,7 +67,7 @@ func TestErrorsNameTheSettingThatTheAddressCameFrom(t *testing.T) {
 }
 
 // A SASL session of any length can expire while the coordsvc process is paused, so the error mentions that cause.
-func TestReauthenticationErrorSuggestsThatCoordsvcWasPaused(t *testing.T) {
+func TestReauthenticationErrorNamesAProcessPauseAsAPossibleCause(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{}) // this stub responds to SaslHandshake with ILLEGAL_SASL_STATE
 	cfg := testConfig()
 	c, err := NewDialer(cfg, stub.Addr(), &countingObserver{}).Connect(t.Context())
