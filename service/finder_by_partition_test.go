@@ -125,7 +125,7 @@ func manyKeys(n int) []string {
 	return keys
 }
 
-func TestLargeLookupAsksBrokersAboutOnlyAFewKeysPerPartition(t *testing.T) {
+func TestLargeLookupSendsOnlyASampleOfItsKeysToTheBrokers(t *testing.T) {
 	for _, release := range []string{"4.4.0", "2.4.1", "1.1.1"} {
 		t.Run(release, func(t *testing.T) {
 			withPartitionedCluster(t, release, func(p *partitionedCluster) {

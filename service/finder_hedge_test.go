@@ -97,7 +97,7 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 
 // If one of three brokers doesn't respond, a lookup is delayed by at most about one second or half of its timeout,
 // whichever is less.
-func TestUnresponsiveBrokerDelaysALookupByAtMostASecond(t *testing.T) {
+func TestOneUnresponsiveBrokerOfThreeDelaysALookupByAboutASecondAtMost(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
 		for limit, most := range map[time.Duration]time.Duration{
 			600 * time.Millisecond: 300 * time.Millisecond,
@@ -126,7 +126,7 @@ func TestUnresponsiveBrokerDelaysALookupByAtMostASecond(t *testing.T) {
 
 // The paused broker doesn't read, so the large request fills the socket buffer. The Finder must abandon the partly written
 // request early enough to try the other broker.
-func TestLookupMovesToAnotherBrokerIfTheWriteBlocks(t *testing.T) {
+func TestLookupTriesAnotherBrokerIfSendingTheRequestBlocks(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		keys := keysOf(300, strings.Repeat("k", 3_000))
 		r.stubs[0].Pause()
@@ -142,7 +142,7 @@ func TestLookupMovesToAnotherBrokerIfTheWriteBlocks(t *testing.T) {
 
 // A broker before Kafka 3.0 answers one key at a time. If the broker doesn't finish before the deadline, the call still
 // gets the results that have arrived. If the broker stops responding, the remaining keys go to another broker.
-func TestLookupKeepsResultsAlreadyReceivedFromASlowBrokerWithoutBatching(t *testing.T) {
+func TestLookupKeepsPartialResultsFromASlowBrokerThatAnswersOneKeyAtATime(t *testing.T) {
 	const gap = 30 * time.Millisecond
 	slowly := kafkatest.After(gap, kafkatest.Default)
 	for name, c := range map[string]struct {
@@ -181,7 +181,7 @@ func TestLookupKeepsResultsAlreadyReceivedFromASlowBrokerWithoutBatching(t *test
 }
 
 // The error code from the first attempt tells the caller more than the timeout of the retry does.
-func TestLookupKeepsTheKafkaErrorIfTheRetryTimesOut(t *testing.T) {
+func TestLookupReturnsTheEarlierKafkaErrorIfTheRetryTimesOut(t *testing.T) {
 	inSimulation(t, 1, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.Fail(kafkawire.ErrCoordinatorLoadInProgress))
 		var results []service.Result
@@ -230,7 +230,7 @@ func TestCloseDoesNotWaitForUnresponsiveBrokers(t *testing.T) {
 }
 
 // The paused broker doesn't read, so the large request fills the socket buffer and blocks the write.
-func TestFindReturnsAtItsDeadlineEvenIfTheWriteBlocks(t *testing.T) {
+func TestLookupReturnsAtItsDeadlineEvenIfWritingToTheBrokerBlocks(t *testing.T) {
 	inSimulation(t, 1, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		keys := keysOf(300, strings.Repeat("k", 3_000))
 		r.stubs[0].Pause()
@@ -244,7 +244,7 @@ func TestFindReturnsAtItsDeadlineEvenIfTheWriteBlocks(t *testing.T) {
 
 // Each broker returns an error code, but so late that the Finder has already sent the key to the next broker too. At the
 // deadline, the caller must still get that error code instead of a timeout.
-func TestLateKafkaErrorIsReturnedInsteadOfATimeout(t *testing.T) {
+func TestLookupReturnsASlowBrokersErrorCodeInsteadOfATimeout(t *testing.T) {
 	for _, release := range []string{"2.4.1", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
@@ -407,7 +407,7 @@ func TestGroupWithoutCoordinatorShunsNoBroker(t *testing.T) {
 
 // A new group has no coordinator for its first 50 ms, so the first broker returns an error and the retry succeeds
 // elsewhere. The pool must not avoid the first broker because of that.
-func TestBrokersAreNotAvoidedForErrorsDuringACoordinatorElection(t *testing.T) {
+func TestBrokerKeepsGettingLookupsAfterBrieflyReturningCoordinatorNotAvailable(t *testing.T) {
 	t.Parallel()
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var mu sync.Mutex

@@ -115,7 +115,7 @@ func TestOtherLookupsStayFastWhileOneKeyMakesBrokersCloseConnections(t *testing.
 }
 
 // Two calls each have 1,000 keys that make brokers close the connection. The lookups of other callers must still succeed.
-func TestCallsWithManyBadKeysDoNotFailOtherCalls(t *testing.T) {
+func TestKeysThatMakeBrokersDisconnectDoNotFailOtherCallersLookups(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {

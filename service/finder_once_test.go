@@ -39,7 +39,7 @@ func explainWith(t *testing.T, keys []string, alter func(*kafkawire.FindCoordina
 	return outcomes
 }
 
-func TestExplainMatchesReorderedResultsByKeyAndReportsAMissingKey(t *testing.T) {
+func TestExplainFailsOnlyTheKeyMissingFromAReorderedFindCoordinatorResponse(t *testing.T) {
 	got := explainWith(t, []string{"lost", "b", "a", "b", "c"}, func(resp *kafkawire.FindCoordinatorResponse) {
 		slices.Reverse(resp.Coordinators)
 		resp.Coordinators = slices.DeleteFunc(resp.Coordinators, func(c kafkawire.Coordinator) bool { return c.Key == "lost" })
@@ -57,7 +57,7 @@ func TestExplainRetriesAfterAnInvalidResponse(t *testing.T) {
 
 // The broker sends an invalid response to the first request, and no response to the retry. The explanation must report the
 // invalid response, instead of saying that Kafka didn't respond.
-func TestExplainReportsTheEarlierInvalidResponseIfTheCallEndsDuringARetry(t *testing.T) {
+func TestExplainReportsAnInvalidResponseEvenIfTheRetryGoesUnanswered(t *testing.T) {
 	s, stub := serviceOver(t, kafkawire.MetadataTopic{
 		Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}},
 	})

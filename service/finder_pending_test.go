@@ -94,7 +94,7 @@ func TestBatchIsDelayedOnlyWhenMoreThan16KeysArePending(t *testing.T) {
 
 // A busy Finder delays a batch briefly to collect more keys. 17 pending lookups of the same key make the Finder busy, just
 // as 17 different keys do.
-func TestFinderDelaysABatchUnderLoadEvenIfAllLookupsHaveTheSameKey(t *testing.T) {
+func TestRepeatedLookupsOfOneKeyCountAsLoadAndMakeTheNextBatchLinger(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)
 		r.withResponsesHeld(func(wg *sync.WaitGroup) {
@@ -128,7 +128,7 @@ func TestBatchStopsWaitingForMoreKeysOnce100AreQueued(t *testing.T) {
 
 // Before Kafka 3.0, a request has only one key, and a broker answers the requests of a connection one after the other. So
 // the Finder spreads the keys over all connections, which are 8 in this test.
-func TestKeysForOldBrokersAreSpreadOverAllConnections(t *testing.T) {
+func TestLookupsUseParallelConnectionsIfBrokersAcceptOnlyOneKeyPerRequest(t *testing.T) {
 	const perKey = 10 * time.Millisecond
 	for _, c := range []struct {
 		callers, keys int
@@ -191,7 +191,7 @@ func TestLargeCallToOldBrokersDoesNotStarveSingleKeyCalls(t *testing.T) {
 
 // The Finder splits a large call into many batches. They must not all wait for a connection at once, because the pool
 // rejects any waiters beyond MaxWaiters.
-func TestLookupOfManyBatchesSucceedsEvenIfThePoolAllowsOnlyOneWaiter(t *testing.T) {
+func TestLargeLookupSucceedsEvenIfOnlyOneBatchMayWaitForAConnection(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 2, release, service.FinderConfig{ChunkKeys: 10}, func(r *rig) {

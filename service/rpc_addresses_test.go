@@ -24,7 +24,7 @@ func alterBrokers(change func(m *kafkawire.MetadataResponse)) func(int32, kafkaw
 	}
 }
 
-func TestResultsAreFlaggedIfBootstrapAddressesBelongToDifferentClusters(t *testing.T) {
+func TestRPCsWarnOrReturnUnknownIfBootstrapAddressesBelongToDifferentClusters(t *testing.T) {
 	t.Parallel()
 	var bootstrap []string
 	for _, id := range []string{"first", "second"} {
@@ -86,7 +86,7 @@ func TestCallsReportTwoBrokersThatAdvertiseTheSameAddress(t *testing.T) {
 // Broker 2 returns the same groups as broker 1, as if both addresses led to the same broker. The identical lists are the
 // only sign of that problem here. coordsvc could also compare the broker ids in the brokers' configs, but the simulated
 // brokers don't report an id there.
-func TestListKeysIsIncompleteIfTwoBrokersReturnTheSameGroups(t *testing.T) {
+func TestListKeysMarksItsResultIncompleteIfTwoBrokersListTheSameGroups(t *testing.T) {
 	var first []kafkawire.ListedGroup
 	listed := make(chan struct{})
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: democluster.Names(20), Alter: func(node int32, resp kafkawire.Response) {
@@ -180,7 +180,7 @@ func TestResponsesSayWhichACLIsNeededToVerifyBrokerAddresses(t *testing.T) {
 	require.Equal(t, "DESCRIBE_CONFIGS", refused.GetGaps()[0].GetMissingAcl().GetOperation())
 }
 
-func TestOkToStopReturnsUnknownIfBootstrapAddressesMixTwoClustersWithOneID(t *testing.T) {
+func TestOkToStopReturnsUnknownIfBootstrapAddressesReachTwoClustersWithTheSameID(t *testing.T) {
 	var bootstrap []string
 	for _, scene := range []string{"staging", "scratch"} {
 		brokers, err := democluster.Start(democluster.Scene(scene))

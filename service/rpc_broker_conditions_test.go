@@ -117,7 +117,7 @@ func TestNetworkOutageIsNotReportedAsAHungBroker(t *testing.T) {
 	})
 }
 
-func TestRepeatedShortHangsAreNotReportedAsAHungBroker(t *testing.T) {
+func TestRepeatedShortBrokerHangsDoNotMarkPartitionsAsNotServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 		s := l.service(t)
@@ -158,7 +158,7 @@ func TestOkToStopReturnsAnErrorForABrokerThatIsStarting(t *testing.T) {
 	})
 }
 
-func TestAdviceUsesTheLastKnownVotersAfterTheQuorumIsLost(t *testing.T) {
+func TestAdviceAfterQuorumLossIsToStartADownBrokerFirstOnlyIfItWasAVoter(t *testing.T) {
 	for want, voters := range map[string][]int32{
 		`^Start broker 3\. If that doesn't bring the quorum back`:                      {1, 2, 3},
 		`^Check that a majority of the controllers.* Once the quorum is back, start b`: {7, 8, 9},

@@ -67,7 +67,7 @@ func (c *expiredCluster) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func TestOpenConnectionsDoNotHideAnExpiredCertificate(t *testing.T) {
+func TestExpiredBrokerCertificateIsReportedEvenIfOpenConnectionsStillWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newExpiredCluster(t, new(tls.Config))
 
@@ -94,7 +94,7 @@ func TestOpenConnectionsDoNotHideAnExpiredCertificate(t *testing.T) {
 	})
 }
 
-func TestIsWholeRPCReportsThatARenewedCertificateIsRevoked(t *testing.T) {
+func TestClusterHealthSummaryReportsThatARenewedBrokerCertificateIsRevoked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isRevoked atomic.Bool
 		c := newExpiredCluster(t, &tls.Config{VerifyConnection: func(tls.ConnectionState) error {
@@ -113,7 +113,7 @@ func TestIsWholeRPCReportsThatARenewedCertificateIsRevoked(t *testing.T) {
 	})
 }
 
-func TestExpiredBrokerCertificateIsIgnoredIfNoNewHandshakeRejectsIt(t *testing.T) {
+func TestExpiredCertificateOnAnOpenConnectionDoesNotByItselfBlockABrokerStop(t *testing.T) {
 	for name, tc := range map[string]struct {
 		client     *tls.Config
 		change     func(*testing.T, *expiredCluster)

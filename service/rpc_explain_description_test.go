@@ -98,7 +98,7 @@ func TestExplainSaysWhyTheShareGroupStateTopicCannotBeCreated(t *testing.T) {
 	require.Contains(t, e.GetMessage(), `Group "jobs" gets no records: Kafka cannot create __share_group_state, because the topic needs 3 brokers`)
 }
 
-func TestCallsWorkOnAKafkaCompatibleServerThatHasNoOffsetsTopic(t *testing.T) {
+func TestLookupsWorkButOkToStopSaysUnknownOnAServerWithoutAnOffsetsTopic(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Scene("vendor"))
 	e := explainAll(t, s, coordsvcv1.KeyType_GROUP, "billing-daily")[0]
 	require.Equal(t, "SERVING", e.GetFinding())
@@ -140,7 +140,7 @@ func onlyOrders(_ int32, resp kafkawire.Response) {
 	}
 }
 
-func TestDeniedKeysDoNotChangeTheResultOfAnAllowedKey(t *testing.T) {
+func TestUnauthorizedGroupsInACallDoNotAffectTheResultForAnAuthorizedGroup(t *testing.T) {
 	keys := append(slices.Repeat([]string{"payments"}, 150), "orders")
 	for _, unused := range []bool{false, true} {
 		layout := democluster.Layout{Brokers: 3, Unused: unused, Alter: onlyOrders}

@@ -125,7 +125,7 @@ func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 	}
 }
 
-func TestExplainListsTheMemberThatBlocksARebalanceFirst(t *testing.T) {
+func TestExplainPutsTheMemberThatBlocksARebalanceAtTheTopOfTheList(t *testing.T) {
 	members := slices.Repeat([]memberAssignment{{Epoch: 5, Partitions: 1, Target: 2}}, 1000)
 	members[999] = memberAssignment{Epoch: 4, Partitions: 7}
 	d := explainInLayout(t.Context(), t, withGroup("consumer", "Reconciling", assigned(members...)), coordsvcv1.KeyType_GROUP, "g").GetDescription()
@@ -331,7 +331,7 @@ func TestExplainGivesAdviceForPermanentlyLostBrokers(t *testing.T) {
 	require.Empty(t, allDown.GetLastResort().GetCommand(), "no replica is running, so Kafka could not elect a leader")
 }
 
-func TestLastResortAdviceSaysToRestoreALostControllerQuorumFirst(t *testing.T) {
+func TestAdviceSaysToRestoreALostQuorumBeforeForcingALeaderElection(t *testing.T) {
 	t.Parallel()
 	layout := democluster.Scene("outage")
 	layout.Voters = []int32{1, 2, 9}

@@ -147,7 +147,7 @@ func TestExplainReadsTopicMetadataOnceForUpTo20GroupsAndSkipsItForMore(t *testin
 	}
 }
 
-func TestCordonedBrokersDoNotCountTowardTheReplicationFactor(t *testing.T) {
+func TestExplainSaysOffsetsTopicCannotBeCreatedIfTooManyBrokersAreCordoned(t *testing.T) {
 	for name, c := range map[string]struct {
 		factor   string
 		cordoned map[int32]string

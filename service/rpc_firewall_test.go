@@ -78,7 +78,7 @@ func askMetrics(t *testing.T, s *CoordinatorService) string {
 	return fmt.Sprint(s.readHealth(t.Context(), s.inspector.NewWatch(0)))
 }
 
-func TestResultsAreUnchangedAfterAFirewallSilentlyDropsConnections(t *testing.T) {
+func TestRPCsReturnTheSameResultsAfterAFirewallSilentlyDropsConnections(t *testing.T) {
 	t.Parallel()
 	questions := map[string]question{
 		"explain":    questionOf(&coordsvcv1.GetCoordinatorRequest{Key: "orders", Explain: true}, (*CoordinatorService).GetCoordinator),

@@ -57,7 +57,7 @@ func TestHealthMetricsReportFaultsThatMetadataDoesNotShow(t *testing.T) {
 	}
 }
 
-func TestHealthMetricsReportAFailedDiskThatHasOnlyUserTopics(t *testing.T) {
+func TestHealthMetricsReportAFailedDiskEvenWithoutInternalTopics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("failed-disk")
 		layout.Unused = true

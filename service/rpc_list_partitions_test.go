@@ -86,7 +86,7 @@ func TestListPartitionsReturnsTheLeaderAndHealthOfEachPartition(t *testing.T) {
 	require.Empty(t, resp.GetNotSeen())
 }
 
-func TestListPartitionsRefusesBadInput(t *testing.T) {
+func TestListPartitionsFailsOnInvalidArgumentsOrIfKafkaIsDown(t *testing.T) {
 	s, stub := serviceOver(t)
 	_, err := s.ListPartitions(t.Context(), &coordsvcv1.ListPartitionsRequest{KeyType: 9, Timeout: durationpb.New(-time.Second)})
 	require.Equal(t, codes.InvalidArgument, status.Code(err))

@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestExplainAndBothVerdictsGiveTheSameAdviceIfTwoOfThreeBrokersAreDown(t *testing.T) {
+func TestExplainOkToStopAndIsWholeGiveTheSameAdviceIfTwoOfThreeBrokersAreDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("frozen")
 		layout.Topics = []democluster.Topic{democluster.Orders, {Name: "scratch", Partitions: 12, Replicas: []int32{1, 2}, MinInSync: 1}}
@@ -108,7 +108,7 @@ func TestOkToStopReturnsSafeWhenAReassignmentFinishesDuringTheCall(t *testing.T)
 	})
 }
 
-func TestOkToStopWarnsAboutAFailingPartitionOnOtherBrokers(t *testing.T) {
+func TestOkToStopReturnsSafeWithAWarningIfAnUnrelatedCoordinatorIsNotServing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Layout{Brokers: 5, Damaged: []int32{1}}
 		stop := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).stop
@@ -163,7 +163,7 @@ func dropFirstBroker(m *kafkawire.MetadataResponse) {
 
 // On a slow network, the call times out while coordsvc is still retrying DescribeQuorum. IsWhole must report a quorum
 // problem anyway, based on the errors from the earlier attempts.
-func TestIsWholeRPCReportsAQuorumErrorEvenIfItsRetriesTimeOut(t *testing.T) {
+func TestIsWholeRPCReportsAnUnresponsiveQuorumIfDescribeQuorumRetriesTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLink(t, democluster.Scene("migration-frozen"), 250*time.Millisecond).service(t)
 		askEverything(t, s, 30*time.Second)

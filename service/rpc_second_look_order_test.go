@@ -111,7 +111,7 @@ func TestConcurrentCallsEachRereadTheISRsBeforeGivingAVerdict(t *testing.T) {
 	})
 }
 
-func TestCallsReportNotConfirmedBeforeTheDeadlineIfRereadingTheISRsIsSlow(t *testing.T) {
+func TestSlowSecondISRReadGivesTheReasonNotConfirmedInsteadOfATimeout(t *testing.T) {
 	const (
 		deadline  = 200 * time.Millisecond
 		firstRead = 100 * time.Millisecond // leaves about 40 ms, because the call first waits 50 ms to share this read

@@ -88,7 +88,7 @@ func TestHealthPollingLeavesOnlyOneRequestHangingWhileZooKeeperIsDown(t *testing
 	})
 }
 
-func TestHealthPollingSendsOnlyOneRequestThatHangsWhileZooKeeperIsDown(t *testing.T) {
+func TestHealthPollingDoesNotResendARequestStuckOnZooKeeper(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
 		go o.WatchKeyPartitions(t.Context(), 30*time.Second)
 		for range 5 {
