@@ -39,7 +39,7 @@ func TestInspectorResendsAnUnansweredDescribeConfigsRequest(t *testing.T) {
 	})
 }
 
-func TestExplainingAMissingTopicDoesNotWaitForASilentBroker(t *testing.T) {
+func TestExplainOfAMissingOffsetsTopicResendsAnUnansweredDescribeConfigs(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		s.topics = nil

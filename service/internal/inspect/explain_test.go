@@ -54,7 +54,7 @@ func (s *fakeCluster) removeTopics() {
 }
 
 // The group "g1" belongs to partition 2 of __consumer_offsets, whose leader is broker 3.
-func TestExplainTellsCoordinatorProblemsApart(t *testing.T) {
+func TestExplainIdentifiesTheCauseOfACoordinatorProblem(t *testing.T) {
 	offline := kafkawire.MetadataPartition{Partition: 2, Leader: kafkawire.NoNode, Replicas: []int32{3}, ISR: []int32{3}, OfflineReplicas: []int32{3}}
 	returns := func(s *fakeCluster, c kafkawire.Coordinator) {
 		for _, stub := range s.stubs {

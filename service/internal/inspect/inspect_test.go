@@ -330,7 +330,7 @@ func TestEmptyGroupListIsReportedAsIncompleteIfTheBrokerIsNotReady(t *testing.T)
 	})
 }
 
-func TestGroupsListedByALoadingBrokerAreStillCounted(t *testing.T) {
+func TestGroupsAreCountedEvenIfListGroupsReturnsLoadInProgress(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		i, view := s.view(t)

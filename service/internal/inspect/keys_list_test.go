@@ -57,7 +57,7 @@ func TestListKeysListsEachGroupOnceAndFiltersByBrokerOrPartition(t *testing.T) {
 	require.Equal(t, []string{"the partitions of __consumer_offsets, if it exists: grant coordsvc DESCRIBE on TOPIC __consumer_offsets"}, gapTexts(notSeen))
 }
 
-func TestLongerTimeoutIsSuggestedOnlyIfListingTimedOut(t *testing.T) {
+func TestLongerTimeoutIsSuggestedOnlyIfListingGroupsTimedOut(t *testing.T) {
 	topic := Topic{KeyType: kafkawire.KeyTypeGroup}
 	_, gaps := topic.Count([]Keys{{Node: 1, Incomplete: failed(syscall.ECONNREFUSED)}, {Node: 2, Incomplete: failed(context.DeadlineExceeded)}})
 	require.Len(t, gaps, 2)
