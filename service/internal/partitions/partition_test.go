@@ -26,7 +26,7 @@ func readPartition(t *testing.T, v kafkawire.Version, p kafkawire.MetadataPartit
 	return list[0]
 }
 
-func TestPartitionPredictsItsLeaderAndAvailabilityIfBrokersStop(t *testing.T) {
+func TestPartitionLeaderAndAvailabilityArePredictedForPlannedBrokerStops(t *testing.T) {
 	three := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2, 3}}
 	alone := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2}, ISR: []int32{2}}
 	behind := kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{2, 3, 1}, ISR: []int32{2, 1}}
@@ -70,7 +70,7 @@ func TestPartitionPredictsItsLeaderAndAvailabilityIfBrokersStop(t *testing.T) {
 
 // Partition.Hidden means that the leader is running, but lacks the listener that coordsvc uses. The error
 // LISTENER_NOT_FOUND alone doesn't prove this, because Kafka 2.0 to 2.6 also returns it for a dead leader.
-func TestLeaderWithoutTheListenerIsDistinguishedFromADeadLeader(t *testing.T) {
+func TestLeaderThatLacksTheListenerUsedByCoordsvcIsNotMistakenForDead(t *testing.T) {
 	for name, c := range map[string]struct {
 		version kafkawire.Version
 		code    kafkawire.ErrorCode
