@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func TestExplainTurnsAFindingIntoAMessageAdviceAndACommand(t *testing.T) {
+func TestExplanationDescribesTheCoordinatorStateAndHowToFixAProblem(t *testing.T) {
 	group := &inspect.Topic{Name: "__consumer_offsets", MinInSync: 2, Partitions: make([]partitions.Partition, 50), Evidence: new(partitions.Evidence)}
 	group.Evidence.Set(2, partitions.Broker{State: partitions.BrokerDown})
 	at := func(node int32, code kafkawire.ErrorCode) *inspect.Found {
