@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestWithoutLingerStartsAReadWithoutWaitingForOtherCallers(t *testing.T) {
+func TestSharedReadStartsAtOnceIfTheContextDisablesTheBatchingDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewShared[int, string](Unlimited())
 		took := func(ctx context.Context) time.Duration {
@@ -32,7 +32,7 @@ func TestWithoutLingerStartsAReadWithoutWaitingForOtherCallers(t *testing.T) {
 
 // Calls may hold at most maxLargeResults large results for the same id at once, or only one if memory is tight. At that
 // limit, the next read can't start until a call ends and frees its result.
-func TestSharedReadFailsUntilAnotherCallFreesALargeResult(t *testing.T) {
+func TestReadFailsWhileOtherCallsHoldTooManyLargeResults(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -73,7 +73,7 @@ func TestSharedReadFailsUntilAnotherCallFreesALargeResult(t *testing.T) {
 	}
 }
 
-func TestExceedingTheMemoryLimitCancelsTheCallOnlyIfTheResponseIsRequired(t *testing.T) {
+func TestOptionalReadOverTheMemoryLimitFailsButARequiredReadCancelsTheCall(t *testing.T) {
 	ctx, end := NewMemory(10).BeginCall(t.Context())
 	require.Error(t, Reserve(Optional(ctx), 11))
 	require.NoError(t, ctx.Err())
@@ -83,7 +83,7 @@ func TestExceedingTheMemoryLimitCancelsTheCallOnlyIfTheResponseIsRequired(t *tes
 	require.Equal(t, &MemoryError{Need: 12, Max: 10}, end())
 }
 
-func TestLargeResultsHeldByListCallsDoNotBlockOtherCalls(t *testing.T) {
+func TestListCallsAndOtherCallsHaveSeparateLimitsOnLargeResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory(100 * largeResult)
 		lists := NewShared[int, string](m)
@@ -119,7 +119,7 @@ func TestLargeResultsHeldByListCallsDoNotBlockOtherCalls(t *testing.T) {
 
 // Each read must run the callback that one of its own callers passed to Get. The callback of an earlier read may have
 // captured stale information, such as an old list of brokers.
-func TestEachCacheRefreshRunsTheFetchFunctionOfItsOwnCaller(t *testing.T) {
+func TestCacheRefreshDoesNotReuseAnEarlierCallersFetchFunction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewShared[int, int](Unlimited())
 		var calls sync.WaitGroup
