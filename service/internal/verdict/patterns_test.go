@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func TestIgnoreTopicFlagMatchesWildcardsLikeTheStandardLibrary(t *testing.T) {
+func TestIgnoreTopicFlagMatchesWildcardsLikeGoPathMatch(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	texts := func(count int, letters string, maxLength int) (list []string) {
 		runes := []rune(letters)

@@ -78,7 +78,7 @@ var (
 	noACL    = inspect.Cause{Text: "grant coordsvc DESCRIBE on CLUSTER", MissingACL: inspect.ACL{Operation: "DESCRIBE"}}
 )
 
-func TestOkToStopIsNotSafeIfAUserTopicWouldGoOfflineOrLoseWrites(t *testing.T) {
+func TestOkToStopSaysNotSafeIfAUserTopicWouldGoOfflineOrRejectWrites(t *testing.T) {
 	const (
 		accept     = ", or add --ignore-topic a to accept the risk."
 		waitForOne = "Wait until replicas on broker 1 are back in sync."
@@ -124,7 +124,7 @@ func TestOkToStopIsNotSafeIfAUserTopicWouldGoOfflineOrLoseWrites(t *testing.T) {
 // Tiered storage keeps its metadata in __remote_log_metadata, which Kafka doesn't mark as internal. --ignore-topic must
 // still treat it like an internal topic, which matches only patterns that start with two underscores. Otherwise "*" would
 // ignore the topic by accident.
-func TestIgnoreTopicPatternNeedsTwoUnderscoresToMatchRemoteLogMetadata(t *testing.T) {
+func TestRemoteLogMetadataTopicIsIgnoredOnlyByPatternsStartingWithTwoUnderscores(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"
 		offline = notSafe + `1 partition of topic "` + name + `" would go offline.`
