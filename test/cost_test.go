@@ -83,7 +83,7 @@ func TestCostOfRESTIsAtMostTwiceThatOfGRPC(t *testing.T) {
 
 // This test prints how much CPU time the server needs to reject a call, including time in the kernel. It sets no limit on
 // that time.
-func TestCostOfRejectingACallIsPrintedAsCPUTime(t *testing.T) {
+func TestCostReportPrintsTheCPUTimePerRejectedCall(t *testing.T) {
 	onlyIfMeasuring(t)
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) {}) // never respond
@@ -205,7 +205,7 @@ func (p *process) cpu(t *testing.T) time.Duration {
 
 // The kubelet waits only one second for a readiness probe, so a slow response would take a healthy instance out of
 // service.
-func TestCostOfReadinessProbeIsAP99LatencyBelowASecondUnderLoad(t *testing.T) {
+func TestCostOfAReadinessProbeUnderLoadIsBelowOneSecondAtP99(t *testing.T) {
 	onlyIfMeasuring(t)
 	require.Less(t, probeUnderLoad(t), time.Second)
 }

@@ -23,7 +23,7 @@ func TestListingManyGroupsFetchesThemFromKafkaOnlyOnce(t *testing.T) { listAndEx
 
 // This test limits the memory and the broker traffic that are needed to list and explain 100,000 groups. Run it with make
 // bench-rest.
-func TestCostOfListingAndExplainingGroupsStaysUnder200MiB(t *testing.T) {
+func TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory(t *testing.T) {
 	onlyIfMeasuring(t)
 	require.Less(t, listAndExplain(t, 100_000, 100, 64), 200<<20)
 }

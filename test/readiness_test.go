@@ -15,7 +15,7 @@ import (
 )
 
 // This test checks only that /readyz succeeds while callers keep the instance busy. Its latency is checked by
-// TestCostOfReadinessProbeIsAP99LatencyBelowASecondUnderLoad.
+// TestCostOfAReadinessProbeUnderLoadIsBelowOneSecondAtP99.
 func TestReadinessProbeSucceedsUnderLoad(t *testing.T) {
 	heavy(t)
 	probeUnderLoad(t)

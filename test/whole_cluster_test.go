@@ -176,7 +176,7 @@ func eachStateHasItsVerdict(t *testing.T, o operator) {
 // If min.insync.replicas exceeds the replica count, offset commits fail before Kafka 3.7. Later versions cap the config at
 // the replica count, so commits succeed. On both sides of that change, "coordsvc explain" must correctly report whether
 // commits work.
-func TestKafkaExplainSaysMinISRAboveTheReplicaCountFailsCommitsOnlyOnOldVersions(t *testing.T) {
+func TestKafkaExplainSaysCommitsFailOnOldBrokersIfMinISRExceedsTheReplicaCount(t *testing.T) {
 	t.Parallel()
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
 		t.Run(version, func(t *testing.T) {

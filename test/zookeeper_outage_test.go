@@ -25,7 +25,7 @@ const zooKeeperDown = "ZooKeeper is probably down"
 // threads of a broker. So coordsvc must block only a few threads. The test includes Kafka 2.7 because two things differ
 // before 2.8: coordsvc's concurrent checks share a Metadata request, and a lookup waits for ZooKeeper if its internal
 // topic is missing.
-func TestKafkaWritesAreNotBlockedByCoordsvcIfZooKeeperIsDown(t *testing.T) {
+func TestKafkaKeepsAcceptingWritesWhileCoordsvcQueriesItDuringAZooKeeperOutage(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"2.7.2", "2.8.2"} {
 		t.Run(version, func(t *testing.T) {
