@@ -168,7 +168,7 @@ func (r *round) requireRemedy(b diagnosis) {
 	}
 }
 
-func TestDrillParsesActionAndBrokersFromTheFirstSentenceOfAdvice(t *testing.T) {
+func TestAdviceParserTakesTheActionAndBrokersFromTheFirstSentence(t *testing.T) {
 	for _, test := range []struct {
 		advice  string
 		remedy  remedy

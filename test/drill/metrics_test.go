@@ -128,7 +128,7 @@ func (r *round) compareMetrics() {
 	}
 }
 
-func TestDrillChecksTheSameMetricsAsTheAlertRules(t *testing.T) {
+func TestAlertRulesUseTheMetricsThatTheFaultInjectionTestChecks(t *testing.T) {
 	rules, err := os.ReadFile("../../deploy/prometheus/coordsvc.rules.yaml")
 	require.NoError(t, err)
 	var states []string
