@@ -48,7 +48,7 @@ func (e *refusalError) GRPCStatus() *status.Status {
 	return status.New(codes.InvalidArgument, e.advice)
 }
 
-// failure returns the answer that presents err to the user.
+// failure converts err into an [answer], which the page shows in place of a result.
 func (p *page) failure(err error) *answer {
 	s, errorInfo := status.Convert(err), detail[errdetails.ErrorInfo](err)
 	cause := causeOf(err)
