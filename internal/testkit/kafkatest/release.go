@@ -148,7 +148,7 @@ func (r release) artifacts() []artifact {
 		list = append(list, "org.apache.logging.log4j:log4j-slf4j-impl:2.25.5") // Kafka logs nothing without this jar
 	}
 	if r.atLeast(2, 0) && !r.atLeast(2, 4) {
-		// ZooKeeper 3.4.14 cannot parse addresses as Java 14 and later print them.
+		// Use the older ZooKeeper 3.4.10, because 3.4.14 cannot parse the address format of Java 14 and later.
 		list = append(list, "org.apache.zookeeper:zookeeper:3.4.10")
 	}
 	return list
