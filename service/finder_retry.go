@@ -37,7 +37,7 @@ const (
 	retryLater                 // only time may help
 )
 
-// An attempt describes how a key got its error.
+// An attempt holds the facts about a key's failed lookup that decide whether and when to retry it.
 type attempt struct {
 	retries   int  // the number of earlier attempts that ended with an error
 	rechecks  int  // how many retries were made only to confirm a non-retriable error
