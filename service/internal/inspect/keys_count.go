@@ -63,9 +63,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// Check whether ACLs hide keys. Skip the check for transactional ids if a broker has already served a made-up id: that
-	// suggests that coordsvc is authorized to see all ids. Read only the responses of the brokers that were passed to
-	// countTopic, because other goroutines may still be storing the responses of the other leaders.
+	// Check whether ACLs hide keys. For transactional ids, skip the check if a broker has answered coordsvc's probe for a
+	// made-up id, because coordsvc may then probably see all ids. Look only at the brokers that were passed to countTopic,
+	// because other goroutines may still be storing the probe results of the other leaders.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)

@@ -135,8 +135,8 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 		}
 
 		unresolved = topic.ledWith(node, partitions.Refuses)
-		// Before Kafka 4.0, a broker refuses the partitions that are still queued for loading. So if this broker is loading
-		// any partition, count the refused partitions as loading too.
+		// Before Kafka 4.0, a broker rejects requests for a partition that is still queued for loading, and doesn't say that
+		// it is loading. So if this broker is loading any partition, count those partitions as loading too.
 		if topic.ledWith(node, partitions.Loads) != nil {
 			topic.Responses.set(unresolved, partitions.Loads)
 			return Cause{}, late
