@@ -210,7 +210,7 @@ func without(list, others []int32) (kept []int32) {
 	return kept
 }
 
-// both returns the elements of list that are also in others, in their order.
+// both returns the elements of list that are also in others. It keeps the order of list.
 func both(list, others []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(list), func(n int32) bool { return !slices.Contains(others, n) })
 }
