@@ -19,7 +19,8 @@ type Outcome struct {
 	Partitions Partitions
 }
 
-// outcomes groups the partitions of internal topics by their fate, with the worst fate first.
+// outcomes groups the partitions of internal topics by what would happen to them if the brokers stopped (see
+// [partitions.Fate]), worst first.
 func (s *Stop) outcomes() []Outcome {
 	var all []Outcome
 	for _, fate := range []partitions.Fate{partitions.NoCoordinator, partitions.CommitsFail} {
