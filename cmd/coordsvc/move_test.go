@@ -127,7 +127,7 @@ func TestServiceDropsItsCachedStateWhenItSwitchesClusters(t *testing.T) {
 	})
 }
 
-func TestServiceRemembersTopicMetadataAndMissingBrokersAfterAKafkaOutage(t *testing.T) {
+func TestCachedTopicsAndTheListOfDepartedBrokersSurviveAKafkaOutage(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
