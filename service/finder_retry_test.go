@@ -108,11 +108,14 @@ func TestRetriesTryEveryBrokerBeforeRepeatingABroker(t *testing.T) {
 func TestBackoffDoublesUpToOneSecondPlusOrMinus20Percent(t *testing.T) {
 	for retries, millis := range []int{100, 200, 400, 800, 1000, 1000, 1000} {
 		want := time.Duration(millis) * time.Millisecond
+		seen := map[time.Duration]bool{}
 		for range 100 {
 			d := backoff(retries)
 			require.GreaterOrEqual(t, d, want*8/10)
 			require.LessOrEqual(t, d, want*12/10)
+			seen[d] = true
 		}
+		require.Greater(t, len(seen), 1, "the backoff must have jitter")
 	}
 	require.LessOrEqual(t, backoff(1_000_000), 1200*time.Millisecond)
 }

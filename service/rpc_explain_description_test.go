@@ -31,6 +31,8 @@ func explainAll(t *testing.T, s *CoordinatorService, keyType coordsvcv1.KeyType,
 	t.Helper()
 	resp, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{KeyType: keyType, Keys: keys, Explain: true})
 	require.NoError(t, err)
+	require.Len(t, resp.GetResults(), len(keys))
+
 	for _, r := range resp.GetResults() {
 		all = append(all, r.GetExplanation())
 	}

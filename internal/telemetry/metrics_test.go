@@ -246,6 +246,7 @@ func TestMetricsReportUnreachableBrokers(t *testing.T) {
 	}
 	require.Eventually(t, func() bool {
 		got := r.scrape(t)
-		return got["coordsvc_brokers{reachable=\"false\"}"] > 0 && got[`coordsvc_broker_reachable{node="1"}`] == 0
+		reachable, found := got[`coordsvc_broker_reachable{node="1"}`]
+		return got[`coordsvc_brokers{reachable="false"}`] > 0 && found && reachable == 0
 	}, 10*time.Second, 100*time.Millisecond)
 }

@@ -38,8 +38,8 @@ func TestReleaseNumberDeterminesKRaftModeProtocolKeyTypesAndJars(t *testing.T) {
 
 func TestInvalidOrIncompatibleKafkaVersionsAreRejectedForATestCluster(t *testing.T) {
 	for _, name := range []string{"", "4", "4.4", "0.8.1.1", "four", "4.4.0-rc1", "4.-4.0", "../../etc"} {
-		_, err := Launch(t.Context(), Options{Version: name})
-		require.Error(t, err, name)
+		_, err := Options{Version: name}.releases()
+		require.ErrorContains(t, err, "is no Kafka release", name)
 	}
 	_, err := Options{Versions: []string{"2.8.2", "4.4.0"}}.releases()
 	require.ErrorContains(t, err, "kafka 4.4.0 cannot join a cluster that uses ZooKeeper")
