@@ -40,8 +40,8 @@ const (
 	// Unsupported means that the broker does not offer the API or the version.
 	Unsupported = kafkaconn.Unsupported
 	// Exhausted means that no connection became free in time, or that too many callers are waiting. A low-priority caller
-	// (see [Yielding]) also gets it if the pool takes its connection away for a lookup, or if its [Admit] function
-	// refuses the memory for a large response.
+	// (see [Yielding]) also gets this error if the pool takes away that caller's connection for somebody else's lookup, or
+	// if the caller's [Admit] function refuses the memory for a large response.
 	Exhausted = kafkaconn.Exhausted
 	// Closed means that the pool is closed.
 	Closed = kafkaconn.Closed
