@@ -157,8 +157,8 @@ func (t target) connect(inv *invocation) (client, error) {
 	return &splitter{client: directClient{direct, inv.err}, maxKeys: t.Lookup.MaxKeys}, nil
 }
 
-// warnIfExposed prints a warning if tokens for this URL would cross the network over plain HTTP, unless the user has set
-// --allow-plain-token.
+// warnIfExposed prints a warning if a token would cross the network over plain HTTP. The URL is that of the service or of
+// an OAuth token endpoint. The flag --allow-plain-token turns the warning off.
 func (t target) warnIfExposed(inv *invocation, url string) {
 	exposure := envproxy.Exposure(url)
 	if exposure != "" && t.terminal.AllowPlainToken.Value != "true" {

@@ -71,8 +71,9 @@ func (c *brokersCmd) Run(inv *invocation) error {
 	return &failure{code: exitFailed} // the brokers are reachable, but there is a problem or the list may be incomplete
 }
 
-// listBrokers calls ListBrokers, and repeats the call until the list is complete or the timeout has passed. The first
-// responses can be incomplete, because finding out which brokers are down takes seconds on a large cluster.
+// listBrokers calls ListBrokers, and repeats the call while the list may be incomplete (see mayLackBrokers). The first
+// responses can be incomplete, because finding out which brokers are down takes seconds on a large cluster. listBrokers
+// returns the last response when the timeout is up.
 func listBrokers(ctx context.Context, api client, timeout time.Duration) (*coordsvcv1.ListBrokersResponse, error) {
 	const pause = 250 * time.Millisecond
 	for end := time.Now().Add(timeout); ; {

@@ -108,9 +108,9 @@ func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.Li
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// listFromSettings returns the clusters that the local settings define. It selects all of them, unless --cluster is given
-// without --names. It also returns the number of selected clusters. The list may be shorter than that, because it omits a
-// cluster that fails with an error, such as invalid settings.
+// listFromSettings lists the clusters that the local settings define. With --cluster, it lists only that cluster, unless
+// --names is given too. The second result is the number of clusters that it tried to list. The list may be shorter,
+// because it omits a cluster that fails with an error, such as invalid settings.
 func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
 	if err := t.requireServiceOrBrokers(); err != nil {
 		return nil, 0, err

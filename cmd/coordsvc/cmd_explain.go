@@ -73,8 +73,8 @@ func (c *explainCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// lacksDetails reports whether a group has members, but the result lists none of them. The service omits a group's members
-// and topics if the call has too many keys.
+// lacksDetails reports whether a group has members, but the result lists none of them. If a call has too many keys, the
+// service omits each group's member list, and shortens its topic list to one topic.
 func lacksDetails(result *coordsvcv1.CoordinatorResult) bool {
 	d := result.GetExplanation().GetDescription()
 	return d.GetMemberCount() > 0 && len(d.GetMembers()) == 0

@@ -196,9 +196,8 @@ func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.Coordina
 	return before.outcome != current.outcome
 }
 
-// showFailure prints the error of a call, unless err is nil or the previous call failed with the same error.
-// After a failure, the next result of every key is printed even if it is unchanged, so that the user sees
-// when the outage has ended.
+// showFailure prints the error of a call, unless err is nil or the previous call failed with the same error. After a
+// failure, [watcher.show] prints unchanged results again, so that the user sees when the outage has ended.
 func (w *watcher) showFailure(out io.Writer, now time.Time, err error) {
 	text := ""
 	if err != nil {

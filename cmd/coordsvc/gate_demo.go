@@ -21,8 +21,8 @@ func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gate
 	}
 
 	overridden := t.OverriddenTargets(t.terminal)
-	// If the user named the demo with the flag --server, that is probably deliberate. Then report a conflict only if an
-	// environment variable names other brokers.
+	// If the demo's address comes from the flag --server, the user probably chose the demo on purpose. In that case, report
+	// a conflict only if an environment variable names other brokers.
 	if t.terminal.Server.Origin.Source == config.SourceFlag {
 		overridden = slices.DeleteFunc(overridden, func(other config.Target) bool { return !isBrokersVariable(other) })
 	}

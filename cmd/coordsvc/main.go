@@ -24,8 +24,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/app"
 )
 
-// repeatedSignalWindow is how long main ignores further signals after the first one. A second signal normally kills the
-// process at once. But timeout(1) and a closing terminal each send two signals in a row, which must count as one.
+// repeatedSignalWindow is how long main ignores further signals after the first one. After that time, another signal kills
+// the process at once. The window is needed because timeout(1) and a closing terminal each send two signals in a row,
+// which must count as one.
 const repeatedSignalWindow = 500 * time.Millisecond
 
 func main() {
