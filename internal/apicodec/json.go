@@ -66,7 +66,8 @@ func appendLookupJSON(dst []byte, m proto.Message) (_ []byte, ok bool) {
 // jsonResultSize is the approximate size of a result in JSON, without its key.
 const jsonResultSize = 160
 
-// estimateJSONSize estimates the size of m in JSON, so that a long response needs only one allocation.
+// estimateJSONSize estimates the size of m in JSON, so that a long FindCoordinatorsResponse needs only one allocation. For
+// any other message, it returns a small fixed size.
 func estimateJSONSize(m proto.Message) int {
 	resp, ok := m.(*coordsvcv1.FindCoordinatorsResponse)
 	if !ok {
