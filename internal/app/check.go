@@ -8,8 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// Check validates the settings and the files that they name, without opening any port or connection. It returns the error
-// that Open would return for them, and the warnings that Open would log about auth.policy-file.
+// Check validates the settings and the files that they name, without opening any port or connection. If a setting or a
+// file is invalid, Check returns the same error as Open. It also returns the warnings that Open would log about
+// auth.policy-file.
 func Check(loaded *config.Loaded, build Build) (warnings []string, err error) {
 	built, err := buildService(loaded, build, Network{}, slog.New(policyWarnings{slog.DiscardHandler, &warnings}))
 	if err == nil {

@@ -17,8 +17,8 @@ const (
 	memoryPerPrintedByte = 3 // per byte of a key's name
 )
 
-// ListKeys implements the ListKeys RPC. From the returned page, it estimates the memory for printing the whole list, and
-// fails if that exceeds limits.max-calls-memory.
+// ListKeys implements the ListKeys RPC. It also estimates how much memory is needed to print the whole list, by
+// extrapolating from the current page. It fails if the estimate exceeds limits.max-calls-memory.
 func (d *Direct) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
 	page, err := d.Clusters.ListKeys(ctx, req)
 	var ofPage int64

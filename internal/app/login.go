@@ -87,8 +87,8 @@ func trackTokenPrincipal(sasl *pool.SASL) func() string {
 	}
 }
 
-// trackKerberosPrincipal wraps sasl.Kerberos to see each login. It returns a function that reports the principal of the
-// latest login, without the host and the realm, which a broker drops by default.
+// trackKerberosPrincipal wraps sasl.Kerberos to record each login. It returns a function that reports the principal of the
+// latest login, such as "User:alice". The host and the realm are left out, because a broker drops both by default.
 func trackKerberosPrincipal(sasl *pool.SASL) func() string {
 	var last atomic.Value
 	begin := sasl.Kerberos

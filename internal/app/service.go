@@ -87,7 +87,8 @@ func buildService(loaded *config.Loaded, build Build, network Network, logger *s
 	return built, nil
 }
 
-// Open builds the service, opens its ports and connects to Kafka.
+// Open builds the service, opens its ports, and starts to connect to Kafka. It doesn't wait for the connections, so it
+// succeeds even if Kafka is down.
 func Open(loaded *config.Loaded, build Build, logger *slog.Logger) (*Service, error) {
 	return openOn(loaded, build, Network{}, logger)
 }
