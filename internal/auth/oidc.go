@@ -90,9 +90,9 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 		return "", refusal
 	}
 
-	// The token is cached below together with the issuer's key set, and the entry is valid only while that set
-	// is current. Load the set before calling v.keys.find. A set that is loaded later could be newer, and lack
-	// the key that signed the token.
+	// The token is cached below together with the issuer's key set. The cache entry is valid only while that key set is
+	// current. So load the key set before calling v.keys.find. After that call, the current key set could be a newer one,
+	// without the key that signed the token.
 	keys := v.keys.current.Load()
 	key, refusal := v.keys.find(ctx, header)
 	if refusal != nil {
