@@ -35,10 +35,10 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Register g in the global refreshTokens now, without waiting for g's first request. The reason is that another
-	// cluster's grant may start from the same refresh token. If the endpoint gives that grant a replacement token, g must
-	// use the replacement too. But the other grant forgets the replacement when its own file gets a new token. Once g is
-	// registered, g remembers the replacement itself.
+	// Register g in the global map refreshTokens now, instead of at g's first request. Another cluster's grant may start
+	// from the same refresh token, and the token endpoint may replace that token. g must then use the replacement too.
+	// Without the registration, only the other grant would know the replacement, and would forget it once that grant's
+	// refresh token file changes.
 	g.sharedRefreshToken()
 	return g, nil
 }

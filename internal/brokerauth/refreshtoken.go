@@ -12,18 +12,19 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens holds the refreshToken that each [grant] (a set of OAuth credentials) used last. Each cluster has its own
-// grant, or sometimes two, and several grants may start from the same refresh token. When the token endpoint replaces that
-// token, all of these grants must use the replacement. That is why the variable is global.
+// refreshTokens maps each [grant] (a set of OAuth credentials) to the [refreshToken] that the grant used last. The
+// variable is global because grants may share a refresh token. Each cluster has its own grant, or sometimes two, and
+// several grants may start from the same token. When the token endpoint replaces that token, all of these grants must use
+// the replacement.
 var refreshTokens = struct {
 	sync.Mutex
 
 	byGrant map[*grant]*refreshToken
 }{byGrant: map[*grant]*refreshToken{}}
 
-// sharedRefreshToken returns the [refreshToken] that tracks the token in g's refresh token file, or nil if g has no such
-// file. Grants that use the same token endpoint, and whose files currently have the same content, get the same pointer.
-// That way, all of them see the replacement when the endpoint issues one.
+// sharedRefreshToken returns the [refreshToken] for g's refresh token file, or nil if g has no such file. Grants get the
+// same pointer if they use the same token endpoint and their files currently hold the same token. So when the endpoint
+// replaces the refresh token, all of these grants use the new token.
 func (g *grant) sharedRefreshToken() *refreshToken {
 	fromFile := g.refreshToken()
 	if fromFile == "" {

@@ -66,8 +66,8 @@ func newTokenEndpoint(kafka *config.Kafka, logger *slog.Logger) (*tokenEndpoint,
 	return e, err
 }
 
-// fetch requests an access token from the endpoint. During the backoff after an outage, this method sends
-// nothing and returns the last error. Its errors contain no secrets.
+// fetch requests an access token from the endpoint. During the backoff after an outage, fetch sends nothing and returns
+// the last error. The errors that fetch returns contain no secrets.
 func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	if err := e.backoff.Err(); err != nil {
 		return nil, err

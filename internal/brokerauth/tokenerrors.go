@@ -57,8 +57,8 @@ func (e *tokenEndpoint) explain(err error, clientSecret string, others ...string
 }
 
 // isOutage reports whether a token request failed for a temporary reason, so that it may succeed later. The OAuth error
-// code takes precedence over the HTTP status, because some endpoints use 400, or 500, for every error (RFC 6749,
-// sections 4.1.2.1 and 5.2).
+// codes listed below take precedence over the HTTP status, because some endpoints use 400, or 500, for every error (RFC
+// 6749, sections 4.1.2.1 and 5.2).
 func isOutage(err error) bool {
 	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok {

@@ -23,7 +23,8 @@ const (
 	minLifetime = 5 * time.Second
 )
 
-// tokens caches the latest access token. All connections to a cluster share it, so that they don't each ask the endpoint.
+// tokens caches the latest OAuth access token. All connections to a cluster share this cache, so that they don't each ask
+// the token endpoint.
 type tokens struct {
 	endpoint  *tokenEndpoint
 	logger    *slog.Logger
