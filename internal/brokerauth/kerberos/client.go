@@ -26,8 +26,8 @@ type Client struct {
 	tickets  tickets
 	backoff  outage.Backoff
 	dns      resolver
-	// resolving records the time that ticket fetches spend waiting for DNS. The timeouts of the callers of [Client.Begin]
-	// can then pause during that time. All fetches share this one Watch, because several fetches may be waiting for the DNS
+	// resolving records the time that ticket fetches spend waiting for DNS, so that this time doesn't count against the
+	// timeout of a [Client.Begin] call. All fetches share this one Watch, because several fetches may be waiting for the DNS
 	// queries of the same login.
 	resolving dns.Watch
 }

@@ -61,7 +61,8 @@ func (c *conf) kdcsOf(realm string, q *queries) *kdcList {
 }
 
 // kdcsForLogin is like kdcsOf, but puts the primary KDCs first, because a new key may not have reached the replica KDCs
-// yet. kinit tries a replica first and then the primary, but in that order a wrong key counts as two failed logins.
+// yet. kinit instead tries a replica, and falls back to the primary. We avoid kinit's order, because a wrong key would
+// count as two failed logins.
 func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list := c.kdcsOf(realm, q)
 	list.primaries = c.primaryKDCs(realm)

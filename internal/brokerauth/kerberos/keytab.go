@@ -161,8 +161,8 @@ var typeNames = map[int32]string{
 }
 
 // keyForKDC returns a key from the keytab that the KDC can use. keyTypes lists the KDC's encryption types, and must not be
-// empty. If several types have a key, the first type wins. If no type has a key, keyForKDC returns an error. That error
-// doesn't make coordsvc pause its logins (see refusalPause), because the KDC has not counted a failed login.
+// empty. keyForKDC tries the types in that order, and returns an error if the keytab has a key for none of them. That
+// error doesn't make coordsvc pause its logins (see refusalPause), because the KDC has not counted a failed login.
 func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 	key, found := k.firstOf(keyTypes)
 	if found {

@@ -12,12 +12,13 @@ import (
 // locks out every other program that uses it.
 
 // refusalPause is how long coordsvc waits before it logs in again with a key that the KDC has refused. A typical KDC locks
-// the account after five failed logins, and resets that count after 30 minutes without a failure. The pause is long enough
-// even if three instances of coordsvc share the account. Three failures in two hours always leave a gap of at least 40
-// minutes, in which the KDC resets the count.
+// the account after five failed logins, and resets its count after 30 minutes without a failure. With this pause, even
+// three instances of coordsvc that share the account don't lock it. Together they fail three times in two hours. That
+// leaves a gap of at least 40 minutes, in which the KDC resets its count.
 const refusalPause = 2 * time.Hour
 
-// A loginHistory records whether the KDCs have refused a key, and when.
+// A loginHistory records the last time that a KDC refused a login with a Kerberos key from the keytab. coordsvc then
+// doesn't use that key for a while (see refusalPause), so that the KDC doesn't lock the account.
 type loginHistory struct {
 	mu        sync.Mutex // held during a login, so that the next login sees whether the key was refused
 	refusal   error      // nil unless the KDC has refused the key

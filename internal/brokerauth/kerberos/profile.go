@@ -26,8 +26,8 @@ type profile struct {
 	files, bytes int
 }
 
-// These limits bound the work for a broken or hostile krb5.conf. maxFiles counts all files that are read, because
-// nested includes could otherwise make their number grow exponentially.
+// These limits bound the work for a broken or hostile krb5.conf. maxFiles limits the total number of files that are read.
+// Without that limit, nested includes could make the number of files grow exponentially.
 const (
 	maxFiles = 200
 	maxDepth = 8   // levels of nested braces

@@ -55,8 +55,8 @@ func startOf(reply *messages.KDCRepFields) time.Time {
 	return reply.DecryptedEncPart.AuthTime
 }
 
-// tickets caches tickets until they expire. It fetches a new ticket instead of renewing the old one, because gokrb5
-// cannot recover from a renewal that comes too late.
+// tickets is a cache of Kerberos tickets. It replaces a ticket by requesting a new one from the KDC. It doesn't renew
+// tickets, because gokrb5 cannot recover from a renewal that comes too late.
 type tickets struct {
 	logger *slog.Logger
 
