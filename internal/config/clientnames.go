@@ -26,9 +26,9 @@ var sameInClient = []string{
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,
 }
 
-// noteClientName records the name that the user wrote for a setting in a Kafka client file, so that messages can use that
-// name. It does so only for settings that end in -file or are listed in sameInClient. file describes the client file in
-// messages, for example "the JAAS file".
+// noteClientName records what a setting is called in the user's Kafka client file, so that messages can use that name. It
+// records only the settings whose path ends in -file or is listed in sameInClient. The last argument is what messages call
+// the client file, for example "the JAAS file".
 func (l *Loaded) noteClientName(s clientfile.Setting, origin Origin, file string) {
 	if strings.HasSuffix(s.Path, "-file") || slices.Contains(sameInClient, s.Path) {
 		l.clientNames[settingAt{s.Path, origin}] = cmp.Or(s.Variable, file+"'s "+s.Key)

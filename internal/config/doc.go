@@ -4,10 +4,9 @@
 //
 //	kafka.dial-timeout    COORDSVC_KAFKA_DIAL_TIMEOUT    --kafka-dial-timeout
 //
-// A flag overrides the environment, the environment overrides the file (--config or
-// COORDSVC_CONFIG), the file overrides kafka.properties-file (properties.go), and that
-// overrides the default. Load reports mistakes together rather than one at a time, each with the
-// setting's name and the place of the mistake.
+// From the highest precedence to the lowest, a value comes from a flag, the environment, the settings file (--config or
+// COORDSVC_CONFIG), kafka.properties-file (properties.go), or the default. Load reports mistakes together rather than one
+// at a time. For each mistake, it names the setting and the place.
 //
 // An empty environment variable and a YAML key without a value count as not set, because `${X:-}` in a Compose file and
 // a commented-out value produce them by accident. An empty flag (--x=) does count as a value.

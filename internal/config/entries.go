@@ -48,8 +48,8 @@ func (l *Loaded) Entries() []Entry {
 
 func (l *Loaded) entry(s *Setting) Entry {
 	value := s.format(&l.Settings)
-	// Put a prefix such as SASL_SSL:// back on the brokers of a named cluster. The prefix decides whether the cluster
-	// inherits the TLS and SASL settings, so the user needs to see it.
+	// For a named cluster, show each broker address with its protocol prefix, such as SASL_SSL://. The prefix decides
+	// whether the cluster inherits the TLS and SASL settings, so the user needs to see it.
 	if s.Path == brokersSetting && l.Cluster != "" && l.Kafka.Protocol != "" {
 		value = l.Kafka.Protocol + "://" + strings.ReplaceAll(value, ",", ","+l.Kafka.Protocol+"://")
 	}

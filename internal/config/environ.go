@@ -8,10 +8,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// serviceLink matches the variables that Kubernetes and Docker set in containers if there is a service called coordsvc,
-// such as COORDSVC_SERVICE_HOST=…, COORDSVC_PORT=tcp://… and COORDSVC_PORT_9090_TCP_ADDR=…. They are ignored, so no
-// setting may have such a name. COORDSVC_HTTP_PORT=80 deliberately doesn't match: a user wrote it instead of
-// COORDSVC_HTTP_ADDRESS, and should get an error.
+// serviceLink matches the environment variables that Kubernetes and Docker set in containers if there is a service called
+// coordsvc. Examples are COORDSVC_SERVICE_HOST=…, COORDSVC_PORT=tcp://… and COORDSVC_PORT_9090_TCP_ADDR=…. coordsvc
+// ignores these variables, so no setting may have such a name. COORDSVC_HTTP_PORT=80 deliberately doesn't match. A user
+// who sets that variable probably means COORDSVC_HTTP_ADDRESS, and should get an error.
 var serviceLink = regexp.MustCompile(`^` + EnvPrefix +
 	`([^=]+_)?(SERVICE_HOST=|SERVICE_PORT(_[^=]+)?=|PORT=[a-z]+://|PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?=)`)
 

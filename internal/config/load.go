@@ -68,8 +68,8 @@ type Loaded struct {
 // Redacted replaces the value of a secret.
 const Redacted = redact.Mark
 
-// Load reads the settings. If they have mistakes, the returned error joins one *Error for each. Load still returns the
-// valid settings, so that a command can print them together with the mistakes.
+// Load reads the settings. The returned error joins one *Error per mistake in the settings. Even if there are mistakes,
+// Load returns the valid settings, so that a command can print both.
 func Load(sources Sources) (*Loaded, error) {
 	return load(table, sources)
 }

@@ -33,7 +33,7 @@ var relatedSettings = [][]string{
 }
 
 // addProperties reads the properties file and the JAAS file, and adds their settings to valuesByPath with the lowest
-// precedence. valuesByPath already holds the values from the other sources. The argument clusters is needed for OAuth: a
+// precedence. valuesByPath already holds the values from the other sources. The named clusters are passed in for OAuth. A
 // named cluster may inherit an incomplete login from the properties file, and supply the missing settings itself (see
 // variablesFor).
 func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []namedCluster) []error {
@@ -121,10 +121,10 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 	return overridden
 }
 
-// variablesFor returns the environment variables that should override the properties file. These are the variables that
-// Strimzi's OAuth client reads. They apply only if the OAuth settings would otherwise be incomplete, because a variable
-// must not change a login that already works. If the settings are complete, variablesFor returns nil, and warns that each
-// variable is ignored.
+// variablesFor returns the environment variables whose values replace options in the properties file. The candidates are
+// the variables that Strimzi's OAuth client reads. coordsvc uses them only if the OAuth settings are incomplete without
+// them, because a variable must not change a login that already works. If the settings are complete, variablesFor returns
+// nil, and adds a warning for each ignored variable.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {

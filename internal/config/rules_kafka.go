@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// checkKafka checks the settings of one cluster against each other.
+// checkKafka checks the settings of one cluster against each other. It also changes them: it applies a protocol prefix
+// such as SASL_SSL:// in kafka.brokers, and removes the prefix (see useProtocol). So it must run only once per cluster.
 func (l *Loaded) checkKafka() []error {
 	var mistakes []error
 	broken := func(path, format string, args ...any) {

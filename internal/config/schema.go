@@ -16,9 +16,9 @@ import (
 func JSONSchema() string { return jsonSchema(table) }
 
 // FileSchema returns the text of docs/coordsvc.schema.json. This schema has all settings of JSONSchema, plus the settings
-// that only the command-line client uses, such as server and token-file. The Helm chart uses JSONSchema instead, because
-// FileSchema would miss an indentation mistake. If auth.token-file loses its indentation, FileSchema accepts the line as
-// the client's token-file.
+// that only the command-line client uses, such as server and token-file. These extra settings can hide an indentation
+// mistake: if auth.token-file loses its indentation, the line is still valid as the client's token-file. So the Helm chart
+// uses JSONSchema instead.
 func FileSchema() string { return jsonSchema(table, terminalTable...) }
 
 func jsonSchema(table []*Setting, terminal ...*Setting) string {

@@ -67,7 +67,8 @@ type KafkaSASL struct {
 	Kerberos     KafkaKerberos
 }
 
-// KafkaKerberos holds the settings of the GSSAPI mechanism. Empty fields fall back to the Kerberos defaults.
+// KafkaKerberos holds the settings of the GSSAPI mechanism. Most empty fields fall back to the Kerberos defaults. But if
+// KeytabFile is empty, coordsvc uses the default keytab only if UseDefaultKeytab is set.
 type KafkaKerberos struct {
 	ServiceName      string
 	DomainName       string

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Setting describes one setting. The variable table below lists them all.
+// Setting describes one setting. The service's settings are listed below, in the variable named table.
 type Setting struct {
 	// Path is the setting's place in the YAML file, for example kafka.dial-timeout. The
 	// names of the flag and of the environment variable follow from it.

@@ -12,9 +12,9 @@ type Target struct {
 	Origin  Origin
 }
 
-// OverriddenTargets returns the brokers and coordsvc services that appear in the settings, but that the command doesn't
-// connect to. If t.Server is set, the command is assumed to connect to that service. Otherwise it is assumed to connect to
-// the top-level kafka.brokers. So the result always includes the brokers of named clusters.
+// OverriddenTargets returns the brokers and coordsvc services that the settings name, but that the command doesn't connect
+// to. It assumes that the command connects to t.Server, or to the top-level kafka.brokers if t.Server is not set. The
+// brokers of named clusters are therefore always in the result.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings

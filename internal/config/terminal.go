@@ -89,9 +89,9 @@ func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistake
 	return mistakes
 }
 
-// Terminal returns the settings of the command-line client, which decide whether a command queries a service or Kafka.
-// flags holds the values of the command's flags, keyed by the path of their setting. The error is an *Error, or joins
-// several.
+// Terminal returns the settings of the command-line client. These settings decide whether a command queries a coordsvc
+// service or connects to Kafka directly. The map flags holds the values of the command's flags, keyed by the path of each
+// flag's setting. A returned error is either one *Error, or several combined with errors.Join.
 func (l *Loaded) Terminal(flags map[string]string) (*Terminal, error) {
 	values := slices.Clone(l.terminal)
 	for path, text := range flags {
@@ -124,8 +124,8 @@ func notInFile(v located) bool { return !inFile(v) }
 
 func sameURL(a, b string) bool { return strings.TrimRight(a, "/") == strings.TrimRight(b, "/") }
 
-// strongest builds a Terminal in which each setting has its value with the highest precedence. values must be ordered
-// from the lowest precedence to the highest.
+// strongest builds a Terminal from the given values. If a setting has several values, the value with the highest
+// precedence wins. The values must be ordered from the lowest precedence to the highest.
 func strongest(values []located) *Terminal {
 	t := new(Terminal)
 	for i, choice := range t.choices() {
@@ -141,10 +141,10 @@ func strongest(values []located) *Terminal {
 	return t
 }
 
-// chooseServerOrBrokers decides whether a command queries a coordsvc service or connects to Kafka directly. It clears
-// t.Server if kafka.brokers comes from a source with higher precedence, such as a flag over a file. If the command has no
-// server after that, the token and the TLS files in t are cleared too. For such a command, t.Cluster is also cleared if
-// its source has lower precedence than the source of kafka.brokers.
+// chooseServerOrBrokers decides whether a command queries a coordsvc service (t.Server) or connects to Kafka directly
+// (kafka.brokers). If both are set, the stronger source wins. For example, a flag wins over a file. For a direct
+// connection, chooseServerOrBrokers clears the server, the token and the TLS files in t. It then also clears t.Cluster, if
+// kafka.brokers comes from a stronger source than t.Cluster.
 func (l *Loaded) chooseServerOrBrokers(t *Terminal) error {
 	brokers := l.Origin(brokersSetting)
 	if file := l.Origin(propertiesFile); brokers.Source == SourceProperties || file.Source == SourceFlag && brokers.Source != SourceFlag {

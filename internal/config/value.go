@@ -15,9 +15,9 @@ import (
 type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
-	// firstLine is set only for an unquoted YAML value that spans several lines, and holds the first of them. The other
-	// lines may be a secret that was indented too far, so YAML took it for part of this value. hideSecret and withoutSecret
-	// use firstLine to keep such a secret out of the output.
+	// firstLine holds the first line of an unquoted YAML value that spans several lines. It is "" for any other value. If
+	// the user indents a line with a secret too far, YAML takes that line for part of the value above. hideSecret and
+	// withoutSecret use firstLine to keep such a secret out of the output.
 	firstLine string
 }
 
