@@ -5,8 +5,8 @@ const (
 	iamTokenHandler = "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler"
 )
 
-// aws translates the login module options of Amazon's MSK IAM library. They choose the profile and the role, so ignoring
-// them would make coordsvc log in as someone else.
+// aws translates the JAAS options of Amazon's MSK IAM library to coordsvc's settings. These options choose the AWS profile
+// and the role. If coordsvc ignored them, it would log in with a different identity than the Java client.
 func (t *translator) aws(module string) {
 	const aws = "kafka.sasl.aws."
 	t.jaas(module)

@@ -7,10 +7,10 @@
 // other unused TLS or login config causes a warning, unless it is known to be harmless (unused.go). A value that looks
 // like a mistake also causes a warning (doubts.go).
 //
-// Secrets and certificates that are written in the file itself are not copied into the settings. For a password, Read sets
-// kafka.sasl.password-file to the path of the properties file. The code that uses this setting reads the properties file
-// again, and gets the password from File.Text. So a changed password needs no restart, as long as the properties file is a
-// regular file and not a pipe.
+// Secrets and certificates that are written in the properties file itself are not copied into the settings. For example,
+// if the file has a password, Read sets kafka.sasl.password-file to the path of the properties file. To get the password,
+// coordsvc later reads that file again and calls File.Text. So a changed password needs no restart, as long as the
+// properties file is a regular file and not a pipe.
 //
 // # Terms
 //

@@ -92,8 +92,8 @@ func (t *translator) setValue(path string, names ...string) bool {
 }
 
 // setInline is like setValue, but for a secret or a certificate that is written in the properties file itself. The
-// argument path names a coordsvc setting that expects a file name, such as kafka.sasl.password-file. That setting gets the
-// name of the properties file. The secret or certificate is stored separately, and File.Text returns it.
+// argument path names a coordsvc setting that expects a file name, such as kafka.sasl.password-file. setInline uses the
+// name of the properties file as that setting's value. It stores the secret or certificate separately, for File.Text.
 func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {

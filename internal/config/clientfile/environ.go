@@ -45,9 +45,9 @@ func (f *File) Variables(environ []string) []Variable {
 			name = option
 		}
 		// Keep a variable only if it changes the login. Skip it in two cases:
-		//   - The variable has the same value as the option in the file. An unset option counts as empty. But an empty endpoint
-		//     identification algorithm is not skipped for this reason, because it turns off the host name check.
+		//   - The variable has the same value as the option in the file. An unset option counts as empty.
 		//   - The file doesn't set the option, and the value matches coordsvc's own behavior (see equivalentValues).
+		// The first case doesn't apply to an empty endpoint identification algorithm, which turns off the host name check.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})
@@ -56,9 +56,9 @@ func (f *File) Variables(environ []string) []Variable {
 	return found
 }
 
-// useVariables overrides options of the login module with the environment variables in t.variables. It first saves the
-// values that the file gives these options, because File.Variables compares the environment with the file's values.
-// useVariables does nothing unless the file uses Strimzi's callback handler.
+// useVariables lets the environment variables in t.variables override options of the login module. It does nothing unless
+// the file uses Strimzi's callback handler. Before overriding the options, it saves their values from the file.
+// [File.Variables] needs the saved values to tell which environment variables would change an option.
 func (t *translator) useVariables() {
 	if !t.isStrimzi() {
 		return

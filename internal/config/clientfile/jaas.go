@@ -146,7 +146,7 @@ func (s *jaasScanner) option() (name, value string, err error) {
 // backslash stands for itself, unless it begins an octal escape.
 var escapes = map[byte]byte{'a': 7, 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t', 'v': 11}
 
-// quoted reads a text in quotes with the escapes of Java's StreamTokenizer.
+// quoted reads a quoted string. It decodes backslash escapes as Java's StreamTokenizer does.
 func (s *jaasScanner) quoted(quote byte) (string, error) {
 	var text strings.Builder
 	for i := 1; i < len(s.rest); i++ {

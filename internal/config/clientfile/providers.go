@@ -45,9 +45,9 @@ var providers = map[string]func(files *referredFiles, path, key string) (string,
 // placeholders is a mistake.
 const maxReferences = 1000
 
-// resolve replaces placeholders such as ${file:PATH:KEY} in an entry's value, as Kafka's config providers do. A
-// placeholder stays as it is if the file doesn't configure its provider. If a provider fails, resolve records a mistake
-// and returns the entry with an empty value.
+// resolve replaces placeholders such as ${file:PATH:KEY} in an entry's value, as Kafka's config providers do. Each
+// placeholder begins with the name of a provider. If the properties file doesn't configure that provider, the placeholder
+// stays unchanged. If a provider fails, resolve records a mistake and returns the entry with an empty value.
 func (t *translator) resolve(e entry) entry {
 	if t.entries["config.providers"].value == "" {
 		return e

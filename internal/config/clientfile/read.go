@@ -106,9 +106,10 @@ type translator struct {
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// activePrefixes holds the prefixes of the configs that warnAboutEntries may warn about. The prefixes depend on the
-	// file's security protocol and SASL mechanism. For example, "ssl." is included if the file uses TLS. If the file has no
-	// security.protocol, warnAboutUnused sets the TLS, login and token prefixes, to warn that such configs have no effect.
+	// activePrefixes selects the configs that warnAboutEntries may warn about, by the prefix of their names. The prefixes
+	// depend on the file's security protocol and SASL mechanism. For example, "ssl." is included if the file uses TLS. In a
+	// file without security.protocol, the configs for TLS, logins and tokens have no effect. warnAboutUnused then adds their
+	// prefixes, so that the user gets a warning.
 	activePrefixes []string
 }
 
@@ -139,8 +140,9 @@ func (t *translator) translate() {
 	if e, ok := t.find("bootstrap.servers", "metadata.broker.list"); ok {
 		t.set("kafka.brokers", t.brokers(e), e)
 	}
-	// If a line break is missing, the client id may include a secret from the next config, and brokers would log it. The
-	// client id is optional, so drop it with a warning instead of failing.
+	// If the line break after client.id is missing, the value runs into the next property, which may be a
+	// secret. Brokers would then log the secret as part of the client id. The client id is optional, so drop
+	// it with a warning instead of failing.
 	if e := t.entries["client.id"]; runsIntoSecret(e) {
 		t.warn(e, "coordsvc ignores it, because "+runsIntoSecretReason)
 	} else if e, ok := t.find("client.id"); ok {

@@ -72,9 +72,9 @@ func (t *translator) password() {
 }
 
 // orSame returns the config names under which [translator.find] should look for one credential. Its arguments are the
-// credential's name in Java's client and its name in librdkafka. The result always has the Java name. It has the
-// librdkafka name only if both entries have the same value. find then marks both entries as used, so the duplicate causes
-// no warning about an unused config. The librdkafka entry never replaces a missing Java entry, because coordsvc could then
+// credential's name in Java's client and its name in librdkafka. The result always has the Java name. If the file has the
+// same value under both names, the result has the librdkafka name too. find then marks both configs as used, which
+// prevents a warning about an unused config. orSame never falls back on the librdkafka config, because coordsvc could then
 // combine one client's user name with the other client's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
@@ -106,7 +106,8 @@ func (t *translator) jaas(allowedClasses ...string) bool {
 	return true
 }
 
-// addOptions adds the options of a login module to the entries.
+// addOptions copies the options of a JAAS login module into t.entries, so that they can be looked up like
+// the file's configs.
 func (t *translator) addOptions(found *login, line int) {
 	for name, value := range found.options {
 		written := found.written[name]
