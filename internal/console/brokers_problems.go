@@ -115,8 +115,8 @@ func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBroke
 	return list
 }
 
-// cutOffBrokers returns the brokers that ListBrokers reports as cut off: they are running, but the other brokers no longer
-// list them in Metadata.
+// cutOffBrokers returns the brokers that ListBrokers reports as cut off. Such a broker responds, but seems to have lost
+// contact with the controllers.
 func cutOffBrokers(known *coordsvcv1.ListBrokersResponse) (nodes []int32) {
 	for _, problem := range known.GetProblems() {
 		if problem.GetKind() == "BROKER_CUT_OFF" {

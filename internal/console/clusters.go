@@ -48,7 +48,8 @@ func (p *page) whichCluster() *answer {
 	return a
 }
 
-// A clusterLink is an entry of the menu for switching clusters. It opens the current page with another cluster selected.
+// A clusterLink is an entry of the menu for switching clusters. It opens the current page for the entry's cluster. If the
+// current page belongs to no tab, the link opens the lookup page instead.
 type clusterLink struct {
 	link
 	Current, Reachable bool

@@ -17,9 +17,8 @@ type chartBar struct {
 	Node   string // the broker's id; empty in the bar that counts the keys without a known coordinator
 	Anchor string
 	Keys   int
-	// Width applies if the chart is one horizontal bar, and is the size of this piece of the bar. It is only a relative
-	// size, because the stylesheet shrinks all pieces to fit. Height applies if the chart has columns, and is the size of
-	// this column.
+	// A chart is drawn either as one horizontal bar with a piece for each chartBar, or as columns. Width is the size of the
+	// piece. It is only a relative size, because the stylesheet shrinks all pieces to fit. Height is the size of the column.
 	Width, Height int
 }
 

@@ -37,8 +37,9 @@ func shortName(text string) *name {
 
 func wholeName(text string) *name { return &name{text: strings.ToValidUTF8(text, "\ufffd")} }
 
-// Plain returns the name as it is, or "" if it has an invisible character or a leading or trailing space, which must be
-// shown as a label (see Parts). Templates try Plain first, because it is much faster than ranging over Parts.
+// Plain returns the name unchanged, or "" if the name has an invisible character or a leading or trailing
+// space. Such characters must be shown as labels (see Parts). Templates try Plain first, because it is much
+// faster than ranging over Parts.
 func (n *name) Plain() string {
 	if keytext.HasInvisible(n.text) {
 		return ""
@@ -88,8 +89,8 @@ func (n *name) String() string {
 	return text.String()
 }
 
-// A keyLink is a link to the explain page of a key. It builds the URL only when the template asks for it, because keys can
-// be long.
+// A keyLink is a link to the explain page of a key. The URL contains the whole key, which can be long. So a keyLink builds
+// the URL only when the template asks for it.
 type keyLink struct {
 	page *page
 	kind *keyKind

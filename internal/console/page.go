@@ -115,13 +115,13 @@ func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
 	return p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName(), OmitHealth: true})
 }
 
-// slowAfter is how long a page waits for its result before it sends the top bar and the form on their own. It is also the
-// timeout of calls that must not hold up the page.
+// slowAfter is how long a page waits for its result before it sends the top bar and the form ahead of the result. It is
+// also the timeout of calls that must not hold up the page.
 const slowAfter = 300 * time.Millisecond
 
 // askOrSendTop runs the screen's API calls, and returns the result. If the calls take longer than slowAfter, it normally
 // sends the page's top bar and form in the meantime, and sets topSent. The HTTP status is then 200, even if the calls
-// fail.
+// fail. It sends nothing early if the cluster was unreachable and the user has set no timeout.
 func (p *page) askOrSendTop(s screen) (a *answer, topSent bool) {
 	// If the cluster was unreachable, use a short timeout, unless the user has set one. The cluster may be back, but if
 	// not, the user should learn that quickly.
@@ -167,8 +167,8 @@ func (p *page) write(a *answer) {
 	p.render("answer", a)
 }
 
-// render writes one half of the page. The half "top" is the top bar and the form, and the half "answer" is the result. The
-// argument a is nil if the top is sent before the result is ready.
+// render writes one half of the page. If half is "top", it writes the top bar and the form. If half is "answer", it writes
+// the result. The last argument is that result, or nil if the top is sent before the result is ready.
 func (p *page) render(half string, a *answer) {
 	data := struct {
 		Page   *page

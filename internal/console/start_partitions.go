@@ -20,7 +20,8 @@ type partitionColumn struct {
 	Height int // in percent
 }
 
-// minColumnHeight keeps a partition without groups visible.
+// minColumnHeight is the minimum height of a partition's column in the chart, in percent. It keeps a partition without
+// groups visible.
 const minColumnHeight = 6
 
 var (

@@ -202,9 +202,9 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, waitCommand strin
 	}
 }
 
-// showUnknown fills in the answer for the verdict UNKNOWN. The response may still report a definite fault, such as a lost
-// controller quorum, which the word UNKNOWN would understate. The page then shows the response's own headline instead of
-// that word, on a colored background.
+// showUnknown fills in what the page shows for the verdict UNKNOWN. The response may still report a definite fault, such
+// as a lost controller quorum, which the word UNKNOWN would understate. The page then shows the response's own headline
+// instead of that word, on a colored background.
 func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 	a.Tone = warn
 
@@ -228,8 +228,9 @@ func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 
 const shownAtRisk = 8
 
-// addKeysAtRisk adds links to the lists of the keys in the given partitions. It also adds a table of up to shownAtRisk
-// groups from those partitions, active groups first. It returns what coordsvc could not check while listing the groups.
+// addKeysAtRisk shows the keys in the given partitions. For each key type, it adds a link to the page that lists those
+// keys. It also adds a table of up to shownAtRisk groups from those partitions, active groups first. It returns what
+// coordsvc could not check while listing the groups.
 func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partitions) []*coordsvcv1.Gap {
 	for _, kind := range listedKinds {
 		if n := atRisk.of(kind).keys(); n > 0 {

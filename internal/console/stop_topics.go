@@ -41,9 +41,9 @@ func newAffectedTopics(topics *coordsvcv1.UserTopics, stopping []int32) *affecte
 	return table
 }
 
-// exampleOf returns a sentence about the partition that the API has picked as an example for the topic, such as "Partition
-// 3 would have 1 of 3 replicas in sync". The sentence normally counts the replicas that would be in sync after the brokers
-// stop. If the topic is already failing or lagging, it counts the replicas that are in sync now.
+// exampleOf describes the topic's example partition, which the API has picked, as in "Partition 3 would have 1 of 3
+// replicas in sync". If the topic is already failing or lagging, exampleOf counts the replicas that are in sync now.
+// Otherwise it counts the replicas that would be in sync after the given brokers stop.
 func exampleOf(t *coordsvcv1.AffectedTopic, stopping []int32) string {
 	verb := "has"
 	inSync := t.GetInSync()

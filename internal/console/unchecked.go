@@ -16,7 +16,8 @@ type unchecked struct {
 	Reasons []notice
 }
 
-// maxNamedFacts is how many facts the "Could not check" line names while it is collapsed.
+// maxNamedFacts limits the "Could not check" line, which lists what coordsvc could not check. While collapsed, the line
+// names at most this many items, and only counts the rest.
 const maxNamedFacts = 2
 
 // NeedsGrant reports whether any of u.Reasons has a command that grants a missing permission.
@@ -74,10 +75,10 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	return u
 }
 
-// needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon. Two checks are
-// impossible on many healthy clusters: whether a coordinator serves its keys (SERVING), and whether an internal topic's
-// partition count has changed (PARTITION_COUNT). These two get the icon only if an ACL is missing. If a real problem
-// prevents them, the page reports that problem separately.
+// needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon. Two kinds of gap
+// are common even on healthy clusters. SERVING is the check whether a coordinator serves its keys, and PARTITION_COUNT is
+// the check whether an internal topic's partition count has changed. These two get the icon only if an ACL is missing. If
+// a real problem has caused such a gap, the page reports that problem separately.
 func needsAttention(gap *coordsvcv1.Gap) bool {
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil

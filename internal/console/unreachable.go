@@ -53,8 +53,8 @@ type addressRow struct {
 	Error                 mark
 }
 
-// addAddresses completes the answer for a call that got no response from Kafka, by listing each broker address with its
-// last error.
+// addAddresses adds a list of the broker addresses to the page's result, each with its last error. It is used when a call
+// got no response from Kafka. If no broker is reachable, it also replaces the headline and the cause.
 func (p *page) addAddresses(a *answer) *answer {
 	now, err := p.listBrokers()
 	if err != nil {
