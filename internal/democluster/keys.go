@@ -86,7 +86,8 @@ func members(group kafkawire.ListedGroup) (list []kafkawire.GroupMember) {
 	return list
 }
 
-// Every group member is assigned partitionsPerMember partitions of demoTopic. Open transactions write to that topic too.
+// A group member that has an assignment owns partitionsPerMember partitions of demoTopic. Open transactions
+// write to that topic too.
 const (
 	demoTopic           = "orders"
 	partitionsPerMember = 6

@@ -135,8 +135,8 @@ func denySettings(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// denyQuorum simulates that coordsvc has no ACLs on the cluster resource, so DescribeQuorum fails, and so does
-// FindCoordinator for share partitions.
+// denyQuorum simulates a cluster in which coordsvc has no ACLs on the cluster resource. DescribeQuorum fails, and
+// FindCoordinator fails for share partitions.
 func denyQuorum(node int32, resp kafkawire.Response) {
 	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
 		m.ClusterOperations = 0
