@@ -34,9 +34,9 @@ func watchOf(ctx context.Context) *Watch {
 	return new(Watch)
 }
 
-// ShareWith makes w report its DNS queries to the Watch in ctx too, until stop is called. The Watch in ctx must not be w
-// itself. For example, several callers may wait for one token fetch. Each caller calls ShareWith on the fetch's Watch, so
-// that the caller's timeout pauses while the fetch waits for DNS.
+// ShareWith makes w report its DNS queries to the Watch in ctx too, until stop is called. Use it when several callers wait
+// for the same work, such as a token fetch. Each caller calls ShareWith on the fetch's Watch, so that the caller's timeout
+// pauses while the fetch waits for DNS. The Watch in ctx must not be w itself.
 func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	follower := watchOf(ctx)
 
@@ -59,8 +59,8 @@ func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	})
 }
 
-// Pending returns the host name of the oldest running query, and since when queries have been running without a break.
-// The name is "" if no query is running.
+// Pending returns the host name of the oldest running query, and the time when the current wait for DNS began. Overlapping
+// queries count as one wait. The name is "" if no query is running.
 func (w *Watch) Pending() (name string, since time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
