@@ -63,9 +63,9 @@ func checkRounds(content []byte) error {
 }
 
 // splitByKey splits a PKCS #12 store with several keys into stores with one key each, because package pkcs12 can't read
-// more than one key from a store. Each store keeps all certificates. The caller must have verified the password.
-// splitByKey doesn't check the old MAC, and computes the new MACs from the given password. So a wrong password would pass
-// the MAC check of the new stores.
+// more than one key from a store. Each new store keeps all certificates. The caller must verify the password first,
+// because a wrong password would pass the MAC check of the new stores: splitByKey ignores the old MAC, and computes the
+// new MACs from the given password.
 func splitByKey(content []byte, password string) ([][]byte, error) {
 	var store pfx
 	var safes []asn1.RawValue
