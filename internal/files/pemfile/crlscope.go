@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// This file decides which certificates a revocation list applies to, and whether it lists all of their revocations (RFC
-// 5280, section 6.3.3).
+// This file decides which certificates a revocation list applies to, and whether the list contains all revocations of
+// those certificates (RFC 5280, section 6.3.3).
 
 var (
 	oidReasonCode         = asn1.ObjectIdentifier{2, 5, 29, 21}
@@ -75,7 +75,7 @@ func readExtension(extensions []pkix.Extension, id asn1.ObjectIdentifier, value 
 }
 
 // covers reports whether a revocation list with this scope applies to the certificate. issuer is the name of the CA that
-// issued both.
+// issued both the revocation list and the certificate.
 func (s scope) covers(certificate *x509.Certificate, issuer pkix.RDNSequence) bool {
 	otherKind := s.OnlyAttributes || s.OnlyUsers && certificate.IsCA || s.OnlyCAs && !certificate.IsCA
 	if otherKind {

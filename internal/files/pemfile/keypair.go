@@ -96,9 +96,9 @@ func parseKey(der []byte) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// certificateOf returns the certificate in chain that matches the key, or nil if there is none. It fails if
-// it can't parse the first certificate. It skips a later certificate that it can't parse, because coordsvc
-// only needs to send that one to the peer.
+// certificateOf returns the certificate in chain that matches the key, or nil if there is none. The first certificate must
+// be parsable. A later certificate that can't be parsed is skipped, because coordsvc only passes the rest of the chain on
+// to the peer.
 func certificateOf(key crypto.Signer, chain []block) (*x509.Certificate, error) {
 	for i, b := range chain {
 		certificate, err := x509.ParseCertificate(b.der)
