@@ -57,8 +57,8 @@ func (c *Client) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*
 }
 
 // ListBrokers returns the brokers. It polls until the service has tried to connect to each of them, or until the timeout.
-// Once the service knows a broker by its id, ListBrokers leaves out the bootstrap addresses that the service never tried,
-// because nothing is known about them.
+// If the service knows the node id of at least one broker, ListBrokers leaves out the bootstrap addresses that the service
+// has not tried. Nothing is known about those addresses.
 func (c *Client) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	untried := func(b *coordsvcv1.Broker) bool { return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED }
 	named := func(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
