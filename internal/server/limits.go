@@ -142,7 +142,7 @@ func newLimiter(cfg Config) *limiter {
 type permit struct {
 	limits *limiter
 	memory reservation
-	// leaveShare releases the call's part of the shares, which are the limits per cluster and for expensive calls (see
+	// leaveShare stops counting the call toward the shares. A share is a limit for one cluster or for expensive calls (see
 	// shares.go). leaveShare is nil if the call doesn't count toward any share.
 	leaveShare func()
 }
@@ -226,7 +226,7 @@ func admission(l *limiter) step {
 }
 
 // readCheck reads the request of a gRPC health check. Anybody can send health checks without credentials, so readCheck
-// limits how many of them one connection may be sending at the same time.
+// limits how many of these requests the server reads from one connection at the same time.
 func (l *limiter) readCheck(ctx context.Context) error {
 	leave, err := l.streams.enter(ctx)
 	if err != nil {

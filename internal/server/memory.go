@@ -52,8 +52,8 @@ const smallCall = 256 << 10
 // limit of its own. It is enough for more than a hundred concurrent calls with 10,000 keys each.
 const defaultMemory = 1 << 30
 
-// Memory returns the memory limit for all calls together, in bytes. That is MaxMemory, unless it is 0. In that case, Memory
-// derives a limit from the memory limit of this process, or uses a default if the process has none.
+// Memory returns the memory limit for all calls together, in bytes. If MaxMemory is set, Memory returns that value. If
+// MaxMemory is 0, Memory derives a limit from the Go runtime's memory limit, or uses a default if the runtime has none.
 func (c Config) Memory() int64 {
 	if c.MaxMemory != 0 {
 		return c.MaxMemory
@@ -61,10 +61,10 @@ func (c Config) Memory() int64 {
 	return chooseMemory(debug.SetMemoryLimit(-1), c.largestCall())
 }
 
-// chooseMemory returns the memory limit for all calls together. It takes half of processLimit, and leaves the other half
-// for Kafka's responses (service.LimitResponses). If the process has no limit, it takes defaultMemory. Either way, the
-// result is at least enough for the largest call. The garbage collector needs no extra room, because the estimates for
-// calls include garbage.
+// chooseMemory returns the memory limit for all calls together. The result is half of processLimit, which leaves the other
+// half for Kafka's responses (service.LimitResponses). If the process has no limit, the result is defaultMemory. In both
+// cases, the result is raised if the largest call would not fit. The garbage collector needs no extra room, because the
+// memory estimates for calls include garbage.
 func chooseMemory(processLimit, largestCall int64) int64 {
 	if processLimit == math.MaxInt64 {
 		return max(defaultMemory, minMemory(largestCall))

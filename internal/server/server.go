@@ -46,8 +46,8 @@ type Config struct {
 	// needs more.
 	MaxMemory int64
 
-	// MaxCallsInFlight limits the concurrent calls of both protocols together. Further
-	// calls immediately get OVERLOADED.
+	// MaxCallsInFlight limits the number of concurrent calls, gRPC and REST together. Further calls
+	// immediately get OVERLOADED.
 	MaxCallsInFlight int
 
 	// MaxConnectionAge is how long a client may use a connection. We then ask the client to
@@ -103,8 +103,8 @@ type Config struct {
 
 // Clusters describes the Kafka clusters that a service serves.
 type Clusters interface {
-	// ChooseFor resolves the cluster name in a request, which may be empty, to one of the clusters that the caller may
-	// see. The error is a gRPC status.
+	// ChooseFor returns the name of the cluster that a request is for. It chooses among the clusters that the caller may
+	// see. The requested name may be empty. The error is a gRPC status.
 	ChooseFor(ctx context.Context, requested string) (name string, err error)
 	// Ready reports whether the cluster can answer calls.
 	Ready(name string) bool

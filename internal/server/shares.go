@@ -26,7 +26,8 @@ import (
 //	memory of waiting inspections            1/8 of MaxMemory
 //	memory of lists kept for later pages     1/4 of MaxMemory
 //
-// (*) Half of that if there are several clusters. For the memory of lookups, see admitLookup.
+// (*) This limit is halved if there are several clusters. The table doesn't cover the memory of plain lookups; see
+// admitLookup.
 type shares struct {
 	limits         *limiter
 	several        bool // there is more than one cluster
@@ -42,9 +43,9 @@ type shares struct {
 	runningLists, runningOthers quota
 }
 
-// A clusterShare tracks how many calls and how much memory one cluster is using. ListKeys and ListPartitions calls have
-// their own queue, so that they can't hold up OkToStop, IsWhole and lookups with explanations. That matters when a broker
-// hangs, because every list is then slow, and people ask for more lists than usual.
+// A clusterShare tracks the calls and the memory that one cluster is using. List calls (ListKeys and ListPartitions) have
+// their own queue, so that they can't hold up OkToStop, IsWhole and lookups with explanations. The separate queue matters
+// when a broker hangs: every list call is then slow, and people make more list calls than usual.
 type clusterShare struct {
 	lookups   atomic.Int64 // the memory of the lookups in flight, in bytes
 	slots     quota        // the number of inspections, running or waiting
@@ -84,9 +85,10 @@ func (s *shares) of(cluster string) *clusterShare {
 	return share.(*clusterShare)
 }
 
-// sharing returns the interceptor that keeps one cluster, or one kind of call, from using up the server's limits. It
-// refuses a call that would exceed its share (see the table at [shares]). An inspection may also have to wait in a queue,
-// for up to half of its timeout. What the call has taken from its share is given back in [permit.release].
+// sharing returns the interceptor that keeps one cluster, or one kind of call, from using up the server's limits. Each
+// gets only a share of those limits (see the table at [shares]), and the interceptor refuses a call that would exceed a
+// share. An inspection (an expensive call, such as OkToStop) may also have to wait in a queue, for up to half of its
+// timeout. [permit.release] gives back what the call has taken.
 func sharing(s *shares) step {
 	reserve := service.Reserve(s.reserveKeptList)
 	return step{
@@ -163,9 +165,8 @@ func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
 	return min(timeout, most)
 }
 
-// reserveKeptList implements service.Reserve. The service caches the result of ListKeys to serve later pages, and calls
-// this method to reserve memory for that result. It returns a function that frees the memory, or nil if not enough is
-// available.
+// reserveKeptList implements service.Reserve. It reserves memory for a ListKeys result, which the service caches to serve
+// later pages. reserveKeptList returns a function that frees the memory, or nil if not enough memory is available.
 func (s *shares) reserveKeptList(bytes int64) (release func()) {
 	if !s.kept.take(bytes) {
 		return nil

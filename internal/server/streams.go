@@ -17,7 +17,8 @@ const streamsPerConnection = 16
 // can begin such a request without authentication, and then send it slowly.
 const checksPerConnection = 32
 
-// openStreams counts the streams of each connection, by the client's address.
+// openStreams counts and limits the open health and reflection streams of each connection. It identifies a connection by
+// the client's address. A separate openStreams limits the health check requests that are still being read.
 type openStreams struct {
 	max int
 	mu  sync.Mutex

@@ -56,8 +56,9 @@ func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeou
 		return err
 	}
 
-	// The admission interceptor has reserved memory for each key's result. A waiting call has no results yet, so free that
-	// memory. When the call gets to run, it reserves the estimate from memoryOf, which includes the results.
+	// The admission interceptor has reserved memory for each key's result. A waiting call has no results yet,
+	// so free that memory. The results are part of the estimate that memoryOf returns, and the call reserves
+	// that amount when its turn comes.
 	if find, ok := req.(*coordsvcv1.FindCoordinatorsRequest); ok {
 		i.memory.shrink(max(0, i.memory.taken-memoryPerKey*int64(len(find.GetKeys()))))
 	}
