@@ -27,8 +27,8 @@ type Sources struct {
 func (m *ClusterMetrics) Collect(s Sources) { m.registry.MustRegister(collector{s}) }
 
 // maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. The brokers with the
-// lowest ids get their own, and the rest share the label value "other". The metric for failed disks has no "other" series.
-// There, a broker beyond the limit gets its own series if its disk has failed, and none otherwise.
+// lowest ids get their own series, and the rest share the label value "other". The metric for failed disks has no "other"
+// series. In that metric, a broker beyond the limit gets its own series if its disk has failed, and no series otherwise.
 const maxBrokerSeries = 100
 
 // collector creates the metrics during each scrape, so that the series of a removed
