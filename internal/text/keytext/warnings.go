@@ -58,8 +58,8 @@ var oddities = []oddity{
 // because only the first match counts, and a comment may contain commas or quotes too.
 var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", ListAdvice}}, oddities)
 
-// jsonOddities lists the signs of a mistake in keys that came from a JSON array. It adds a check for line breaks, because
-// such keys may have been copied from the lines of a file.
+// jsonOddities lists the signs of a mistake in keys that came from a JSON array. It adds a check for line breaks to the
+// usual checks, because the array may have been built from the lines of a file.
 var jsonOddities = slices.Insert(slices.Clone(oddities), 1,
 	oddity{containsAny("\r\n"), "has a line end", asIs + "strip the line ends, and send each line as a separate string"})
 
