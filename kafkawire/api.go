@@ -68,9 +68,9 @@ type api struct {
 // response, which lets a broker return REBOOTSTRAP_REQUIRED. Kafka will never give SaslHandshake a version above v1
 // (KAFKA-9577).
 //
-// OffsetFetch starts at v2, which added an error code for the whole group. With that code, even a request without topics
-// shows whether the broker coordinates the group. We need nothing from newer versions of OffsetFetch, ListTransactions and
-// DescribeConfigs, and brokers still support the highest versions listed here.
+// OffsetFetch starts at v2, which added an error code for the whole group. With that error code, even a request without
+// topics shows whether the broker coordinates the group. OffsetFetch, ListTransactions and DescribeConfigs stop below
+// Kafka's newest versions, which add nothing that we need. Brokers still support the highest versions listed here.
 //
 // ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We don't send v0, because a v0 request makes a Kafka
 // 4.1 broker log errors. The broker logs one error for each partition that it loaded after its last metadata change.

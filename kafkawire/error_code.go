@@ -88,9 +88,10 @@ type errorCode struct {
 	meaning   string
 }
 
-// errorCodes must be sorted by code and skip no number, because [ErrorCode.entry] computes the index from the code. The
-// names and the retriable flags come from the enum org.apache.kafka.common.protocol.Errors of Apache Kafka 4.4.0, and a
-// test compares them with testdata/error_codes.tsv. The meanings are in our own words.
+// errorCodes lists Kafka's error codes. The list must be sorted by code and skip no number, because [ErrorCode.entry]
+// computes the index from the code. The names and the retriable flags come from the enum
+// org.apache.kafka.common.protocol.Errors of Apache Kafka 4.4.0, and a test compares them with testdata/error_codes.tsv.
+// The meanings are in our own words.
 var errorCodes = [...]errorCode{
 	{-1, "UNKNOWN_SERVER_ERROR", false, "the broker had an unexpected error; its log has the cause"},
 	{0, "NONE", false, "no error"},

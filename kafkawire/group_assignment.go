@@ -20,8 +20,9 @@ type GroupAssignment struct {
 	// Pattern is the regular expression of the first member that subscribes by pattern, or "". Only
 	// ConsumerGroupDescribe reports it.
 	Pattern string
-	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics. If it is set,
-	// Encode subscribes the first member to the first topic, and the other members to the remaining topics.
+	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics.
+	// If it is set, Encode makes up different subscriptions: the first topic for the first member, and the
+	// remaining topics for the other members.
 	SubscriptionsDiffer bool
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
 	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
@@ -231,8 +232,8 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 }
 
 // countPartitions encodes or decodes an array of partition numbers. It returns the highest number plus one, or 0 if the
-// array is empty. When decoding, it adds the array's length to *count. If the argument kept is not nil, it also appends
-// the numbers to *kept. When encoding, it writes *count consecutive numbers, starting with the argument first.
+// array is empty. If kept != nil, it appends the numbers to *kept. When decoding, it adds the array's length to *count.
+// When encoding, it writes *count consecutive numbers: first, first+1, and so on.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {

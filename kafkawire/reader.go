@@ -175,8 +175,8 @@ func (r *reader) checkLength(field string, start int, n, limit int64) int {
 	return 0
 }
 
-// stringLength reads the length of a string. It returns null (-1) for a null string. Any other result fits in the
-// remaining bytes.
+// stringLength reads the length of a string. For a null string it returns -1 (the constant null). Otherwise, the returned
+// length never exceeds the number of bytes that are left to read.
 func (r *reader) stringLength(field string) int {
 	if n, ok := r.shortLength(1); ok {
 		return n

@@ -12,9 +12,10 @@ import (
 // groupId:topicId:partition.
 var ErrSharePartitionKey = errors.New("not a share partition")
 
-// A SharePartition is one partition of a topic as read by one share group, which is what a key of type SHARE names. The
-// key has the form groupId:topicId:partition, with the topic id in Kafka's UUID format: 22 characters of URL-safe base64
-// without padding. Source: KIP-932; FindCoordinatorRequest.json.
+// A SharePartition is the combination of a share group and one partition of a topic. A key of type SHARE names such a
+// combination. The key has the form groupId:topicId:partition, with the topic id in Kafka's UUID format: 22 characters of
+// URL-safe base64 without padding.
+// Source: KIP-932; FindCoordinatorRequest.json.
 type SharePartition struct {
 	GroupID   string
 	TopicID   [16]byte
