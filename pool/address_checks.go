@@ -15,9 +15,9 @@ import (
 // This file runs the checks that find out which cluster and which broker each address leads to. address_problems.go
 // reports what is wrong in their results, as [AddressProblem] values.
 
-// checkTimeout is the base time that callers wait for an address check if some addresses don't respond. To allow for a
-// slow link, [Cluster.forEach] adds twice the duration of the last successful dial. It adds more time if an ACL keeps the
-// pool from reading the brokers' ids.
+// checkTimeout is how long callers wait for an address check if some addresses don't respond. [Cluster.forEach] extends
+// this wait by twice the duration of the last successful dial, to allow for a slow link. forEach extends the wait further
+// if an ACL keeps the pool from reading each broker's node id from the broker's configs.
 const checkTimeout = 500 * time.Millisecond
 
 // A check is a background task that callers can wait for. Fields of type *check are guarded by [Cluster.mu].
@@ -168,8 +168,9 @@ func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 }
 
 // recheckBootstrap makes the pool ask the bootstrap addresses for their cluster ids again, because the cluster may have
-// been recreated. The old ids are cleared, unless they show that the addresses lead to different clusters. That problem
-// must still be reported, because the pool may now switch to another of these clusters. The caller holds c.mu.
+// been recreated. It clears the stored ids, unless they differ from each other. Different ids mean that the addresses lead
+// to different clusters. The pool may now switch to another of these clusters, so it must keep reporting that problem. The
+// caller holds c.mu.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {

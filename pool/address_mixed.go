@@ -16,12 +16,11 @@ import (
 )
 
 // This file detects that bootstrap addresses lead to different clusters, even if the cluster ids are equal or missing. The
-// first hint is that two addresses return broker lists with no address in common. Two listeners of one cluster do that
-// too, so the pool then compares broker configs and topics.
+// first hint is that two bootstrap addresses return broker lists with no address in common. But two listeners of one
+// cluster also return such lists, so the pool then compares broker configs and topics.
 //
-// The pool can miss that two clusters are different in two cases. In the first, the broker lists of the two
-// clusters have an address in common. In the second, one cluster is a clone of the other, and the pool is
-// not allowed to read the broker configs.
+// The pool can mistake two clusters for one if their broker lists have an address in common. The same can happen if one
+// cluster is a clone of the other, and the pool is not allowed to read the broker configs.
 
 const (
 	// compareAgainAfter is the pause before the pool checks again whether the bootstrap addresses lead to the same cluster.
@@ -64,10 +63,10 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists finds out in the background whether the bootstrap addresses lead to different clusters. It starts a
-// check only if some addresses return broker lists that don't overlap. It doesn't check the same addresses again before
-// the time in c.comparison.due. Callers should wait only for the first check of these addresses, so checkBrokerLists
-// returns that check even during a repeat. It returns nil if there is no such check. The caller holds c.mu.
+// checkBrokerLists starts a background check of whether the bootstrap addresses lead to different clusters. A check is
+// needed only if some addresses return broker lists that don't overlap. The same addresses are not checked again before
+// c.comparison.due. checkBrokerLists returns the first check of these addresses, or nil if there is none. Callers should
+// wait only for that check, and not for a repeat. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -135,8 +134,8 @@ func (c *Cluster) compare(suspects []*broker) {
 
 	m.problem = problem
 	if problem == nil && c.IDsPaused() {
-		// The pool has paused its requests for broker ids, and reads no listener configs during that pause. So the addresses
-		// may lead to different clusters although no difference was found. Compare them again when the pause ends.
+		// The comparison may have missed a difference, because the pool reads no broker configs during the pause (see
+		// IDsPaused). Compare the addresses again when the pause ends.
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
@@ -178,7 +177,8 @@ func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*Addr
 type profile struct {
 	addr, clusterID string
 	brokers         brokerList
-	// readListeners sets these fields, if the broker returns its configs:
+	// readListeners sets these fields to the broker's node id and the addresses of its listeners. The list stays empty
+	// unless the broker returns its configs.
 	node      int32
 	listeners []string
 	// readTopics sets these fields:
@@ -279,15 +279,15 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises looks up the address of broker p.node in the given list, and reports whether the broker advertises that
-// address on one of its listeners. If so, the list may come from another listener of the same cluster.
+// advertises reports whether the given broker list has the broker p.node at an address that this broker really advertises,
+// on any of its listeners. If so, the list may come from another listener of the same cluster.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether the two profiles use the node id p.node for different brokers. They do if the other profile
-// lists that id at an address that p's broker doesn't advertise. But the result is false if p's own broker list does so
-// too, because a proxy is then probably rewriting addresses.
+// contradicts reports whether the two profiles use the node id p.node for different brokers. The evidence is that the
+// other profile lists that id at an address that p's broker doesn't advertise. This evidence counts only if p's own broker
+// list has an advertised address for p.node. Otherwise a proxy is probably rewriting addresses.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
@@ -308,9 +308,10 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// The two broker lists have no address in common. That is a sign of two clusters, unless the lists come from two
-	// listeners of one cluster. Two listeners are ruled out if the lists have no node id in common. They are also ruled out
-	// if a cluster id is missing, because Kafka versions without cluster ids allow only one listener per security protocol.
+	// The two broker lists have no address in common. That is a sign of two clusters, unless the lists come
+	// from different listeners of one cluster. The lists can't be from one cluster if they have no node id in
+	// common. A missing cluster id also rules out different listeners, because Kafka versions without cluster
+	// ids allow only one listener per security protocol.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -165,8 +165,8 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// With discovery off, skip addresses that have no open connection. In that mode the pool never clears the stored
-		// cluster ids, so they are out of date if the cluster has been recreated.
+		// With discovery off, skip addresses that have no open connection. Their stored cluster ids may be from before the
+		// cluster was recreated, because without discovery the pool clears the ids only if a broker asks it to rebootstrap.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}

@@ -60,9 +60,9 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int
 	return c.noteID(l, node), nil
 }
 
-// noteID records which broker responds on the lease's connection. The argument node is that broker's id, or NoNode if the
-// id could not be determined. noteID returns node, with one exception: if node is NoNode, but an open connection to the
-// same address has found the id, noteID returns the id from that connection.
+// noteID records the id of the broker that responds on the lease's connection. Pass NoNode if the id could not be
+// determined. In that case, noteID returns the id that an open connection to the same address has found, if the pool knows
+// one. Otherwise it returns the given id.
 func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()
@@ -118,8 +118,9 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 	return nodes
 }
 
-// describeBroker reads the named configs of a broker. It sends nothing and returns nil in two cases: the broker doesn't
-// offer DescribeConfigs, or a recent attempt to find out any broker's id has failed or been denied.
+// describeBroker reads the named configs of a broker. It sends nothing and returns nil if the broker doesn't offer
+// DescribeConfigs. It does the same while the pool has stopped asking for broker ids (see [Cluster.IDsPaused]), or if a
+// broker has recently denied access to its configs (see Cluster.noIDsUntil).
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {

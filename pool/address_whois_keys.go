@@ -52,9 +52,9 @@ func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string
 	return l.cluster.requireNode(l, l.node, l.cluster.noteID(l, seen.node))
 }
 
-// askByGroups finds out a broker's id from the groups that the broker coordinates. It asks about the unused group names in
-// madeUpGroups, and returns NoNode if the result is inconclusive. This method needs the DESCRIBE permission on all groups,
-// and works only if the broker leads a partition of __consumer_offsets.
+// askByGroups finds out a broker's id from the groups that the broker coordinates. It asks about made-up group names (see
+// madeUpGroups), and returns NoNode if the result is inconclusive. It needs the DESCRIBE permission on all groups, and
+// works only if the broker leads a partition of __consumer_offsets.
 func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	if c.clock.now() < c.noProbesUntil.Load() {
 		return kafkawire.NoNode, nil
@@ -100,9 +100,9 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	return second, err
 }
 
-// probeKeys tries to find out the id of the broker at the other end of the connection. It first asks the broker which of
-// the given keys (group ids or transactional ids) the broker serves as coordinator. Then it sends FindCoordinator for the
-// served keys to the same broker. The coordinator in the response should be the broker itself.
+// probeKeys tries to find out the id of the broker at the other end of the connection. The keys are group ids or
+// transactional ids. probeKeys first asks the broker which of these keys it coordinates. Then probeKeys sends
+// FindCoordinator for those keys to the same broker. The response should name the broker itself, and so reveal its id.
 //
 // probeKeys probes 1 key, then 2, then 4 and so on. It stops once FindCoordinator returns the expected id, or once a probe
 // returns an error code other than NOT_COORDINATOR. Starting small saves requests if the address is right. And if an ACL

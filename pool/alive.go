@@ -63,10 +63,10 @@ func (l *Lease) ping(ctx context.Context) error {
 	return err
 }
 
-// mayPingWithoutList reports whether a ping may send ApiVersions instead of Metadata, which returns the list of all
-// brokers. All of these must be true:
+// mayPingWithoutList reports whether a ping may send ApiVersions instead of Metadata. Such a ping doesn't get the list
+// of all brokers. All of these must be true:
 //   - The cluster is large (see manyBrokers).
-//   - The broker is a discovered broker, and supports ApiVersions.
+//   - The pool discovered the broker through Metadata, and the broker supports ApiVersions.
 //   - The broker is not cut off. A cut-off broker is one that another broker no longer lists.
 //   - The broker has shown that it will serve this connection. A response to ApiVersions doesn't show that, because a
 //     listener that requires SASL answers ApiVersions even without a login.

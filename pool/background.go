@@ -167,8 +167,8 @@ func (c *Cluster) keepsWarm(b *broker) bool {
 	return b.discovered || needsRecheck || !c.cfg.DiscoverBrokers || c.onBootstrap()
 }
 
-// onBootstrap reports whether the pool has fallen back to the bootstrap addresses, because it cannot discover brokers or
-// cannot connect to any of them. The caller holds c.mu.
+// onBootstrap reports whether the pool has fallen back to the bootstrap addresses. That happens if the pool cannot
+// discover brokers, or cannot connect to any discovered broker. The caller holds c.mu.
 func (c *Cluster) onBootstrap() bool {
 	if c.discovered == 0 {
 		return c.discovery.foundNoBrokers

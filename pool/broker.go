@@ -21,8 +21,8 @@ const warnEvery = 10 * time.Second
 
 // A broker is one address with its connections. [Cluster.mu] guards the fields after "Under mu".
 //
-// Ready connections are stored in b.pool, which comes from the puddle library. Connections are added, taken and
-// returned only under the lock, so b.idle and b.inUse match puddle's own counts. We keep these copies because
+// Ready connections are stored in b.pool, which comes from the puddle library. Connections are added, taken and returned
+// only under [Cluster.mu], so the counters b.idle and b.inUse match puddle's own counts. We keep our own counters because
 // [puddle.Pool.Stat] allocates.
 type broker struct {
 	addr     string // host:port
@@ -118,8 +118,8 @@ func (c *Cluster) dialFailed(b *broker, err error, now int64) {
 }
 
 // forLog returns a dial error as it should be logged. The error for a refused connection includes the advice to start
-// Kafka. That advice would mislead while other brokers work, as in every rolling restart, so forLog then removes the
-// advice. The caller holds c.mu.
+// Kafka. If another broker is connected, forLog removes that advice. The advice would otherwise be misleading in every
+// rolling restart. The caller holds c.mu.
 func (c *Cluster) forLog(b *broker, err error) error {
 	works := func(other *broker) bool { return other != b && other.health.connected && other.open() > 0 }
 	if !errors.Is(err, ErrNotListening) || !slices.ContainsFunc(c.brokers, works) {
@@ -198,9 +198,9 @@ func (b *broker) whyUnconnected() error {
 	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)):
-		// The last dial failed for a reason such as a TLS or SASL error, but the dial that is running now might succeed. So
-		// the message says that the error is from the previous attempt. Unreachable and Timeout errors need no such note,
-		// because they stay true until the broker responds.
+		// The last dial failed, for example with a TLS or SASL error, but the dial that is running now might succeed. So the
+		// message says that the error is from the previous attempt. Unreachable and Timeout errors need no such note: they say
+		// that the broker isn't responding, which is still the case while the pool dials.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
 		return b.lastError.err

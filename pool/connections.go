@@ -22,8 +22,9 @@ import (
 const connectSteps = 20
 
 // hedgeAfter is how long a dial may take before the pool also dials another broker for the waiting callers. Without the
-// second dial, a host that drops packets would delay the callers for a whole dial timeout. Pings use hedgeAfter too: if a
-// ping takes about this long, the pool repeats it on a new connection (see alive.go).
+// second dial, a host that drops packets would delay the callers for a whole dial timeout. The second dial starts sooner
+// if DNS is slow for a bootstrap address (see hedgeSlowDNSAfter). The pool also repeats a ping on a new connection if the
+// ping takes longer than hedgeAfter plus twice the broker's average latency (see alive.go).
 const hedgeAfter = 250 * time.Millisecond
 
 // dial starts connecting to b in the background. The new connection goes to the first waiter that can use it. The caller

@@ -22,8 +22,8 @@ type Contact struct {
 	// Connecting is how long the pool has been trying to connect to the broker. It goes back to 0 when a dial succeeds,
 	// or when the broker responds on an established connection.
 	Connecting time.Duration
-	// Stalled is how long the broker has been in a stall: it accepts new connections, but answers no request on them once
-	// they are established. A stall counts only if other brokers respond in the meantime.
+	// Stalled is how long the broker has been stalled, or 0. A stalled broker accepts new connections, but doesn't respond
+	// to requests on an established connection. A stall counts only if other brokers respond in the meantime.
 	Stalled time.Duration
 	// LastServed is when the broker last answered a request after the login. It is zero if it never has.
 	LastServed time.Time

@@ -16,9 +16,8 @@ import (
 // So the pool keeps pinging the address until its list agrees with the other brokers' lists, or until a dial fails (see
 // [Cluster.keepsWarm]).
 
-// A peerList holds the brokers that one broker listed in its Metadata response. The pool stores a peerList
-// with each broker, taken from another broker's response. A broker that is missing from its peerList may be
-// cut off from the cluster.
+// A peerList is the broker list from one broker's Metadata response. For each broker B, the pool keeps a peerList that
+// came from a different broker. If that list omits B, then B may be cut off from the cluster.
 type peerList struct {
 	broker *broker // the broker that returned the list
 	list   brokerList

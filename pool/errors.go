@@ -41,7 +41,7 @@ const (
 	Unsupported = kafkaconn.Unsupported
 	// Exhausted means that no connection became free in time, or that too many callers are waiting. A low-priority caller
 	// (see [Yielding]) also gets this error if the pool takes away that caller's connection for somebody else's lookup, or
-	// if the caller's [Admit] function refuses the memory for a large response.
+	// if the caller's [Admit] function forbids reading a large response into memory.
 	Exhausted = kafkaconn.Exhausted
 	// Closed means that the pool is closed.
 	Closed = kafkaconn.Closed
@@ -54,8 +54,9 @@ const (
 // that wraps it has the kind [InvalidAnswer], but the broker still counts as healthy.
 var ErrListTooLarge = kafkaconn.ErrListTooLarge
 
-// ErrStillConnecting means that a caller's wait ended while a dial was still in progress, with no sign that the dial
-// would fail. The [Error] that wraps it has the kind [Unreachable].
+// ErrStillConnecting means that a dial is still in progress. A caller may get it if its wait for a connection ends before
+// the dial does. It can also be a broker's last error while a dial is waiting for DNS. The [Error] that wraps it has the
+// kind [Unreachable].
 var ErrStillConnecting = errors.New("still connecting")
 
 // ErrNotListening means that a broker's own address refused the connection. A refusal by a SOCKS5 proxy, or by a target
@@ -100,5 +101,6 @@ func WithSettingNames(err error, text string) string { return kafkaconn.NamedLik
 // "..." if there is more.
 func Excerpt(message string) string { return kafkaconn.Excerpt(message) }
 
-// WithSettingNames applies [Config.SettingNames] to a text.
+// WithSettingNames rewrites a text with the function [Config.SettingNames], which replaces the names of coordsvc's
+// settings with the program's own names. If that function is nil, the text stays unchanged.
 func (c *Cluster) WithSettingNames(text string) string { return c.connections.Named(text) }

@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// This file decides when the pool avoids a broker, and for how long. A caller gets an avoided broker only if no better
-// broker is connected and suits the caller. In the table, "it" is the broker. "No dial" means that the pool opens no new
-// connection to the broker, but keeps using the open ones. An indented row is a special case of the row above.
+// This file decides when the pool avoids a broker, and for how long. A caller gets an avoided broker only if
+// the pool has no connection to a better broker that the caller can use. In the table, "it" is the broker.
+// "No dial" means that the pool opens no new connection to the broker, but keeps using the open ones. An
+// indented row is a special case of the row above.
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
@@ -33,10 +34,11 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// In the table, a "lookup" is any exchange on a caller's lease. Two kinds of failures don't count as failed lookups. The
-// first is a closed connection after a request whose API isn't needed to find coordinators, because a proxy may be
-// blocking that API. The second is the failure of a request that may be slow even on a healthy broker (see kinds.go),
-// unless the connection was lost.
+// In the table, a "lookup" is any exchange on a caller's lease. A failure doesn't count as a failed lookup if the broker
+// is not to blame, for example if the caller gave up early (see [Cluster.exchangeFailed]). Two more kinds of failures
+// don't count. The first is a closed connection after a request whose API isn't needed to find coordinators, because a
+// proxy may be blocking that API. The second is the failure of a request that may be slow even on a healthy broker (see
+// kinds.go), unless the connection was lost.
 //
 // A series of times in the table gives the backoff after the first, second and further consecutive failures, with up to
 // 20% jitter. The row "a response has been due for 0.5 s" uses half of the request timeout instead, if that is shorter.
@@ -55,8 +57,9 @@ const (
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunUnlessResolved is how long a broker is exempt from [Cluster.Shun] after it has returned a coordinator. Such a
-	// broker works. If it failed for other keys, the coordinators of those keys probably just weren't available yet.
+	// shunUnlessResolved protects a working broker from [Cluster.Shun], which makes the pool avoid a broker. Shun skips a
+	// broker that has returned a coordinator for any key within this time. If that broker failed to look up other keys,
+	// their coordinators probably weren't available yet.
 	shunUnlessResolved = time.Second
 )
 
@@ -180,8 +183,8 @@ func (h *health) lookupSucceeded() {
 // resolved notes that the broker returned a coordinator. It needs no lock.
 func (h *health) resolved(now int64) { h.resolvedAt.Store(now) }
 
-// shun makes the pool avoid the broker for the duration shunFor, unless the broker has just returned a coordinator. See
-// [Cluster.Shun].
+// shun makes the pool avoid the broker for a while (see shunFor and [Cluster.Shun]). It does nothing if the broker has
+// just returned a coordinator, because such a broker works.
 func (h *health) shun(now int64) {
 	if at := h.resolvedAt.Load(); at == 0 || now-at > int64(shunUnlessResolved) {
 		h.shunnedUntil = now + int64(shunFor)

@@ -71,8 +71,8 @@ func (i *identity) forget() {
 
 var errOtherCluster = errors.New("the broker belongs to another cluster")
 
-// verify is like [identity.require], but first calls i.onMetadata, so that the pool can record where the connection's
-// address leads.
+// verify checks that a Metadata response comes from our cluster (see [identity.require]). It first passes the response to
+// i.onMetadata, so that the pool can record which cluster is at the connection's address.
 func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
 	i.onMetadata(c.Addr(), resp)
 	return i.require(c, resp)

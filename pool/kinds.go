@@ -70,8 +70,8 @@ var requestKinds = []requestKind{
 }
 
 // kindOf says how the pool must treat a group of requests. It looks up each request in requestKinds, and picks the row
-// whose kind of waiting is worst for the broker. If an API has no row, kindOf assumes that its requests can block a broker
-// thread. What the caller has told the lease, such as [Lease.ExpectZooKeeper], overrides the row.
+// with the highest value in the field waits. If no row matches a request, kindOf assumes that the request can block a
+// broker thread. Hints on the lease, such as [Lease.ExpectZooKeeper], override the row.
 func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	for n, req := range reqs {
 		api := req.APIKey()
@@ -145,10 +145,9 @@ func (l *Lease) ExpectZooKeeper() {
 	l.expectsSlow = true
 }
 
-// ExpectSlow tells the pool to expect large and slow responses on this lease, until Release. A late response
-// then doesn't make the pool avoid the broker. The size limit for a response becomes 32 MiB, with two
-// exceptions. ListGroups and ListTransactions keep the limit [Config.MaxListBytes]. For other APIs, the
-// limit is 1 GiB if the context has an [Admit] function.
+// ExpectSlow tells the pool to expect large and slow responses on this lease, until Release. A late response then doesn't
+// make the pool avoid the broker. A response may be up to 32 MiB long, or up to 1 GiB if the context has an [Admit]
+// function. ListGroups and ListTransactions responses are always limited by [Config.MaxListBytes] instead.
 //
 // Deprecated: the pool knows which requests can be slow. For Metadata of all topics, use a context from [Yielding].
 func (l *Lease) ExpectSlow() {

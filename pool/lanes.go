@@ -13,8 +13,8 @@ import (
 // This file queues the requests that can block a broker thread. Each queue is called a lane, and lets only one request
 // through at a time. overdue.go explains why.
 
-// laneOf returns the lane (a one-at-a-time queue) for a kind of request. Requests that need ZooKeeper share one lane
-// across all brokers. Other requests have one lane per broker and API.
+// laneOf returns the lane (a one-at-a-time queue) for a kind of request that can block a broker's thread. Requests that
+// need ZooKeeper share one lane across all brokers. The other blocking requests have one lane per broker and API.
 func (l *Lease) laneOf(kind requestKind) *lane {
 	if kind.waits == forZooKeeper {
 		return l.cluster.zooKeeper
@@ -73,11 +73,11 @@ type oneHandlerKey struct{}
 // OneHandler returns a context whose requests block at most one of the brokers' request handler threads while ZooKeeper is
 // down. It is for background work. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. So after
-// any caller's request is lost in this way, the pool refuses this context's requests that need ZooKeeper. If
-// the lost request was already slow (see slowAfter), the refusal has no time limit. Otherwise it lasts for
-// firstPause. The refusal also ends when another caller's request shows that ZooKeeper works, or when the
-// broker that got the lost request leaves the cluster.
+// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. After such
+// a loss, the pool refuses this context's requests that need ZooKeeper, no matter who sent the lost request.
+// The refusal lasts for firstPause, or has no time limit if the lost request was already slow (see
+// slowAfter). In both cases, the refusal ends when another caller's request shows that ZooKeeper works, or
+// when the broker that got the lost request leaves the cluster.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

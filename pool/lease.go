@@ -101,8 +101,9 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // throttling coordsvc, a timeout wraps a [QuotaError].
 //
 // The first exchange on a lease may check whether a firewall has silently dropped the connection. If the connection was
-// dropped, the lease switches to a new one. FindCoordinator, DescribeAcls and DescribeCluster skip this check, except with
-// [Yielding] or [Lease.ExpectZooKeeper]. The check may also be skipped if the connection has just had a response.
+// dropped, the lease switches to a new one. The check may be skipped if the connection has just had a response. For
+// FindCoordinator, DescribeAcls and DescribeCluster, the check runs only if the caller uses [Yielding] or
+// [Lease.ExpectZooKeeper].
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)
@@ -137,12 +138,13 @@ func (l *Lease) Await(_, _ context.Context) (done int, err error) {
 // no request is waiting. Requests that are marked as slow in kinds.go don't count, and neither does throttle time.
 func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l.cluster.clock.now()) }
 
-// Latency returns the broker's average response time, or 0 if the pool has not measured it yet.
+// Latency returns an estimate of the broker's response time, or 0 if the pool has not measured it yet. A fast response
+// lowers the estimate at once, but a slow response raises it only a little.
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
-// IsSlower reports whether the broker's latency is more than 20% above that of another connected broker. The comparison
-// skips brokers that the pool is less willing to use than this one (see [Cluster.rank]). For example, it skips a hung
-// broker, whose recorded latency is out of date.
+// IsSlower reports whether the latency of the lease's broker is more than 20% above the latency of another connected
+// broker. The comparison skips brokers that have a worse rank than the lease's broker (see [Cluster.rank]). For example, a
+// hung broker has a bad rank, and its recorded latency is out of date.
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 
@@ -180,7 +182,7 @@ func (l *Lease) SessionWaning() bool {
 }
 
 // Found tells the pool that the broker has answered FindCoordinator with a coordinator, which shows that the broker works.
-// For one second afterward, [Cluster.Shun] has no effect on this broker.
+// For one second afterward, a call to [Cluster.Shun] can't make the pool avoid this broker.
 func (l *Lease) Found() { l.broker.health.resolved(l.cluster.clock.now()) }
 
 // Retire makes Release close the connection, even though it is not broken.

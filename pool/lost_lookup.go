@@ -21,11 +21,11 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns an unanswered FindCoordinator request that may be blocking a broker thread while the broker
-// waits for ZooKeeper. Such a request can make the pool hold back all other requests that need ZooKeeper. A request counts
-// only if its sender marked it with [Lease.ExpectZooKeeper], and only after the sender has given up or the connection was
-// lost. UnansweredLookup returns nil if there is no such request. It also returns nil for a lost request once repeated
-// losses have made the pool's pause longer.
+// UnansweredLookup returns an unanswered FindCoordinator request that may be blocking a broker thread, or nil if there is
+// none. The thread may be waiting for ZooKeeper, so the pool may hold back all other requests that need ZooKeeper. Only a
+// request that was sent after [Lease.ExpectZooKeeper] counts. It counts only once its sender has given up or its
+// connection was lost. If slow requests keep losing their connections, the pool holds back requests for longer each time.
+// UnansweredLookup then no longer returns a request whose connection was lost.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -56,9 +56,9 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether a FindCoordinator request that lost its connection may have paused the lane. A paused
-// lane refuses requests. The result is false if repeated losses have made the pause longer than firstPause. The caller
-// holds ln.mu.
+// pausesForLookup reports whether the lane may be paused because a FindCoordinator request lost its connection. A paused
+// lane refuses requests. Only the first pause counts: once repeated losses have made the pause longer than firstPause, the
+// result is false. The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

@@ -30,8 +30,8 @@ const (
 	slowAfter = 300 * time.Millisecond
 	// overdueAfter is how long a request may go unanswered before it counts as overdue. [lane.startTimer] adds time for the
 	// request's size and for the network. Once a request is overdue, the callers that wait behind it in its lane get an
-	// error. If a request doesn't need ZooKeeper, its own caller must also have given up before it counts as overdue,
-	// because the request may be slow only due to its size.
+	// error. A request that doesn't need ZooKeeper may be slow only because it is large. So such a request is never overdue
+	// while its own caller is still waiting.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
 	// multiplies the pause by pauseFactor, until a response shows that the cause is gone. The pause grows this fast
@@ -41,8 +41,10 @@ const (
 	pauseFactor = 4
 )
 
-// An OverdueError means that the pool held back a request, because a broker has not responded to a similar, earlier
-// request. It is wrapped in an [Error] whose Kind is [Timeout].
+// An OverdueError means that a broker has left a request unanswered for too long, or that the request lost its connection.
+// The pool returns this error when it holds back a later, similar request. It also returns this error for the unanswered
+// request itself, if that request times out and ZooKeeper is the likely cause. An OverdueError is wrapped in an [Error]
+// whose Kind is [Timeout].
 type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take.
@@ -161,10 +163,10 @@ func (ln *lane) markOverdue(b *broker) {
 	close(ln.overdue)
 }
 
-// refusal returns an error if the lane must refuse new requests, and nil otherwise. A request that has lost its connection
-// may still be blocking a broker thread, so the lane may then refuse requests to avoid blocking more threads. The argument
-// oneHandler makes the refusal stricter (see [OneHandler]). If the broker that got the lost request leaves the cluster,
-// [lane.forget] ends the refusal. The caller holds ln.mu.
+// refusal returns an error if the lane must refuse a new request, and nil otherwise. The lane may refuse requests after an
+// earlier request has lost its connection. The lost request may still be blocking a broker thread, and each new request
+// could block another thread. The argument oneHandler makes the refusal stricter (see [OneHandler]). If the broker that
+// got the lost request leaves the cluster, [lane.forget] ends the refusal. The caller holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
@@ -213,16 +215,16 @@ func (ln *lane) explain(err error) error {
 // A large request gets extra time (ln.work) before it counts as slow. The caller holds ln.mu.
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter+ln.work }
 
-// isLate reports whether the request in the lane has gone unanswered for so long that an error message may name ZooKeeper
-// as the cause. A request is late once it has been slow (see isSlow) for longer than the time allowed for the network
-// round trip. The caller holds ln.mu.
+// isLate reports whether the request in the lane has gone unanswered for so long that an error message may
+// name ZooKeeper as the cause. The threshold is that of isSlow, plus time for the network round trip
+// (ln.allowance). The caller holds ln.mu.
 func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
 // leave removes the current request from the lane, and lets the next request in. Pass true if the response shows that the
-// lane's requests no longer block a thread in the broker. If the lane has been refusing requests because of a lost
-// connection, it then stops refusing them.
+// lane's requests no longer block a thread in the broker. In that case, leave also ends any pause during which the lane
+// refuses requests after a lost connection.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -282,9 +284,10 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	return false
 }
 
-// forget is called when b has left the cluster. If an unanswered request to b is blocking the lane, the lane lets requests
-// through again, because b's threads no longer matter. That is safe even for requests that need ZooKeeper, because Kafka
-// can remove a broker from the cluster only while ZooKeeper is up.
+// forget is called when the broker b has left the cluster. If the lane is refusing requests because b has not responded to
+// an earlier one, the lane lets requests through again. A blocked request handler thread on b no longer matters. It is
+// safe to resume even the requests that need ZooKeeper, because Kafka can remove a broker from the cluster only while
+// ZooKeeper is up.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

@@ -140,10 +140,9 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	}
 }
 
-// giveUp is called when a wait for a connection has timed out, or ctx has ended. It ends the wait, and returns the
-// waiter's result and true. There is one exception. Low-priority callers (see [Yielding]) may hold only some of a broker's
-// connections, and a caller that waits because of this limit doesn't time out. For such a caller, giveUp returns false
-// until ctx ends.
+// giveUp ends a wait for a connection after the wait has timed out or ctx has ended. It returns the waiter's result and
+// true. The exception is a low-priority caller (see [Yielding]) that waits because such callers already hold their full
+// share of a broker's connections. That wait has no timeout, so giveUp returns false until ctx ends.
 func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -351,9 +350,9 @@ func (c *Cluster) dialForWaiters(node int32) {
 	}
 }
 
-// dialForSpecificBrokers starts the dials for waiters that need one specific broker, because dials to other brokers don't
-// help them. If node is not NoNode, it skips the waiters that need a different node id. It returns the number of waiters
-// that don't need a specific broker.
+// dialForSpecificBrokers starts dials for the waiters that need one specific broker, because a dial to any other broker
+// doesn't help them. The argument node narrows the work to one broker: waiters that need a different node id are skipped.
+// Pass NoNode to skip none. The result is the number of waiters that don't need a specific broker.
 func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
@@ -404,9 +403,10 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// failUnservable fails the waiters that cannot get a connection. A waiter can get one only if it accepts a broker that is
-// connected, is being dialed, or may be dialed now. Unless node is NoNode, failUnservable skips the waiters that need a
-// broker with another id.
+// failUnservable returns an error to the waiting callers that cannot get a connection. A caller can get a
+// connection only if one of the brokers that it can use is connected, is being dialed, or may be dialed now.
+// If the parameter node is a broker id, failUnservable skips the callers that need a broker with a different
+// id. With NoNode, it checks all waiting callers.
 func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
@@ -472,9 +472,9 @@ func (c *Cluster) noBrokerError(want *Want) error {
 // maySupport reports whether an unconnected broker might support version v of FindCoordinator. During a dial, the answer
 // is yes. Otherwise the broker's last connection decides. The caller holds c.mu.
 //
-// If the pool has never connected to b, the answer is yes only if b may simply be down: its error is Unreachable or
-// Timeout, rather than a TLS or SASL error, say. Once the pool has discovered brokers, Metadata must also list b, because
-// an unlisted address is probably not a broker of the cluster.
+// If the pool has never connected to b, maySupport returns true only if b may simply be down. That means an error of the
+// kind Unreachable or Timeout, and not, for example, a TLS or SASL error. If the pool has discovered any brokers, b must
+// also be one of them. An address that Metadata doesn't list is probably not a broker of the cluster.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true

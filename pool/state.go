@@ -91,8 +91,8 @@ type discovery struct {
 	// brokers take turns.
 	asked []string
 	// omittedBy is the address of a broker whose Metadata response left out some brokers that still respond. The field
-	// omitted holds the addresses of the brokers that were left out. The pool drops such a broker only if a second broker
-	// leaves it out too.
+	// omitted holds the addresses of the brokers that were left out. As long as such a broker responds, the pool drops it
+	// only if Metadata from a second broker leaves it out too.
 	omittedBy string
 	omitted   []string
 }

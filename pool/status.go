@@ -56,9 +56,9 @@ type BrokerStatus struct {
 	// RenewIn is the time until that connection re-authenticates, or nil if the broker doesn't limit the session.
 	Mechanism string
 	RenewIn   *time.Duration
-	// LastError is the broker's latest error, or nil if it has never had one. It stays set after the broker recovers, and
-	// Recovered reports whether a dial has succeeded since the error. As a special case, LastError reports a slow DNS lookup
-	// if that lookup is the only reason why the broker has no connection.
+	// LastError is the broker's latest error, or nil if it has never had one. The error stays set after the broker recovers.
+	// The field Recovered reports whether a dial has succeeded since the error. If the broker has no connection only because
+	// a DNS lookup is slow, LastError describes that lookup instead.
 	LastError *BrokerError
 	Recovered bool
 	// Open, Idle and InUse count the connections to the broker. Open is the sum of Idle and InUse.
@@ -67,8 +67,9 @@ type BrokerStatus struct {
 
 // ClusterStatus describes the cluster as a whole.
 type ClusterStatus struct {
-	// ID is Kafka's cluster id. It is empty while the pool doesn't know the id, as before the first Metadata response, or
-	// with Kafka versions before 0.10.1. The pool learns the id only if [Config.DiscoverBrokers] is set.
+	// ID is Kafka's cluster id, or "" if the pool doesn't know the id. For example, the id is unknown until the first
+	// Metadata response, and Kafka versions before 0.10.1 have no id. The pool learns the id only if
+	// [Config.DiscoverBrokers] is set.
 	ID string
 	// Ready is the result of [Cluster.Ready].
 	Ready bool
@@ -98,10 +99,10 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers returns the status of each discovered broker. It also has an entry for each bootstrap address that no broker
-// advertises. Such an address may be another name for a discovered broker. The pool uses these addresses mainly when no
-// discovered broker is reachable. If several brokers advertise the same address, each broker gets an entry with the state
-// of that address. Only the first of these entries has the connection counts, so that each connection counts once.
+// Brokers returns the status of each discovered broker. If several brokers advertise the same address, each gets an entry
+// with the state of that address. Only the first of these entries has the connection counts, so that each connection
+// counts once. The result also has an entry for each bootstrap address that no broker advertises. Such an address may be
+// another name for a discovered broker. The pool uses bootstrap addresses mainly when no discovered broker is reachable.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -157,7 +158,8 @@ func (c *Cluster) Departed() []BrokerStatus {
 	return all
 }
 
-// Offering returns the ids of the brokers that offered an API on their newest connection. It sends no request.
+// Offering returns the ids of the brokers that support the given API. It uses the API versions from each broker's newest
+// connection, and sends no request. It omits brokers that the pool has never connected to.
 func (c *Cluster) Offering(api kafkawire.APIKey) (nodes []int32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -160,9 +160,10 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened to a bootstrap address. If the pool
-// doesn't know the cluster of that address yet, checkVisited also records the broker list from the response. Otherwise it
-// ignores the list, because a load balancer may lead to a broker whose list is out of date.
+// checkVisited requests Metadata and checks the cluster id, on a connection that [Cluster.visit] has opened
+// to a bootstrap address. If the pool doesn't know yet which cluster that address leads to, checkVisited
+// also records the broker list from the response. Otherwise it ignores the list, because a load balancer may
+// lead to a broker whose list is out of date.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata

@@ -51,9 +51,9 @@ func (c *Cluster) share() int { return max(1, c.cfg.MaxConnectionsPerBroker*3/4)
 // prepareFor is how long a call to [Cluster.Prepare] stays in effect.
 const prepareFor = 5 * time.Second
 
-// Prepare starts opening connections to each healthy broker, because on a slow link, connecting takes longer than the
-// requests themselves. Call it some time before sending many requests to all brokers. It stops at the number of
-// connections per broker that low-priority callers may hold (see [Yielding]).
+// Prepare starts opening extra connections to each broker that is connected and healthy. Call it shortly before sending
+// many requests to all brokers, because on a slow link, connecting takes longer than the requests themselves. For each
+// broker, the pool stops dialing once it has as many connections as low-priority callers may hold (see [Yielding]).
 func (c *Cluster) Prepare() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -68,9 +68,9 @@ func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether a caller is held up by the connection limit for low-priority callers (see [Yielding]).
-// That is the case if the caller has low priority, and the limit is reached at one or more of the brokers that the caller
-// accepts. The caller of waitsForShare holds c.mu.
+// waitsForShare reports whether want has to wait because of the connection limit for low-priority callers (see
+// [Yielding]). It returns true if want has low priority, and accepts at least one broker that has reached this limit. The
+// caller holds c.mu.
 func (c *Cluster) waitsForShare(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isShareUsedUp(want, b) })
 }
