@@ -14,13 +14,13 @@ import (
 // the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
 // nextAddressAfter is the minimum time that the Dialer waits for a slow address before it tries the next address too. To
-// allow for a slow link, the Dialer adds twice the duration of its last successful dial and negotiation, but at most
-// DialTimeout.
+// allow for a slow link, the Dialer adds twice the duration of its last successful dial and negotiation. The added time is
+// at most DialTimeout.
 const nextAddressAfter = 250 * time.Millisecond
 
 // resolve looks up the host to dial, and returns its IP addresses as host:port. The address in d.preferred comes first, if
-// DNS still returns that address. d.preferred is the address of the last successful connection, unless a later login or
-// Config.Check has failed. After such a failure, it is the address that follows the failed one.
+// DNS still returns that address. A successful connection sets d.preferred to the address that it dialed. If the login or
+// Config.Check fails at an address, d.preferred moves on to the next address.
 func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
 	addresses, err := dns.Resolve(ctx, d.cfg.LookupHost, d.target)
 	if err != nil {

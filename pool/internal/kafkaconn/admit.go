@@ -6,9 +6,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Admit decides whether a connection may read a large response into resp, given the response's size in bytes.
-// Admit may block until memory is free, and refuses by returning an error. Otherwise it returns a function that the
-// connection calls once the raw bytes are no longer needed, even if reading or decoding has failed.
+// Admit decides whether a connection may read a large response into resp, given the response's size in bytes. Admit may
+// block until memory is free. To refuse the response, it returns an error. To allow the response, it returns a function.
+// The connection calls that function once it no longer needs the raw bytes, even if reading or decoding has failed.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
 // largeResponse is the size in bytes above which a connection asks [Admit] before it reads a response.

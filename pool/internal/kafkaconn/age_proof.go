@@ -28,9 +28,9 @@ var (
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge finds out whether a server that has not responded to ApiVersions is really older than Kafka 0.10. If so,
-// proveAge returns noAPIVersions. If the server is newer, proveAge tries ApiVersions again, with v0. On success it returns
-// 0, the version of that request.
+// proveAge finds out whether a server that has not responded to ApiVersions is really older than Kafka 0.10. For such an
+// old server, proveAge returns noAPIVersions. For a newer server, it tries again with ApiVersions v0, and returns version
+// 0 if that request succeeds.
 //
 // proveAge sends Metadata, because FindCoordinator could create a topic. It first sends v0, to show that the server is up.
 // It then sends v1, whose response shows whether the server is old (see ageProof). v1 alone would not be enough, because
@@ -70,11 +70,11 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess returns what the Dialer should remember about a server that responds only to Metadata v0, and so seems older than
-// Kafka 0.10. The usual result is guessedNoAPIVersions, which makes the Dialer negotiate again as soon as GuessedFor has
-// passed. But some servers ignore an unknown request instead of closing the connection. With such a server, each
-// negotiation takes seconds, and delays lookups. So if the server has ignored a request, and also seemed old in the last
-// successful negotiation, guess returns noAPIVersions. The Dialer remembers that result for longer.
+// guess returns what the Dialer should remember about a server that seems older than Kafka 0.10, because it responds only
+// to Metadata v0. The usual result is guessedNoAPIVersions, which makes the Dialer negotiate again after GuessedFor. But
+// some servers ignore an unknown request instead of closing the connection. Each negotiation with such a server takes
+// seconds, and delays lookups. So guess returns noAPIVersions, which the Dialer remembers for longer, if two things are
+// true: the server has ignored a request, and it also seemed old in the last successful negotiation.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		return noAPIVersions

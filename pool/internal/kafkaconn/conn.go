@@ -14,8 +14,8 @@ import (
 // Abort. After an I/O or protocol error, Broken reports true and the connection can only be closed, because the stream
 // may still hold a response that nobody is waiting for.
 type Conn struct {
-	// Slow says that the next exchanges may take long. Their responses may be larger than usual, and the Observer's
-	// methods Begin, End and Took are not called for them. Set it only between exchanges.
+	// Slow marks the next exchanges as ones that may take a long time. Most responses then get a higher size limit, and the
+	// Observer's methods Begin, End and Took are not called. Set Slow only between exchanges.
 	Slow bool
 
 	raw      net.Conn // the socket
@@ -120,16 +120,18 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited describes the latest wait for a response. The first result is when the wait began. If a read or write failed
-// during the wait, the second result is how long the wait had lasted by then.
+// Waited describes the latest wait for a response. The first result is when the wait began. If the broker was throttling
+// the connection, the wait counts only from the end of the throttling. If a read or write failed, the second result is how
+// long the wait had lasted by then.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because
 // Kafka measures quotas over 11 seconds by default.
 const maxThrottle = time.Minute
 
-// ThrottledUntil returns the time at which the broker resumes reading requests, after a quota has throttled the client
-// (KIP-219). It returns the zero time if the connection has never been throttled.
+// ThrottledUntil returns the time at which the broker resumes reading requests, after a quota has throttled
+// the client (KIP-219). The throttle time is capped at maxThrottle. The result is the zero time if the
+// connection has never been throttled.
 func (c *Conn) ThrottledUntil() time.Time { return c.throttledUntil }
 
 // noteThrottle records the throttle time of a response, and reports it to the Observer.

@@ -198,7 +198,7 @@ func (n *negotiation) openOnce(ctx context.Context) (*Conn, error) {
 	return c, nil
 }
 
-// dialError returns the error for a name that was not resolved, or for a connection that did not open.
+// dialError returns the error to report when the DNS lookup or the connection attempt has failed.
 func (d *Dialer) dialError(ctx context.Context, err error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return &Error{Kind: Closed, Addr: d.addr, Op: opDial, Err: errClosed}
@@ -295,7 +295,8 @@ func (d *Dialer) NoResponseYet() error {
 // SpokeRecently reports whether a negotiation with the address has succeeded with ApiVersions in the last ten minutes.
 func (d *Dialer) SpokeRecently() bool { return d.learned.spokeRecently() }
 
-// Forget discards the remembered ApiVersions version, so that the next connection negotiates from the beginning.
+// Forget makes the Dialer forget which version of the ApiVersions request to send first. The next connection then
+// negotiates from the beginning.
 func (d *Dialer) Forget() { d.learned.forget() }
 
 // LastCredential returns the password or the token of the last login, or "" if that login had none.

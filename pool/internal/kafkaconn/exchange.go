@@ -75,9 +75,8 @@ func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 
 func (c *Conn) end(stop func() bool) {
 	if !stop() && c.broken == nil {
-		// The context has ended, which triggers the callback c.interrupt. The callback sets a deadline in the past, and may
-		// not have run yet. It could then interrupt the next exchange. So the connection can't be reused, although the
-		// responses are valid.
+		// The context has ended, which triggers the callback c.interrupt to set a deadline in the past. If the callback hasn't
+		// run yet, it could interrupt the next exchange. So the connection can't be reused, although the responses are valid.
 		c.broken = context.Cause(c.ctx)
 	}
 	if !c.Slow {

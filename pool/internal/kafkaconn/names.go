@@ -2,8 +2,9 @@ package kafkaconn
 
 import "errors"
 
-// Named rewrites an error text. It replaces the names of coordsvc's settings, such as kafka.brokers, with the names that
-// the user knows for this cluster. It uses Config.SettingNames for that, and returns the text unchanged if that is nil.
+// Named rewrites an error text with Config.SettingNames. It replaces the names of coordsvc's settings, such as
+// kafka.brokers, with the names that the user knows for this cluster. If Config.SettingNames is nil, Named returns the
+// text unchanged.
 func (cfg *Config) Named(text string) string {
 	if cfg.SettingNames == nil {
 		return text

@@ -61,7 +61,8 @@ func explainProxy(at, addr string, err error) error {
 	}
 }
 
-// opened is a proxy.Dialer that hands package proxy a connection that is already open.
+// opened is a proxy.Dialer that doesn't dial, but returns a connection that is already open. It lets proxy.SOCKS5 use our
+// own connection to the proxy.
 type opened struct{ nc net.Conn }
 
 func (o opened) Dial(_, _ string) (net.Conn, error) { return o.nc, nil }

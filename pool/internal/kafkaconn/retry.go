@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// The pool concludes from a failed Connect that the broker is down. A single refused or lost connection doesn't prove
-// that, so the Dialer retries (see takeRetry and mayRepeatCheck). It doesn't retry if its previous Connect also failed,
-// and it never repeats a SASL login. It retries without a pause, and not after a timeout, so that a broker that really is
-// down is reported without delay.
+// If Connect fails, the pool concludes that the broker is down. A single refused or lost connection doesn't prove that, so
+// the Dialer retries (see takeRetry and mayRepeatCheck). The Dialer doesn't retry if its previous Connect also failed, and
+// it never repeats a SASL login. A broker that really is down must be reported without delay. So there is no pause before
+// a retry, and there is no retry after a timeout.
 
 // open dials and does the TLS handshake. If the connection is refused or closed, it tries once more if takeRetry allows
 // that.
@@ -39,9 +39,9 @@ func (n *negotiation) takeRetry() bool {
 	return isFirstFailure
 }
 
-// mayRepeatCheck reports whether Connect should try once more, because the connection was lost during [Config.Check].
-// There is no second try if the Dialer's previous call of Connect also failed. There is none with SASL either, because
-// Connect never repeats a login.
+// mayRepeatCheck reports whether Connect should try once more, because the connection was lost during [Config.Check]. It
+// returns false if the Dialer's previous call of Connect also failed. It also returns false if SASL is configured, because
+// a second try would repeat the login.
 func (d *Dialer) mayRepeatCheck(err error) bool {
 	api, wasClosed := ClosedOn(err)
 	wasLost := wasClosed && api == kafkawire.APIKeyMetadata || errors.Is(err, errMayRequireSASL)

@@ -61,7 +61,8 @@ type conversation interface {
 const (
 	// maxRounds limits the rounds of a conversation. It is more than any mechanism needs.
 	maxRounds = 5
-	// maxToken limits a SASL message, in bytes. It is the default of Kafka's own limit, sasl.server.max.receive.size.
+	// maxToken limits a SASL message from the broker, in bytes. It applies only after SaslHandshake v0, where the messages
+	// have no Kafka headers. The value is the default of Kafka's own limit, sasl.server.max.receive.size.
 	maxToken = 512 << 10
 )
 

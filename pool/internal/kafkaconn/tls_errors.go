@@ -96,7 +96,8 @@ func quoteNames(names [][]byte) string {
 	return strings.Join(texts, ", ")
 }
 
-// explain returns an error that says why the handshake of d failed and what to do.
+// explain returns an error that says why the TLS handshake failed and what to do. If it doesn't recognize the failure, it
+// adds no explanation.
 func (h *handshake) explain(err error, d *Dialer) error {
 	var (
 		invalid x509.CertificateInvalidError
@@ -232,9 +233,10 @@ func certificateNames(cert *x509.Certificate) string {
 	return printable(strings.Join(names, ", "), shown*maxHostName)
 }
 
-// isAlert reports whether err is a TLS alert from the broker, or an error about bytes that are not valid TLS. It checks
-// net.OpError.Op, because package tls does not export these error types. In TLS 1.3 the broker checks the client
-// certificate after the handshake, so its alert arrives in place of the first response.
+// isAlert reports whether err is a TLS alert, either received from the broker or raised by our side, for example for a
+// record that can't be decrypted. It checks net.OpError.Op, because package tls does not export the type of these errors.
+// In TLS 1.3 the broker checks the client certificate after the handshake, so the broker's alert arrives in place of the
+// first response.
 func isAlert(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error")

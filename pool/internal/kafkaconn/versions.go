@@ -9,7 +9,7 @@ import (
 
 // Versions are the results of ApiVersions on one connection. They do not change.
 type Versions struct {
-	// APIs is everything that the broker offers, sorted by key.
+	// APIs lists the APIs that the broker offers, sorted by API key. At most maxAPIs entries of the broker's list are kept.
 	APIs []kafkawire.APIVersionRange
 	// FindCoordinator is the highest version that both sides support.
 	FindCoordinator kafkawire.Version
@@ -17,8 +17,9 @@ type Versions struct {
 	// Metadata v0 and FindCoordinator v0. That allows only lookups of groups, because such a broker would mistake a
 	// transactional id for a group id.
 	Assumed bool
-	// Guessed reports that the broker only seems to be older than Kafka 0.10, because it left requests unanswered. The guess
-	// may be wrong, so the connection must be replaced after [GuessedFor].
+	// Guessed reports that the broker seems to be older than Kafka 0.10, but that no response has proved its age. The only
+	// evidence is that the broker did not respond to newer requests. The guess may be wrong, so the connection must be
+	// replaced after [GuessedFor].
 	Guessed bool
 	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or "4.4 or later". It
 	// is "" if no release matches.
@@ -44,8 +45,8 @@ var assumedVersions = Versions{
 	APIVersions: noAPIVersions,
 }
 
-// maxAPIs limits how many APIs are kept from a broker's list, which bounds its memory. No real broker has nearly as
-// many.
+// maxAPIs limits how many APIs a Versions keeps from an ApiVersions response, so that a huge response can't tie up memory.
+// No real broker offers nearly that many APIs.
 const maxAPIs = 1000
 
 // newVersions builds a Versions from an ApiVersions response. responseVersion is the API version of that response.
