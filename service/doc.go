@@ -6,8 +6,8 @@
 //	defer finder.Close(ctx)
 //	results, err := finder.Find(ctx, kafkawire.KeyTypeGroup, []string{"orders", "billing"})
 //
-// [pool.NewCluster] makes the cluster. Give ctx a deadline, because otherwise [Finder.Find] keeps retrying while Kafka is
-// down.
+// Create the cluster argument with [pool.NewCluster]. Give ctx a deadline, because otherwise [Finder.Find] keeps retrying
+// while Kafka is down.
 //
 // Each [Result] has a coordinator or an error. To serve the gRPC API, create a [Clusters], and add one
 // [CoordinatorService] to it for each Kafka cluster. Then register the Clusters value with your gRPC server.

@@ -33,7 +33,8 @@ type Finder struct {
 
 	// pending holds the keys of each type that no batch has taken yet. The map itself never changes.
 	pending map[kafkawire.KeyType]*pending
-	// byPartition saves work for a call with many keys, by looking up only a few keys of each partition.
+	// byPartition saves work for a call with many keys. Where possible, it looks up only a few keys of each partition of the
+	// internal topic.
 	byPartition *byPartition
 	// waiting is the number of keys that all calls together are waiting for.
 	waiting atomic.Int64

@@ -81,9 +81,9 @@ func (b *batch) armHedge() {
 	}
 }
 
-// hedgeIfDue runs when the batch's response is late, and queues the unanswered keys for another broker. But a broker that
-// is still answering other requests is only slow, and not frozen. For such a broker, hedgeIfDue postpones that step until
-// the later of the two hedge times, b.times.hedge.
+// hedgeIfDue queues the batch's unanswered keys for another broker. A timer calls it when the batch's response is late. If
+// the broker is still answering other requests, the broker is slow but not frozen. hedgeIfDue then gives that broker until
+// b.times.hedge before it queues the keys.
 func (b *batch) hedgeIfDue() {
 	f := b.p.f
 	f.mu.Lock()

@@ -51,7 +51,8 @@ func (s *suspicion) countLoss(keyCount int, now time.Time) {
 
 func (s *suspicion) suspect() bool { return s.lost >= suspectAfter }
 
-// isolation holds the state that determines the timeout and the initial delay of the next batch of suspects.
+// isolation holds the state for retrying suspects, which are keys that may be breaking their requests. It determines how
+// long the next batch of suspects is delayed, and how long that batch waits for a response.
 type isolation struct {
 	timeout  time.Duration // how long the next batch waits for a response
 	failures int           // how many batches of suspects in a row got no valid response
@@ -61,9 +62,9 @@ type isolation struct {
 	lateTook time.Duration
 }
 
-// timeoutAfter returns the timeout for a batch of suspects, which are keys whose requests keep getting no valid response.
-// The argument is the duration of a recent request. The timeout leaves ample time for another request that is just as
-// slow, but is at most maxSuspectTimeout.
+// timeoutAfter returns the timeout for a batch of suspects, given how long a recent request took. Suspects are keys whose
+// requests keep getting no valid response. The timeout leaves ample time for a request that is as slow as the recent one,
+// but is at most maxSuspectTimeout.
 func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
@@ -116,10 +117,10 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding releases the calls that [pending.isolate] has held back. Those calls asked for l's key while l was in flight
-// as a suspect (a key that may be breaking its requests). stopHolding queues an ordinary lookup for them. Call it if l
-// won't be retried as a suspect, or else no batch would serve those calls. It does nothing if l was not sent as a suspect.
-// The caller holds Finder.mu.
+// stopHolding releases the calls that wait behind l. While l is in flight as a suspect (a key that may be breaking its
+// requests), [pending.isolate] makes new calls for the same key wait. stopHolding queues an ordinary lookup for those
+// calls. Call it if l won't be retried as a suspect, or else no batch would serve them. It does nothing if l was not sent
+// as a suspect. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -176,9 +177,10 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame adds "this happens only for this key" to a lookup's error if the key is evidently the cause. lost holds the
-// lookups of a request that got no valid response. Three things must all be true: the key was alone in that request,
-// several requests in a row for the key got no valid response, and brokers have answered other lookups in the meantime.
+// blame adds "this happens only for this key" to a lookup's error if the key is evidently the cause. The argument holds
+// the lookups of a request that got no valid response. blame changes the error only if three things are true. The key was
+// alone in that request. Several requests in a row for the key got no valid response. And brokers have answered other
+// lookups in the meantime.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)

@@ -99,9 +99,9 @@ func (n *line) first() *lookup {
 }
 
 // take removes and returns up to limit lookups for a batch that goes to the given broker. All of them come from one queue,
-// and the next batch tries the other queue first. take stops early once the keys add up to maxBatchBytes. It leaves a
-// lookup queued if the lookup has already tried this broker. A lookup whose requests keep getting lost has its own limit
-// on the batch size (suspicion.atMost), and stays queued if the batch has already reached that size.
+// and the next batch tries the other queue first. take stops early once the keys add up to maxBatchBytes. A lookup stays
+// queued if lookup.tried lists this broker. A lookup whose requests keep getting lost must go in a small batch, of at most
+// suspicion.atMost keys. Such a lookup stays queued if the batch already has that many keys.
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil

@@ -17,7 +17,8 @@ type Observer interface {
 	Exchanged(e Exchange)
 	// Retried reports how many keys are sent again.
 	Retried(t kafkawire.KeyType, keys int)
-	// Answered reports the results of a call when it returns.
+	// Answered receives the results that [Finder.Find] is about to return. It is not called if Find returns an
+	// error or has no keys.
 	Answered(t kafkawire.KeyType, results []Result)
 }
 

@@ -10,9 +10,9 @@ import (
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
 // A batch takes its keys only once it has a connection, and only one ordinary batch at a time waits for a connection. So
-// while all connections are busy, keys accumulate for one larger batch, and the pool's own queue stays short. One batch of
-// suspects may wait in addition to the ordinary batch. A suspect is a key whose requests repeatedly get no valid response,
-// perhaps because of the key itself.
+// while all connections are busy, keys accumulate for one larger batch, and the pool's own queue stays short. A key whose
+// requests repeatedly get no valid response is called a suspect, because the key itself may be the cause. Suspects go into
+// separate batches, and one such batch may wait in addition to the ordinary batch.
 type pending struct {
 	f          *Finder
 	keyType    kafkawire.KeyType
@@ -202,9 +202,9 @@ func (p *pending) endLinger() {
 	}
 }
 
-// capacity returns how many keys a batch on this connection should take. Before FindCoordinator v4, a broker needs a
-// request for each key, and it handles a connection's requests one at a time. So for such a broker, a batch takes only
-// its share of the keys, and the other connections send the rest in parallel. The caller holds Finder.mu.
+// capacity returns how many keys a batch on this connection should take. A broker without FindCoordinator v4 needs a
+// request for each key, and it handles a connection's requests one at a time. For such a broker, the waiting keys are
+// therefore spread over several connections, which work in parallel. The caller holds Finder.mu.
 func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	if !takesOneKey(lease) {
 		return p.f.cfg.ChunkKeys

@@ -50,8 +50,9 @@ func (r *response) Decode(src []byte, v kafkawire.Version) error {
 	return nil
 }
 
-// match returns the result of each key. Apache Kafka answers in the order of the keys, but other brokers may not, so each
-// row is found by its key. Before v4, a response has only one row, which has no key.
+// match returns the result of each key, given the entries (rows) of a FindCoordinator response. Apache Kafka returns the
+// entries in the order of the request, but other brokers may not. So match finds each entry by its key. Before v4, a
+// response has only one entry, which has no key.
 func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lease *pool.Lease) []Result {
 	if v < kafkawire.FirstBatched {
 		return []Result{resultOf(&rows[0], v, lease)}

@@ -176,8 +176,9 @@ func meaning(code kafkawire.ErrorCode) string {
 	return ", which coordsvc does not know"
 }
 
-// contractOf returns the Contract for an error from the pool. If the error's own text already gives the cause and advice,
-// contractOf clears the fields Happened and Do, whose general texts would only distract.
+// contractOf returns the [Contract] for an error from the pool, that is, the status codes and the message that a client
+// gets. If the error's own text already gives the cause and advice, contractOf clears Contract.Happened and Contract.Do.
+// Their general wording would only distract.
 func contractOf(e *pool.Error) Contract {
 	c := generalContractOf(e)
 	c.Do = pool.WithSettingNames(e, c.Do)

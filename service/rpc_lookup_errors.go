@@ -63,7 +63,9 @@ func (w *errorWriter) shortMessage(origin errorOrigin) string {
 	return text
 }
 
-// withIAMAdvice replaces the advice to grant an ACL, which would not help on a cluster that uses IAM.
+// withIAMAdvice adapts an authorization error to a cluster that uses IAM, where the advice to grant an ACL
+// would not help. For a group or a transactional id, it returns a copy of e that names the IAM action to
+// allow. In all other cases, it returns e.
 func (w *errorWriter) withIAMAdvice(e *LookupError) *LookupError {
 	deniedByIAM := w.iam && e.GRPC == codes.PermissionDenied && inspect.Listable(w.keyType)
 	if !deniedByIAM {

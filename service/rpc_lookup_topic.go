@@ -12,8 +12,8 @@ import (
 // FindCoordinator makes the broker create the topic. A read-only lookup must not have that side effect. And if the broker
 // is stuck waiting for ZooKeeper to create the topic, each further lookup would block one of its request handler threads.
 //
-// guardInternalTopic returns nil, nil to allow the lookup. To refuse it, it returns either one failed Result per key, or a
-// gRPC status error for the whole call.
+// guardInternalTopic returns nil, nil to allow the lookup. A refusal is either one failed Result per key, or a gRPC status
+// error for the whole call.
 func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) ([]Result, error) {
 	switch {
 	case q.readOnly:
