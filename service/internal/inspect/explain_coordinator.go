@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// askCoordinators asks the coordinators about the keys that have no finding yet, and sets their findings and
-// descriptions. It asks all coordinators in parallel, on one connection each.
+// askCoordinators handles the keys that have no [Finding] (diagnosis) yet. It asks each key's coordinator about the key,
+// and sets the key's finding and description. It asks all coordinators in parallel, on one connection each.
 func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	byNode := map[int32][]*Explanation{}
 	for n := range all {
@@ -30,16 +30,17 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators handles the keys with the finding PartitionsChanged. If the lookup of such a key named a
-// coordinator, askOtherCoordinators asks that coordinator whether it serves the key anyway. The answer goes into
-// [Explanation.AtCoordinator], and [Explanation.Finding] stays unchanged.
+// askOtherCoordinators checks the keys whose [Explanation.Finding] is PartitionsChanged. The lookup of such
+// a key may have returned a different coordinator than coordsvc expected. If the lookup succeeded,
+// askOtherCoordinators asks the returned coordinator whether it serves the key. It stores the result in
+// [Explanation.AtCoordinator], and leaves Finding unchanged.
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
 		asked[n].Finding = e.Finding
 		if e.Finding == PartitionsChanged && e.Found.Err == nil {
-			// Leave Partition nil. e.Partition is the partition that coordsvc computed for the key, but this coordinator hashes
-			// the key to a different one.
+			// Don't copy e.Partition. That is the partition that coordsvc computed for the key, and this coordinator hashes the
+			// key to a different partition.
 			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found}
 		}
 	}
@@ -94,10 +95,10 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	}
 }
 
-// askShareCoordinator checks whether a share coordinator serves the partitions of the keys. The real keys may name topics
-// that don't exist, so it asks about made-up keys that hash to the same partitions. The request needs the permission
-// CLUSTER_ACTION. coordsvc is known to have that permission, because FindCoordinator needs it too for share keys, and has
-// already succeeded.
+// askShareCoordinator checks whether a share coordinator serves the partitions of the keys. The real keys
+// may name topics that don't exist, so it asks about made-up keys that hash to the same partitions. The
+// request needs the permission CLUSTER_ACTION. FindCoordinator needs the same permission for share keys, and
+// has already succeeded, so coordsvc has the permission.
 func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, view *View, node int32, all []*Explanation) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {
@@ -129,9 +130,10 @@ func withFinding(all []*Explanation, f Finding) []*Explanation {
 	return slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Finding != f })
 }
 
-// probeAll asks a coordinator whether it serves the keys, and sets their findings. A coordinator loads and serves whole
-// partitions, so probeAll first asks about only one key per partition. If the answer applies only to that key, as a denial
-// does, probeAll asks about the partition's other keys too.
+// probeAll asks a coordinator whether it serves the keys, and records each result in Explanation.Finding. A coordinator
+// loads and serves whole partitions, so probeAll first asks about only one key per partition. If the response applies only
+// to that key, as an authorization error does, probeAll asks about the partition's other keys too. For share partitions
+// and old Kafka versions, probeAll only pings the broker.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
 	// For share partitions, the only key type that isn't Listable, just ping the broker. A request about a share partition
 	// can time out merely because a commit is pending, so a timeout wouldn't show that the broker is hung.
@@ -168,8 +170,8 @@ func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all [
 	return err
 }
 
-// probeEach asks the coordinator whether it serves each of the keys, and sets the finding of each key that gets a
-// response.
+// probeEach asks the coordinator whether it serves each key. For each key that gets a response, it sets the key's
+// [Finding] (its diagnosis).
 func probeEach(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) ([]kafkawire.ErrorCode, error) {
 	codes, err := probe(ctx, lease, t, keysOfAll(all))
 	for n, code := range codes {

@@ -17,7 +17,7 @@ type Found struct {
 	Addr    string // the address of the broker that responded
 	// Err says why the key has no coordinator. If Err is set but ErrorCode is not, the response was invalid.
 	Err error
-	// Doubtful means that Err may be specific to this broker or connection, so another broker may do better.
+	// Doubtful means that Err may be specific to this broker or connection, so the lookup may succeed at another broker.
 	Doubtful bool
 }
 

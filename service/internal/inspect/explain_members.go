@@ -78,11 +78,11 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
-// judgeMembers marks as Awaited the members that a rebalance is waiting for. These are normally the members that must give
-// up partitions. Some Kafka versions don't report those partitions, so judgeMembers looks for members with an old member
-// epoch instead. A member that only gains partitions also has an old epoch, until its next heartbeat. So judgeMembers
-// prefers the members that have at least as many partitions as their target assignment. If none of those has an old epoch,
-// it marks the other members that have an old epoch.
+// judgeMembers marks as Awaited the members that a rebalance is waiting for. A rebalance mainly waits for members to give
+// up partitions, but some Kafka versions don't report which partitions a member must give up. So judgeMembers looks for
+// members with an old member epoch instead. A member that only gains partitions also has an old epoch, until its next
+// heartbeat. So judgeMembers skips a member that has fewer partitions than its target assignment, unless that is true of
+// every member with an old epoch.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"

@@ -82,9 +82,9 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
 // fetch sends one OffsetFetch request per group, and passes each partition of the response to the callback "keep". The
-// callback returns an offset, and whether to keep the partition. If any partitions are kept, they replace the group's
-// entry in h, with those offsets. fetch returns the groups that have a kept partition. After an error, it also returns the
-// groups that got no response.
+// callback returns an offset, and whether to keep the partition. If a group has any kept partitions, fetch replaces the
+// group's entry in h with these partitions and the callback's offsets. fetch returns the groups that have a kept
+// partition. After an error, the result also includes the groups that got no response.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {

@@ -19,7 +19,8 @@ import (
 type Unowned struct {
 	SomePartitions
 
-	// WholeTopic reports that, for some subscribed topic, none of the partitions is assigned to a subscriber.
+	// WholeTopic reports that an entire topic is unassigned: the group subscribes to the topic, but no member that
+	// subscribes to it has any of its partitions.
 	WholeTopic bool
 	// SubscriptionsDiffer reports that the members don't all subscribe to the same topics. Misassigned reports that a
 	// member has partitions of a topic to which it doesn't subscribe.

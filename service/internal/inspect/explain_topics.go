@@ -39,8 +39,8 @@ type subscription struct {
 	topics      []string // sorted
 	isTruncated bool     // the group has more topics than are listed here
 	inUse       []string // the topics of which a member has partitions
-	// owned lists the assigned partitions by topic. It is set only for a classic group, in which a member computes the
-	// assignment instead of the broker. See [kafkawire.GroupAssignment].
+	// owned lists the assigned partitions by topic. It is set only for a classic group. In such a group, one of the members
+	// computes the assignment, and the broker only stores it. See [kafkawire.GroupAssignment].
 	owned map[string][]int32
 
 	differs, hasMisassigned, hasStatic bool
@@ -81,9 +81,10 @@ func readingGap(why Cause) *Gap {
 
 var tooManyTopics = readingGap(Cause{Text: "it has more than 100 topics, and explain checks only the first 100; coordsvc is-whole checks the leaders of all topics"})
 
-// checkTopics checks that the topics of the stable groups exist, and that each partition has a leader and is assigned to a
-// member. It reads these topics with one Metadata request. If that fails, for example for lack of time or memory, it sets
-// ReadingNotSeen for each group.
+// checkTopics checks that the topics of the stable groups exist, and that each partition has a leader. For a classic
+// group, it also checks that each partition is assigned to a member. It reads the topics with one Metadata request. If
+// that request fails, for example for lack of time or memory, checkTopics records the cause in each group's
+// [Explanation.ReadingNotSeen]. It does nothing in a call with more than MaxDetailed keys.
 func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanation, how detail) {
 	var groups []*Explanation
 	var names []string

@@ -101,9 +101,10 @@ func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Exp
 // coordinator has yet to write the transaction's markers. d may be nil.
 func (d *Description) isEnding() bool { return d != nil && strings.HasPrefix(d.State, "Prepare") }
 
-// stillEnding is the [keyCheck] for transactional ids: it asks the coordinator again, and returns the ids that still seem
-// stuck. An id seems stuck if its transaction is in PrepareCommit, PrepareAbort or PrepareEpochFence, and has the same
-// start time as in the id's Description. A different start time means that a new transaction has begun.
+// stillEnding asks the coordinator again about transactional ids that seemed stuck, and returns the ids that still seem
+// stuck. It is a [keyCheck]. An id still seems stuck if its transaction is in PrepareCommit, PrepareAbort or
+// PrepareEpochFence, and the start time has not changed since the id was first described. A different start time means
+// that a new transaction has begun.
 func stillEnding(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	started := map[string]int64{}
 	for some := range slices.Chunk(distinctKeys(suspects), describedPerRequest) {

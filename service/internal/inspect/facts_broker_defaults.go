@@ -11,16 +11,18 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A brokerDefault holds the highest default for min.insync.replicas among the brokers, or 0 if none reported its default.
-// The field notSeen says why a broker's default could not be read.
+// A brokerDefault is the result of asking the brokers for their default min.insync.replicas. The field
+// highest is the highest of these defaults, or 0 if no broker reported one. The field notSeen says why a
+// broker's default could not be read.
 type brokerDefault struct {
 	highest int32
 	notSeen Cause
 }
 
-// internalDefault returns the highest default min.insync.replicas among the brokers. Reading a broker's default may
-// require a topic that inherits the default. internalDefault uses an internal topic for that, so it works before the user
-// topics are known. It returns the zero value if no internal topic inherits the default.
+// internalDefault returns the highest default min.insync.replicas among the brokers. If a broker's own
+// config could not be read, the default must be read from a topic that inherits it (see readDefault).
+// internalDefault uses an internal topic for that, so it works before the user topics are known. It returns
+// the zero value if no internal topic inherits the default.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -31,8 +33,8 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 
 // readDefault returns the highest default min.insync.replicas of all brokers. It prefers the values that beginOwnDefaults
 // has read from the broker configs. If a broker's value is missing, readDefault asks that broker for the configs of the
-// given topic instead. The topic must therefore inherit the default. Asking for topic configs is slower in a ZooKeeper
-// cluster, where coordsvc sends only one such request at a time.
+// given topic. The topic must therefore not override min.insync.replicas. This fallback is slower in a ZooKeeper cluster,
+// where coordsvc sends only one request for topic configs at a time.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -52,8 +54,8 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 // The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not asked or
 // did not report one.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Some Kafka-compatible servers close the connection on a request for broker configs. So ask only the brokers that are
-	// known to answer such a request. The pool requests a broker's configs to verify the broker's id, so Identified shows
+	// Some Kafka-compatible servers close the connection on a request for broker configs. So ask only the brokers that have
+	// answered such a request before. The pool sends one to verify each broker's id, so [pool.Cluster.Identified] tells
 	// which brokers have answered.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request

@@ -22,9 +22,9 @@ type storedTopics struct {
 
 // storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list.
 //
-// Concurrent calls share one DescribeLogDirs request, so its response may have been compared with another call's snapshot
-// instead of s. If the other snapshot is older than s, it may still list a topic that a new ACL has hidden since. The
-// comparison would miss that topic, so storedTopicsNotIn then repeats the request.
+// Concurrent calls share one DescribeLogDirs request, and the comparison of its response with a snapshot. So the result
+// may be based on another call's snapshot. If that snapshot is older than s, storedTopicsNotIn repeats the request. An
+// older snapshot may still list a topic that a new ACL now hides, and the result would then lack that topic.
 func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt
@@ -52,9 +52,9 @@ func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int
 	}
 }
 
-// readStored returns the user topics that are in a broker's log directories, but not in the given Metadata
-// snapshot. The pointer to the snapshot is weak. If the snapshot has been garbage collected, readStored
-// returns all of the broker's user topics.
+// readStored returns the user topics that are in a broker's log directories, but not in the given Metadata snapshot. It
+// takes a weak pointer, so that a slow request doesn't keep the snapshot in memory. If the snapshot has been garbage
+// collected, readStored returns all of the broker's user topics.
 func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snapshot]) ([]string, error) {
 	resp := &logDirs{known: known}
 	switch err := lease.Do(ctx, new(kafkawire.DescribeLogDirsRequest), resp); {
@@ -70,9 +70,9 @@ func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snaps
 	return slices.Compact(resp.unknown), nil
 }
 
-// logDirs is a DescribeLogDirs response that finds the user topics that a broker has on disk, but that a Metadata snapshot
-// doesn't list. Its Decode method keeps the names of these topics, and drops the other data right away. The reason is that
-// the memory limit counts the full response only during decoding.
+// logDirs is a DescribeLogDirs response that keeps only some topic names. They are the names of the user topics that the
+// broker has on disk, but that a Metadata snapshot doesn't list. The Decode method drops the other data right away,
+// because the memory limit counts the full response only during decoding.
 type logDirs struct {
 	kafkawire.DescribeLogDirsResponse
 

@@ -34,9 +34,11 @@ func (f *Facts) lacksListener(node int32) bool {
 	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
 }
 
-// MayReturn reports whether a broker that is missing from Metadata might come back. It returns true if Metadata omits a
-// node that has replicas, is an up-to-date observer of the controller quorum, or is a lagging voter. It also returns true
-// if the request for the quorum's state has failed.
+// MayReturn reports whether a broker that is missing from Metadata might come back. It returns true if the request for the
+// controller quorum's state has failed, or if Metadata omits one of these nodes:
+//   - a node that has replicas
+//   - an observer of the quorum that is up to date
+//   - a voter that is down or lagging
 func (f *Facts) MayReturn() bool {
 	absent := func(node int32) bool { return !slices.Contains(f.Brokers, node) }
 	return f.Quorum.NotSeen.Failed || slices.ContainsFunc(slices.Concat(f.Hosts.All, f.Quorum.observers, f.Quorum.Lagging), absent)

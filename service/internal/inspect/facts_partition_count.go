@@ -71,9 +71,9 @@ func (i *Inspector) checkResize(ctx context.Context, view *View, topic *Topic, l
 	return r
 }
 
-// compareCoordinators looks up s.keys at one broker, and checks that each key's coordinator is the leader of
-// the key's partition. A mismatch may just be due to a leader change. So s.changed is set only if a second
-// lookup confirms the mismatch.
+// compareCoordinators looks up s.keys at one broker, and checks that each key's coordinator is the leader of the key's
+// partition. A mismatch suggests that the topic's partition count has changed, but the cause may just be a new leader. So
+// compareCoordinators sets s.changed only if a second lookup confirms the mismatch.
 func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, node int32) error {
 	found, err := askNode(ctx, i.cluster, node, s.lookUpAll(&i.learned().mayProbe[s.keyType]))
 	if err != nil {
@@ -108,10 +108,9 @@ type resizeCheck struct {
 	keys    []string
 	lookUp  LookUp
 
-	// turn is a lock. If a broker's coordinators don't match the partition leaders, compareCoordinators asks that broker
-	// again to confirm the mismatch. The lock allows only one such confirmation at a time, because the first one usually
-	// makes the others unnecessary. A confirmation tends to prove that the partition count has changed, or to find new
-	// leaders that explain the mismatch.
+	// turn is a lock that lets only one broker at a time confirm a mismatch between coordinators and partition leaders (see
+	// compareCoordinators). The first confirmation usually makes the others unnecessary. It either proves that the partition
+	// count has changed, or finds new leaders that explain the mismatch.
 	turn    chan struct{} // guards the fields below
 	topic   *Topic
 	changed bool
@@ -134,9 +133,9 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a request that looks up all of s.keys. Kafka logs each key to which it denies access. So the request
-// first tries a single key, and stops if that key is denied. The flag "allowed" remembers whether the ACLs seem to permit
-// lookups of made-up keys. If the flag is true, the request skips the single key. The lookup of all keys updates the flag.
+// lookUpAll returns a function that looks up all of s.keys at one broker. Kafka logs each key to which it denies access.
+// So the function first tries a single key, and stops if that key is denied. It skips this trial if the argument "allowed"
+// is true, which means that the ACLs seem to permit lookups of made-up keys. The lookup of all keys updates "allowed".
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -184,10 +183,10 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether the lookup results for s.keys contradict the topic's leaders. A result is a contradiction if
-// its coordinator doesn't lead the key's partition. So is COORDINATOR_NOT_AVAILABLE for a partition that has a leader. The
-// caller may pass several copies of the topic, read at different times. A result then counts only if it contradicts every
-// copy. If no key got a coordinator, the broker is probably just starting, so disagrees returns false.
+// disagrees reports whether a lookup result for one of s.keys contradicts the topic's leaders. There are two kinds of
+// contradiction: a coordinator that doesn't lead the key's partition, and COORDINATOR_NOT_AVAILABLE for a partition that
+// has a leader. The caller may pass several copies of the topic, read at different times. A result then counts only if it
+// contradicts every copy. If no key got a coordinator, the broker is probably just starting, so disagrees returns false.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false

@@ -17,18 +17,19 @@ type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
 	// Loading lists the brokers that are still loading a partition of an internal topic.
 	Loading []int32
-	// Gaps has an entry for each topic for which coordsvc could not check whether the leaders serve their partitions.
+	// Gaps has an entry for an internal topic if coordsvc has no way to check whether that topic's leaders serve their
+	// partitions, for example because it lacks a permission. An unreachable leader adds no entry.
 	Gaps []Gap
-	// NoOffsetsTopic is set if coordsvc has found that __consumer_offsets is missing, and that Kafka can't create it. It
-	// explains why the creation fails.
+	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. The field is nil unless coordsvc has found that the
+	// topic is missing and can't be created.
 	NoOffsetsTopic *Explanation
 }
 
 // Survey asks the brokers about themselves, and updates their states in the view. It does four things in parallel:
 //
-//   - It checks that each of the nodes responds and has loaded its consumer groups.
+//   - It checks that each broker in the parameter nodes responds and has loaded its consumer groups.
 //   - It asks the leaders of each internal topic whether they serve their partitions.
-//   - For each internal topic, it counts the keys on the brokers that leaders(topic) returns.
+//   - It counts the keys of the internal topics. The callback in the parameter leaders chooses which brokers to ask.
 //   - It checks whether Kafka can create __consumer_offsets, if that topic is missing.
 func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes, nodes []int32) *Survey {
 	s := new(Survey)
@@ -114,10 +115,10 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic drops the results that would be false alarms for a topic whose partition count has changed. Our probes use
-// made-up keys that were chosen with the new count. A broker uses the old count until it restarts, and may reject those
-// keys. So discardTopic clears topic.Responses. After such a change, a transaction coordinator may also keep reporting
-// that it is loading a partition. So for __transaction_state, discardTopic also removes those reports from s.Loading.
+// discardTopic removes false alarms about a topic whose partition count has changed. There are two kinds. First, a broker
+// uses the old count until it restarts. Our probes use made-up keys that were chosen with the new count, so the broker may
+// reject these keys. discardTopic therefore clears topic.Responses. Second, a transaction coordinator may keep reporting
+// that it is loading a partition. So for __transaction_state, discardTopic also removes these reports from s.Loading.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {

@@ -123,8 +123,9 @@ const (
 	// brokers if possible.
 	requestsInFlight = 6
 
-	// With ZooKeeper, the first request asks for firstFromZooKeeper topics. Later requests are sized so that each
-	// occupies the broker's request handler thread for about zooKeeperHold.
+	// With ZooKeeper, firstFromZooKeeper is the number of topics in the first request. zooKeeperHold is how long each later
+	// request should occupy the broker's request handler thread. nextSize aims for that time, but keeps the size between
+	// firstFromZooKeeper and topicsPerRequest.
 	firstFromZooKeeper = 100
 	zooKeeperHold      = 300 * time.Millisecond
 )

@@ -44,12 +44,13 @@ const (
 type Cause struct {
 	Text       string
 	MissingACL ACL // the ACL that would let coordsvc check the fact; zero if there is none
-	// Failed reports that a request failed. Trying again may help, unless the field Final is set.
+	// Failed reports that the check failed, usually because a request failed. Trying again may help, unless
+	// the field Final is set.
 	Failed bool
-	// Overdue reports that the request failed with a [pool.OverdueError]. Usually the pool has held the request back,
-	// because a broker hasn't answered an earlier request. A longer timeout doesn't help then. Overdue is also set if the
-	// request itself timed out, and ZooKeeper is the likely cause. The field ZooKeeper reports that ZooKeeper is probably
-	// down, and the field Final reports that retrying later won't help. Both are set only together with Overdue.
+	// Overdue reports that the request failed with a [pool.OverdueError], which happens in two cases. Either the pool held
+	// the request back because a broker hasn't answered an earlier request, and a longer timeout won't help. Or the request
+	// itself timed out, probably because of ZooKeeper. The other two fields are set only together with Overdue. ZooKeeper is
+	// true if ZooKeeper is probably down. Final is true if retrying later won't help.
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool

@@ -1,7 +1,8 @@
-// Package inspect reads the state of a Kafka cluster's partitions, controller quorum, groups and transactional ids. It
-// avoids requests that would create a topic. Only [Inspector.CheckCreation] may create one, because it runs just before an
-// ordinary lookup that would create the same internal topic. A result says what coordsvc could not check, and doesn't
-// mistake a missing permission for something that doesn't exist.
+// Package inspect reads the state of a Kafka cluster's partitions, controller quorum, groups and
+// transactional ids. It avoids requests that would create a topic. The only exception is
+// [Inspector.CheckCreation], which may create an internal topic. CheckCreation runs just before an ordinary
+// lookup, which would create that topic anyway. The package's results say what coordsvc could not check.
+// They don't report something as missing just because coordsvc lacks the permission to see it.
 //
 // # Terms
 //

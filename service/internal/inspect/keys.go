@@ -75,8 +75,8 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 	return all
 }
 
-// loadingPause is the pause before coordsvc repeats a request to a coordinator that is still loading its keys, or that
-// refuses to serve a partition that it leads.
+// loadingPause is the pause before coordsvc repeats a request to a coordinator that is not ready. Such a coordinator is
+// still loading its keys, or rejects requests for a partition although it is the partition's leader.
 const loadingPause = 250 * time.Millisecond
 
 // keysOf lists the keys (such as group ids) that one broker coordinates, and retries while the broker is loading. A broker
@@ -125,10 +125,10 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing decides whether the broker's list of keys can be trusted, and sets k.Incomplete if not. The list may lack
-// keys if the broker doesn't serve all the partitions that it leads. Call askLeader first, which records the broker's
-// answers in topic.Responses, and pass the Cause that askLeader returns. checkServing returns true if the list has not
-// been confirmed as complete, and asking the broker again would not help.
+// checkServing sets k.Incomplete if the broker's list of keys can't be trusted. The list may lack keys if the broker
+// doesn't serve all the partitions that it leads. Call askLeader first, which records the broker's responses in
+// topic.Responses. Pass the Cause from askLeader as the second argument. checkServing returns false if it has confirmed
+// that the list is complete, or if asking the broker again may help. Otherwise it returns true.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)

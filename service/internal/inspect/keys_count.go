@@ -19,11 +19,13 @@ import (
 type Count struct {
 	// Keys maps the index of a partition to its number of keys.
 	Keys map[int32]uint32
-	// Incomplete lists the brokers whose keys were not all counted, and Gaps says why.
+	// Incomplete lists the brokers whose keys were not all counted. The field Gaps says why. If the topic's partitions are
+	// unknown, the reason is in the View's gaps instead.
 	Incomplete []int32
 	Gaps       []Gap
-	// Cut reports that a broker did not return its whole list, for example because the request failed or the broker is
-	// still loading. Cut stays false if ACLs merely hide keys, or if the broker doesn't support listing this type of key.
+	// Cut reports that a broker did not return its whole list, for example because the request failed or the broker is still
+	// loading. Cut stays false if ACLs merely hide keys, or if the broker doesn't support listing this type of key. It also
+	// stays false for an empty list from a broker that may still be starting.
 	Cut bool
 
 	loading []int32
@@ -38,8 +40,9 @@ func (c *Count) Covers(p *partitions.Partition) bool {
 	return leaderWasAsked && !slices.ContainsFunc(c.Gaps, hidesKeys)
 }
 
-// count counts the keys of each topic in the view. For each topic, it asks the brokers that leaders(topic) returns. It
-// counts all topics in parallel, so that an unresponsive broker does not use up the time for the other topics.
+// count counts the keys, such as groups, that each of the view's internal topics stores. For each topic, it asks the
+// brokers that leaders(topic) returns. It handles the topics in parallel, so that an unresponsive broker does not use up
+// the time for the other topics.
 func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes) map[kafkawire.KeyType]*Count {
 	counts := map[kafkawire.KeyType]*Count{}
 	var wait sync.WaitGroup
@@ -63,9 +66,10 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// Check whether ACLs hide keys. For transactional ids, skip the check if a broker has answered coordsvc's probe for a
-	// made-up id, because coordsvc may then probably see all ids. Look only at the brokers that were passed to countTopic,
-	// because other goroutines may still be storing the probe results of the other leaders.
+	// Check whether ACLs hide keys. For transactional ids, coordsvc has already asked the leaders about an id
+	// that it made up. If a leader allowed that request, coordsvc is probably authorized to see all ids, so
+	// skip the check. Look only at the brokers that were passed to countTopic, because other goroutines may
+	// still be storing the other leaders' responses.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)

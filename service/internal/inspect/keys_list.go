@@ -62,9 +62,10 @@ func selects(list []int32, n int32) bool {
 	return found || len(list) == 0
 }
 
-// coordinators returns the brokers that ListKeys must ask: the leaders of the topic's partitions. If the topic's
-// partitions are unknown, every broker counts as a leader. The parameters brokers and indexes narrow the result to certain
-// node ids and to the leaders of certain partitions. An empty list doesn't narrow the result.
+// coordinators returns the brokers that ListKeys must ask: the leaders of the topic's partitions. If the
+// topic's partitions are unknown, every broker counts as a leader. The last two parameters are filters. The
+// first filter keeps only the given node ids, and the second keeps only the leaders of the given partitions.
+// An empty filter keeps every broker.
 func (t *Topic) coordinators(view *View, brokers, indexes []int32) []int32 {
 	nodes := t.Leaders()
 	if t.Size() == 0 {

@@ -15,7 +15,8 @@ import (
 type PlacedKey struct {
 	Key
 	Node int32
-	// Partition is -1 if coordsvc cannot see the partitions.
+	// Partition is the partition of the internal topic that stores the key, or -1 if coordsvc has no metadata
+	// for that partition.
 	Partition int32
 }
 
@@ -25,8 +26,9 @@ type Listing struct {
 	// Began is when the listing was started. All of its requests to Kafka were sent later.
 	Began time.Time
 	Gaps  []Gap
-	// Incomplete reports that keys may be missing: a broker did not return its whole list, a selected partition has no
-	// leader, or the Metadata may be stale or from another cluster.
+	// Incomplete reports that keys may be missing for one of three reasons: a failure kept a broker from returning its whole
+	// list, a selected partition has no leader, or the Metadata may be stale or from another cluster. A missing ACL doesn't
+	// count as a failure (see [Keys.isCutShort]), and shows only in Gaps.
 	Incomplete bool
 
 	topic   *Topic

@@ -99,13 +99,14 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 	}
 }
 
-// refusalTimeout is how long coordsvc keeps asking a leader that refuses to serve one of its partitions. A brief refusal
-// is normal, because Metadata can name a new leader a moment before that broker knows that it leads.
+// refusalTimeout is how long coordsvc keeps retrying when a partition's leader rejects requests for that
+// partition. Rejections are normal for a short time, because Metadata can name a new leader just before the
+// broker learns that it is the leader.
 const refusalTimeout = 2 * time.Second
 
 // askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
-// the broker refuses a partition, askLeader keeps asking for up to refusalTimeout, and the result named late is true if it
-// asked again. If askLeader gets no usable answer, the returned Cause says why. Otherwise the Cause is empty.
+// the broker rejects the request for a partition, askLeader retries for up to refusalTimeout. The first result says why
+// askLeader got no usable answer, and is empty if it got one. The second result is true if askLeader retried.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -136,7 +137,7 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 
 		unresolved = topic.ledWith(node, partitions.Refuses)
 		// Before Kafka 4.0, a broker rejects requests for a partition that is still queued for loading, and doesn't say that
-		// it is loading. So if this broker is loading any partition, count those partitions as loading too.
+		// it is loading. So if this broker is loading any partition, count the rejected partitions as loading too.
 		if topic.ledWith(node, partitions.Loads) != nil {
 			topic.Responses.set(unresolved, partitions.Loads)
 			return Cause{}, late
@@ -244,10 +245,10 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 }
 
 // allowForCreation keeps new partitions of the share coordinator from being reported as broken. A broker can take seconds
-// to create these partitions, and doesn't serve them meanwhile. A partition counts as new if it is in its first leader
-// epoch. It then started out empty, so the broker can't have failed to load it. allowForCreation checks the partitions
-// that the broker leads but doesn't serve. If all of them are new, it marks them CannotTell, and returns a Cause that says
-// why. Otherwise it returns the zero Cause.
+// to create these partitions, and doesn't serve them meanwhile. A partition counts as new during its first leader epoch.
+// Such a partition started out empty, so loading it can't have failed. allowForCreation checks the partitions that the
+// broker leads but doesn't serve. If there are some and all are new, it marks them as [partitions.CannotTell], and returns
+// a Cause that explains the mark. Otherwise it returns the zero Cause.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
@@ -261,8 +262,9 @@ func (t *Topic) allowForCreation(node int32) Cause {
 	return Cause{Text: "broker " + decimal(node) + " is probably still creating its partitions"}
 }
 
-// probeIfAllowed asks the broker whether it serves the keys. Kafka logs each key that it denies, so probeIfAllowed sends a
-// single key first, and stops if Kafka denies that key. It sends all keys at once if ACLs are already known to allow them.
+// probeIfAllowed asks the broker whether it serves the keys. If ACLs already seem to allow the request, it sends all keys
+// at once. Otherwise it sends a single key first, and stops if Kafka denies that key. The reason is that Kafka logs each
+// key that it denies.
 func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view *View, topic *Topic, node int32, keys []string) ([]kafkawire.ErrorCode, error) {
 	t := topic.KeyType
 	if t == kafkawire.KeyTypeShare { // the caller has checked for CLUSTER_ACTION, so send all keys at once
@@ -290,13 +292,13 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership handles a broker that has refused to serve the partitions in indexes, and has named another broker as
-// their coordinator. To find out why, checkLeadership asks the refusing broker for Metadata. It then updates t.Responses
-// for each partition:
+// checkLeadership finds out why a broker has refused to serve some partitions, and has named another broker as their
+// coordinator. The argument "indexes" holds the numbers of these partitions. checkLeadership asks the refusing broker for
+// Metadata, and updates each partition's entry in t.Responses as follows.
 //
-//   - If the broker no longer leads the partition, the response becomes HasLeft.
-//   - If the broker still leads it, the broker must be hashing keys with an old partition count (see
-//     facts_partition_count.go). The refusal then proves nothing, so the response becomes NotAsked.
+//   - If the broker no longer leads the partition, or if Metadata can't be read, the entry becomes HasLeft.
+//   - If the broker still leads the partition, the broker must be hashing keys with an old partition count (see
+//     facts_partition_count.go). The refusal then proves nothing, so the entry becomes NotAsked.
 func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) error {
 	if indexes == nil {
 		return nil
@@ -339,9 +341,9 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns, for each partition number in indexes, a key that hashes to that partition and that no real client
-// uses. indexes must be sorted. If Metadata left out partitions, t.Size() is too small, and no key hashes to a partition
-// number of t.Size() or more. The key for such a partition is probeKey, which may hash to any partition.
+// madeUpKeys returns one key for each partition number in indexes, which must be sorted. Each key hashes to its partition,
+// and no real client uses it. There is one exception. If Metadata left out partitions, a partition number can be t.Size()
+// or more, and no key hashes to such a number. That partition gets probeKey, which may hash to any partition.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 	keys := fill(make([]string, len(indexes)), probeKey)

@@ -24,8 +24,8 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 }
 
 // shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions. The wait is
-// longer on a slow network. If the call has plenty of time left, the wait can grow to a third of that time, which leaves
-// the rest for the call's other requests.
+// longer on a slow network. If the call's deadline is far away, the wait can grow to a third of the remaining time. The
+// rest is left for the call's other requests.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
 	// A share coordinator confirms that it serves a partition only after its pending commits finish. While a

@@ -82,9 +82,9 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 // only the first key. If Kafka denies access to that key, it looks up all keys. It sends no lookup if a lookup can't
 // create a topic in ZooKeeper (see [Inspector.MayCreateTopic]).
 //
-// The first result reports whether the caller can look up the keys without the risk of blocking a broker thread. If that
-// result is false, the error says why. The result can also be true together with an error, if the test failed for a reason
-// unrelated to ZooKeeper. The test takes at most half of the time that is left in ctx.
+// The result harmless reports whether the caller can look up the keys without the risk of blocking a broker thread. If
+// harmless is false, err says why. If the test failed for a reason unrelated to ZooKeeper, harmless may be true although
+// err is set. The test takes at most half of the time that is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// seenTopics remembers which internal topics are known to exist, by key type. That is safe to cache, because Kafka never
-// deletes them. If somebody deletes one by hand, the next lookup creates it again.
+// seenTopics remembers which internal topics are known to exist, by key type. The entries needn't expire, because Kafka
+// never deletes an internal topic. If somebody deletes such a topic by hand, the next lookup creates the topic again.
 type seenTopics [kafkawire.KeyTypeShare + 1]atomic.Bool
 
 // An Absence means that an internal topic doesn't exist, or that coordsvc can't tell whether it does. Looking up a key
@@ -30,11 +30,11 @@ type Absence struct {
 }
 
 // TopicAbsent checks whether the internal topic for keys of type t exists, without creating it. It returns nil if the
-// topic exists, and an Absence otherwise. The error wraps [kafkawire.ErrKeyType] if the brokers do not support the key
-// type.
+// topic is known to exist. It returns an Absence if the topic is missing, or if coordsvc can't tell. The error wraps
+// [kafkawire.ErrKeyType] if the brokers do not support the key type.
 //
-// Once TopicAbsent has found that a topic exists, later calls return nil without sending a request. This matters with old
-// brokers. There, the check must request Metadata for all topics, and the response can be megabytes long.
+// Once TopicAbsent has found that a topic exists, later calls return nil without sending a request. That saves the most
+// with old brokers, for which the check must request Metadata for all topics. Such a response can be megabytes long.
 func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	known := i.learned()
 	if known.seen[t].Load() {

@@ -21,7 +21,8 @@ type View struct {
 	Topics  []Topic
 	// ClusterID is "" before Kafka 0.10.1.
 	ClusterID string
-	// Mixed is set if the bootstrap addresses lead to different clusters, so the view may describe the wrong cluster.
+	// Mixed is set if the bootstrap addresses lead to more than one cluster, or have moved to another cluster than the one
+	// that the pool uses. The view may then describe the wrong cluster.
 	Mixed *AddressProblem
 	// Gaps are the facts that coordsvc could not check for this view. A gap usually keeps coordsvc from reporting that a
 	// broker is safe to stop. Package verdict decides the exceptions, such as a topic that the caller ignores.
@@ -249,9 +250,9 @@ func (view *View) resetEvidence() {
 	}
 }
 
-// checkAuthorizer finds out whether the broker has an authorizer, which matters only for old versions of Metadata. Before
-// v8, Metadata doesn't show coordsvc's permissions. Before v10, coordsvc can't tell a denied internal topic from a missing
-// one, and gives both the state Hidden. checkAuthorizer sends a request only in these two cases. A broker without an
+// checkAuthorizer finds out whether the broker has an authorizer. It sends a request only in two cases. The first is
+// Metadata before v8, which doesn't show coordsvc's permissions. The second is an internal topic in the state Hidden, with
+// Metadata before v10. With those versions, coordsvc can't tell a denied topic from a missing one. A broker without an
 // authorizer denies nothing, so for such a broker, checkAuthorizer changes Hidden to Missing.
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8

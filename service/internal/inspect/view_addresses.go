@@ -26,7 +26,8 @@ func (i *Inspector) Mixed() *AddressProblem {
 	return nil
 }
 
-// confirmCluster checks that all bootstrap addresses lead to the same cluster, which one Metadata response cannot show.
+// confirmCluster checks that all bootstrap addresses lead to the same cluster, and records any mismatch in the View. A
+// single Metadata response can't reveal such a mismatch.
 func (i *Inspector) confirmCluster(ctx context.Context, view *View) {
 	i.cluster.CheckBootstrap(ctx)
 	if view.Mixed = i.Mixed(); view.Mixed != nil {
@@ -79,11 +80,11 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified discards answers that may have come from the wrong broker. The pool verifies an address by asking
-// the broker there for its id. After such a request fails, the pool briefly stops verifying addresses, so a wrong address
-// could go unnoticed. distrustUnidentified acts only during that pause, and only on brokers whose address is unverified.
-// If such a broker has refused to serve a partition, the refusal is discarded. If the broker has responded, it is marked
-// as not checked.
+// distrustUnidentified discards responses that may have come from the wrong broker. The pool verifies an address by asking
+// the broker there for its id. If that request fails, the pool pauses verification for a short time, so a wrong address
+// could go unnoticed. distrustUnidentified acts only during that pause. For each broker with an unverified address, it
+// forgets any response that says that the broker doesn't serve a partition. If the broker counts as responding,
+// distrustUnidentified also marks it as not checked.
 //
 // Some Kafka-compatible servers never answer the request for a broker id. So if the pool has verified no broker at all,
 // only the brokers that refused a partition are marked.
@@ -122,10 +123,10 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// canCheckAddress reports whether coordsvc should verify a broker's address with the groups or transactional ids that the
-// broker lists. These keys show which broker the address really leads to. The check is not needed if the pool has already
-// verified the address. The check requires that the internal topic is [Present] or [Hidden], and that the server is not
-// Redpanda. Redpanda and the servers with an [Unlisted] topic assign keys to partitions differently from Kafka.
+// canCheckAddress reports whether coordsvc should check that a broker's address really leads to that broker. The check
+// uses the group ids or transactional ids that the broker lists. It is not needed if the pool has already verified the
+// address. It works only if the server assigns keys to partitions as Kafka does. Redpanda doesn't, and neither does a
+// server whose internal topic is [Unlisted]. The internal topic must be [Present] or [Hidden].
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
@@ -142,11 +143,11 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 	return p
 }
 
-// checkList discards a broker's list of keys if a wrong address led coordsvc to another broker.
+// checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
+// lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// A list that is already known to be incomplete needs no check. The exception is a list that is incomplete
-	// because the broker refuses partitions that it should lead. Such refusals are a typical sign that
-	// coordsvc reached the wrong broker.
+	// A list that is already known to be incomplete needs no check, unless the cause is that the broker doesn't serve some
+	// partitions that it should lead. That is a typical sign that coordsvc reached the wrong broker.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -159,9 +160,9 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals checks whether a wrong address explains why a coordinator seems to reject its keys. The parameter node is
-// the coordinator, and refused holds the explanations of the rejected keys. If the coordinator's address leads to another
-// broker, checkRefusals changes the finding of each key to Unreachable.
+// checkRefusals checks whether a coordinator only seems to reject its keys, because its address leads to another broker.
+// If the address is wrong, checkRefusals reports each key as Unreachable. The argument "node" is the coordinator's id, and
+// "refused" has one Explanation for each rejected key.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {

@@ -15,8 +15,8 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// read is an optional function that reads the view from the brokers. The default is [Inspector.bareView]. No view is
-	// read if the view from the call's first Metadata response is still up to date.
+	// read fetches the view from the brokers. If this field is nil, [Inspector.bareView] is used. Neither function is called
+	// if the call's first Metadata response already provides an up-to-date view.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
 	// complete adds more facts to the view once the view has been read. It runs in parallel with the request for the quorum.
 	// It runs again if currentView has to read the view a second time.
@@ -94,9 +94,9 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned reads a view from a broker with up-to-date metadata, and then calls plan.complete. It skips the read if the
-// call's first Metadata response already has an up-to-date view (see rollCall.view). The read may reuse the response to
-// another call's request, but only if that request was sent after the time that the last argument gives.
+// readPlanned reads a view from a broker with up-to-date metadata, and then calls plan.complete to add more facts to the
+// view. It skips the read if the view from the call's first Metadata response is up to date (see rollCall.view). The read
+// may share another call's request, but only if that request was sent after the given time.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:

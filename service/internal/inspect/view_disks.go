@@ -32,8 +32,9 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 }
 
 // findRestarting distinguishes a failed disk from a restart. In a ZooKeeper cluster, both can leave a broker with only
-// offline replicas, so findRestarting asks each such broker for its own Metadata. If the replicas are offline there too,
-// the broker is added to view.lostDisks, and otherwise to view.restarting. Brokers already in either list are skipped.
+// offline replicas. So findRestarting requests Metadata from each such broker. If the broker itself reports an offline
+// replica of its own, it is added to view.lostDisks. Otherwise, or if the broker doesn't respond, it is added to
+// view.restarting. Brokers already in either list are skipped.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {
@@ -59,7 +60,8 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 	}
 }
 
-// readOffline returns the brokers that have an offline replica of any topic.
+// readOffline returns the brokers that have an offline replica of any topic. A replica doesn't count as offline if it is
+// in the ISR of a partition that has a leader.
 func readOffline(ctx context.Context, lease *pool.Lease) (partitions.Nodes, error) {
 	m := &members{all: map[int32]kafkawire.MetadataBroker{}}
 	err := lease.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &eachTopic{visit: m.add})

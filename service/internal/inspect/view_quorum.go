@@ -83,7 +83,8 @@ func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	view.Evidence.Behind = q.behind
 }
 
-// statusInQuorum returns whether a broker keeps up with the metadata log, according to the controller quorum.
+// statusInQuorum returns what the controller quorum knows about a broker, for example that the broker keeps up with the
+// metadata log, or has stopped fetching it.
 func (view *View) statusInQuorum(node int32) partitions.Hearing {
 	q, e := cmp.Or(view.Quorum, new(Quorum)), view.Evidence
 	switch {
@@ -131,8 +132,9 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
 	// would need another connection.
 	sources := rotate(roll.sources, 1)
-	// With ZooKeeper, ask the controller last. During a migration to KRaft, checkMigration tests the quorum with a request
-	// that the broker forwards. That test works only at a broker that Metadata doesn't name as the controller.
+	// With ZooKeeper, ask the controller last. The cluster may be migrating to KRaft, and checkMigration then tests the
+	// quorum by sending a request that a broker forwards to the quorum. That test doesn't work at the broker that Metadata
+	// names as the controller.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -159,7 +161,8 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	}
 
 	err = i.cluster.NameQuota(err, pool.Want{})
-	// If a retry timed out after a broker had reported that the quorum has no leader, use that broker's error instead.
+	// A broker may have reported that the quorum has no leader before a retry timed out. In that case, report the broker's
+	// error and not the timeout.
 	if refusal := i.quorumWait.refusalSince(began); refusal != nil && timedOut(err) {
 		err = refusal
 	}
@@ -176,10 +179,10 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum keeps a call from wrongly concluding that the cluster has no controller quorum. The view may lack the
-// quorum only because coordsvc asked brokers that don't support DescribeQuorum. If the pool now knows a broker that does
-// support it, requireQuorum marks the quorum as not checked. Call requireQuorum as late as possible, because the pool may
-// still be connecting to such a broker.
+// requireQuorum keeps a call from skipping the check of the controller quorum by mistake. If coordsvc asked only brokers
+// that don't support DescribeQuorum, the view says that the cluster uses ZooKeeper or lacks that API. If the pool now
+// knows a broker that supports DescribeQuorum, requireQuorum records a failed read of the quorum instead. Call
+// requireQuorum as late as possible, because the pool may still be connecting to such a broker.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 	if wasSkipped && i.quorumDescribers() != nil {

@@ -25,9 +25,10 @@ type rollCall struct {
 	mayAsk  func(int32) bool    // which brokers may be asked; nil allows all
 	minWait time.Duration       // how long to wait for a reply on a fast link; see rollWait
 	latency latency
-	// sources are the brokers whose metadata is up to date: they have responded, and all other responses list them. The
-	// order is random, except that the broker that sent the call's first Metadata response comes last. That broker may still
-	// be busy with an earlier request.
+	// sources are the brokers whose metadata is up to date. A source has replied, and no broker list in a
+	// reply omits it. dropBehind later removes the brokers that lag behind the controller quorum. The order is
+	// random, with one exception: the broker that sent the call's first Metadata response comes last, because
+	// it may still be busy with an earlier request.
 	sources []int32
 	// view is the View that was built from the call's first Metadata response. It is set only if that response seems to be
 	// up to date, which takes two things. The broker that sent the response must be in sources, and must have returned the
@@ -53,15 +54,15 @@ func (r rollReply) isLate() bool { return timedOut(r.err) || lackedConnection(r.
 type firstResponse struct {
 	nodes partitions.Nodes
 	view  *View // nil if the broker is too old to be asked for the internal topics by name
-	// node and addr identify the broker that responded. node may be NoNode.
+	// node and addr identify the broker that responded. node is NoNode if the pool knows only the broker's address.
 	node int32
 	addr string
 	took time.Duration
 }
 
-// askFirst gets the list of brokers from any broker. If the broker's Metadata version allows it, the same request also
-// asks for the internal topics of the given key types. That saves a later request, unless the broker's metadata turns out
-// to be stale.
+// askFirst sends Metadata to any broker, to get the list of brokers. If the broker's Metadata version allows it, the same
+// request also asks for the internal topics of the given key types. If that broker turns out to be up to date, coordsvc
+// needs no second request for those topics.
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
@@ -92,10 +93,10 @@ func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstR
 	return r
 }
 
-// extendRollCall asks more brokers for their broker lists, and adds the replies to r. It starts with the brokers in the
-// parameter witnesses. If a request has failed, or a list differs from the list in the call's first Metadata response, it
-// also asks the other brokers of that response. It never asks a broker that has already been asked, or that the filter
-// r.mayAsk excludes.
+// extendRollCall asks more brokers for their broker lists, and adds the replies to r. It first asks the given brokers.
+// Then it compares every reply in r with the broker list in the call's first Metadata response. If any reply differs or is
+// an error, extendRollCall asks the remaining brokers on that list too. It skips the brokers that were already asked, and
+// the brokers that the filter r.mayAsk excludes.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
@@ -103,9 +104,10 @@ func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses p
 	}
 }
 
-// askForLists asks the nodes for their broker lists, and records the replies in r. It skips the nodes that were already
-// asked, and waits only briefly for a reply. With brokers older than Kafka 0.10, it connects but sends no request, because
-// their Metadata would include all topics.
+// askForLists asks the given brokers for their broker lists, waits briefly, and records the replies in r. It
+// skips a broker that was already asked, that r.mayAsk rules out, or that the first Metadata response
+// doesn't list. If a broker is older than Kafka 0.10, askForLists connects but sends no request, because the
+// Metadata response would include all topics.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -202,8 +204,8 @@ func (r *rollCall) chooseSources() {
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
-// listedByAll returns those of the given nodes that every reply lists as brokers. It ignores a reply that has no broker
-// list. It also ignores a reply whose list is the same as in the call's first Metadata response.
+// listedByAll filters the given nodes. It keeps a node only if the node is in the broker list of every reply. It skips
+// replies that have no list, and replies that repeat the list from the call's first Metadata response.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
 		if !slices.Equal(reply.listed, r.first.nodes) {

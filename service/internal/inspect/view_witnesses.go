@@ -74,8 +74,8 @@ func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
 	}
 }
 
-// replicasOf returns a function that selects the brokers with a replica of any key's coordinator partition. Use that
-// function as viewPlan.concerned, so that currentView asks these brokers for their broker lists.
+// replicasOf returns a function for viewPlan.concerned. The function selects the brokers that have a replica of a
+// partition to which one of the keys hashes. currentView then asks these brokers for their broker lists.
 func replicasOf(keys []string) func(*View) partitions.Nodes {
 	return func(view *View) (replicas partitions.Nodes) {
 		for _, key := range keys {
