@@ -131,8 +131,8 @@ func (o Outage) adviceWithoutQuorum() string {
 	return sequence(first, "Once the quorum is back,", o.repairs(failing.Without(voters)))
 }
 
-// repairs returns the sentences that tell the operator what to do about each of the given brokers. Starting a broker
-// comes before restarting one.
+// repairs returns the sentences that tell the operator what to do about the given brokers. The advice to start the stopped
+// brokers comes first, because later sentences say what to do if such a broker is already running.
 func (o Outage) repairs(brokers Nodes) string {
 	var steps []string
 	if stopped := o.evidence.Stopped(brokers.Where(o.Down.Has)); stopped != nil {
@@ -147,8 +147,8 @@ func (o Outage) repairs(brokers Nodes) string {
 	return strings.Join(steps, " ")
 }
 
-// Before returns the advice for the outage, followed by the given advice. Use it for advice that may restart a broker,
-// which is safe only after the outage has ended.
+// Before joins two pieces of advice: first how to end the outage, and then the given advice. Use Before if the given
+// advice may lead to a restart of a broker. A restart is safe only after the outage has ended.
 func (o Outage) Before(advice string) string { return sequence(o.Advice(), "After that,", advice) }
 
 // sequence joins two pieces of advice, of which either may be empty. The linking words, such as "Then", go between them.

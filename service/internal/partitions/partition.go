@@ -84,16 +84,17 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
-		// This error code means that the leader lacks our listener, but Kafka 2.0 to 2.6 also returns it for a dead
-		// leader. Those Kafka versions don't support Metadata v10. So below v10, trust the code only if an in-sync replica
-		// is online.
+		// LISTENER_NOT_FOUND means that the leader lacks the listener that coordsvc uses. But Kafka 2.0 to 2.6 also returns
+		// this error for a dead leader. Those Kafka versions don't support Metadata v10. So below v10, assume that the leader
+		// is alive only if an in-sync replica is online.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
 	return p
 }
 
-// electable returns the in-sync replicas in the order in which Kafka elects them.
+// electable returns the in-sync replicas in the order in which Kafka elects them. The order is only a guess if
+// [Partition.OrderUnknown] is true.
 func (p *Partition) electable() []int32 {
 	if p.release.Metadata == 0 || p.OrderUnknown() { // v0 means Kafka before 0.10, which elects in ISR order
 		return p.InSync
@@ -120,7 +121,7 @@ type Fate int
 const (
 	// Stays means that the leader keeps running and can commit.
 	Stays Fate = iota + 1
-	// Moves means that another broker takes over and can commit.
+	// Moves means that another broker becomes the leader, and has enough in-sync replicas to accept writes.
 	Moves
 	// CommitsFail means that the partition would have a leader, but too few in-sync replicas to accept writes. The
 	// coordinator then returns errors for offset commits.
@@ -130,9 +131,9 @@ const (
 	NoCoordinator
 )
 
-// IfStopped returns the leader of the partition and its fate after the given brokers have stopped together. The leader is
-// [kafkawire.NoNode] if there is none or if it is not known. minInSync is the topic's min.insync.replicas, or 0 if it is
-// not known.
+// IfStopped predicts what happens to the partition if the given brokers stop together. It returns the partition's leader
+// after the stop, and the partition's [Fate]. The leader is [kafkawire.NoNode] if there is none or if it is not known.
+// minInSync is the topic's min.insync.replicas, or 0 if that value is not known.
 //
 // The result is exact for the state that Metadata shows, provided that the cluster has a controller and
 // [Partition.OrderUnknown] is false. It assumes that no unclean election happens. If the cluster may have no controller,

@@ -18,8 +18,8 @@ func RestartCost(t kafkawire.KeyType) string {
 	}
 }
 
-// ResizeAdvice returns the steps to take after the partition count of an internal topic has changed. They are meant to
-// lose as few offsets or transactions as possible.
+// ResizeAdvice returns the steps to take after the partition count of an internal topic has changed. The steps aim to lose
+// as few offsets or transactions as possible.
 func ResizeAdvice(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
