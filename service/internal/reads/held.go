@@ -80,8 +80,8 @@ func (c *call) hold(key any, u use) bool {
 	return true
 }
 
-// Reserve charges the call in ctx for memory that the call allocates itself. If the memory is not available, Reserve
-// returns an error, and cancels the call unless ctx is [Optional].
+// Reserve charges the call in ctx for memory that the call allocates itself. If that would exceed the memory limit,
+// Reserve returns an error. It then also cancels the whole call, unless ctx comes from [Optional].
 func Reserve(ctx context.Context, bytes int64) error {
 	c := callOf(ctx)
 	if c == nil {
@@ -113,9 +113,9 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// If no other call holds memory, report this call's total need: the refused bytes plus the bytes that this call already
-	// holds. Otherwise report only the refused bytes, because the total would mislead. How much memory a call holds at once
-	// depends on the order of its reads, and concurrent calls change that order.
+	// Choose the Need to report. If no other call holds memory, report the refused request's bytes plus the bytes that this
+	// call already holds. Otherwise report only the refused request's bytes. The sum would then mislead, because the memory
+	// that a call holds at once depends on the order of its reads, and concurrent calls change that order.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

@@ -15,10 +15,10 @@ import (
 // second read (see the field bypass). A call never gets the result of a read that started before the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared, which keeps list calls from delaying more urgent calls, such as ok-to-stop. (A list call
-	// only lists or counts; see [ForList].) A list call that waits for a hung broker holds on to its results from the other
-	// brokers. Each ID may have at most maxLargeResults large results in use, so those results could block further reads.
-	// Therefore, while a list call holds a large result for an ID, the urgent calls read that ID through bypass.
+	// bypass is a second Shared, which keeps list calls (see [ForList]) from delaying urgent calls, such as ok-to-stop.
+	// While a list call holds a large result for an ID, urgent calls read that ID through bypass. Otherwise they might have
+	// to wait, because only maxLargeResults large results may be in use for each ID. A list call can hold a result for a
+	// long time: it keeps the results from the other brokers while it waits for a hung broker.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -71,10 +71,10 @@ const (
 	// began before the read started, but had to read something else first. Calls that began later may not use the result.
 	keepFor = 5 * time.Second
 
-	// maxLargeResults is how many results larger than largeResult may be in use for one ID of a [Shared], such as one
-	// broker. If memory is tight, only one may be in use. Calls that begin at different times need separate results. So
-	// without this limit, results would pile up while the calls wait for a hung broker. When the limit is reached, the next
-	// read waits, and all calls that arrive meanwhile share that read.
+	// maxLargeResults is how many large results (see largeResult) may be in use at once. The limit applies to each ID of a
+	// [Shared] separately, for example to each broker. If memory is tight, only one large result may be in use. Calls that
+	// begin at different times need separate results. So without this limit, results would pile up while the calls wait for
+	// a hung broker. When the limit is reached, the next read waits, and all calls that arrive meanwhile share that read.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
@@ -92,9 +92,9 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to a list call, which is an RPC that only lists or counts. The mark keeps list calls from
-// delaying more urgent calls, such as ok-to-stop. While a list call holds a large result in memory, the urgent calls start
-// a separate read instead of waiting for that memory (see Shared.bypass).
+// ForList returns a context for a list call, which means ListKeys or ListPartitions. List calls must not delay more urgent
+// calls, such as ok-to-stop. So while a list call holds a large result, an urgent call starts a separate read, instead of
+// waiting for that result to be released (see Shared.bypass).
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
 // Get returns the result of a read from Kafka for id. began is when the calling RPC began, and Get uses only a read that
