@@ -10,8 +10,8 @@ import (
 )
 
 // A choice is advice that gives the operator two options: follow a remedy to remove a risk, or accept the risk by adding
-// flags to the command. There are no flags if the risk should not be accepted, for example because stopping fewer nodes
-// avoids it.
+// flags to the command. The field "flags" is empty if the operator should not accept the risk, for example because
+// stopping fewer nodes avoids it. The advice then offers only the remedy.
 type choice struct{ cause, remedy, flags string }
 
 var (
@@ -40,10 +40,9 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the steps of r's advice, for a report that combines the advice of all the given reasons. Several
-// reasons may have the same remedy. They then all return the same text, so that the report can drop the duplicates. That
-// text offers the --ignore flags of every reason with this remedy. If any of the given reasons advises stopping fewer
-// nodes, the text offers no flags.
+// stepsAmong returns the steps of r's advice, for a report that combines the advice of all the given reasons. Reasons with
+// the same remedy get the same text, so that the report can drop the duplicates. The text offers the --ignore flags of all
+// reasons with that remedy. It offers no flags if any of the given reasons advises stopping fewer nodes.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
@@ -78,9 +77,8 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	return s.reasonFor(t, t.String()+" "+predicate, distinct(t.noListener))
 }
 
-// reasonFor returns a Reason with the given message, and with advice that suits the affected partitions. The tally t
-// summarizes those partitions. hiddenLeaders lists the brokers that lead them or would have to lead them, but that lack
-// the listener that coordsvc uses.
+// reasonFor returns a Reason with the given message, and with advice for the partitions that t has counted. hiddenLeaders
+// lists the brokers that lead or would lead these partitions, but lack the listener that coordsvc uses.
 func (s *Stop) reasonFor(t *tally, message string, hiddenLeaders []int32) *Reason {
 	switch {
 	case t.obstacle == tooFewReplicas && s.whole: // more replicas may need more brokers, so offer a second remedy

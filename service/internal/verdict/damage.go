@@ -178,16 +178,17 @@ func (f *failures) onlyHost() string {
 	return english.Form(len(f.onlyReplica.awaited), "broker ", "one of brokers ") + english.And(distinct(f.onlyReplica.awaited))
 }
 
-// coordinatorWords holds the phrases for each internal topic: who uses the topic, and what those users can't do if their
-// partition has no leader, or rejects writes.
+// coordinatorWords holds three phrases for each internal topic. The first names the topic's users. The second says what
+// happens to them if their partition has no leader. The third says what happens to them if their partition rejects writes.
 var coordinatorWords = map[kafkawire.KeyType]struct{ users, withoutLeader, withoutWrites string }{
 	kafkawire.KeyTypeGroup:       {"groups", "they can't join or commit", "can't commit"},
 	kafkawire.KeyTypeTransaction: {"transactional ids", "their transactions can't begin or end", "can't commit"},
 	kafkawire.KeyTypeShare:       {"share partitions", "their consumers are stalled", "can't store acknowledgments"},
 }
 
-// coordinatorClauses describes the failing partitions of an internal topic in terms of their clients, such as groups that
-// can't commit. The adverb goes before the verb of each clause, and is either " already " or a single space.
+// coordinatorClauses returns clauses that say how clients are affected by the failing partitions of an internal topic. For
+// example, a clause may say that groups can't commit. The argument "adverb" goes before the verb of each clause, and is
+// either " already " or a single space.
 func (f *failures) coordinatorClauses(topic *inspect.Topic, adverb string) (list []string) {
 	words := coordinatorWords[topic.KeyType]
 	subject := func(count int) string {

@@ -92,9 +92,10 @@ func (s *Stop) removesInSync(p *placement) bool {
 	return slices.ContainsFunc(p.InSync, func(node int32) bool { return s.stops(node) && !slices.Contains(p.OnFailedDisk, node) })
 }
 
-// inSync reports whether a node is in the partition's ISR and is alive. With ZooKeeper, a dead broker stays in the ISR
-// for a moment, so the node must also be in Metadata's broker list. KRaft needs no such check: an ISR member that is
-// missing from the list is alive, and only lacks the listener that coordsvc uses.
+// inSync reports whether a node counts as an in-sync replica of the partition. With ZooKeeper, a dead broker stays in the
+// ISR for a moment, so the node must also be in Metadata's broker list. With KRaft, the ISR alone decides, because an
+// unlisted broker may be alive and only lack the listener that coordsvc uses. So with KRaft, inSync is also true for a
+// dead broker that remains in the ISR of a leaderless partition.
 func (s *Stop) inSync(p *placement, node int32) bool {
 	justDied := s.facts.Quorum.ZooKeeper && !s.runs(node)
 	return slices.Contains(p.InSync, node) && !justDied

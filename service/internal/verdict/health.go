@@ -42,8 +42,7 @@ func (s *Stop) repairDisks(message string) *Reason {
 
 // failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It leaves out
 // the brokers in --ignore-broker. It also leaves out the brokers that are about to stop, because a disk repair requires a
-// stop anyway. The exception is a partition that the is-whole command must report as leaderless. For such a partition, no
-// broker is left out.
+// stop anyway. But if is-whole must report the partition as leaderless, no broker is left out.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk

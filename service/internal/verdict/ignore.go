@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ignorableBrokers returns the brokers that are already down and for which the advice can suggest --ignore-broker. To find
-// out whether the flag would help, it reruns the rules that blamed these brokers, as if the flag were set. It returns nil
-// if one of those rules still finds a problem. It also returns nil unless the report's worst reason has the verdict Wait.
+// ignorableBrokers returns the stopped brokers for which the advice can suggest --ignore-broker. It returns nil unless the
+// report's verdict is Wait. To test whether the flag would help, ignorableBrokers pretends that the flag is set, and
+// reruns each rule that blamed a broker for being down. If one of those rules still finds a problem, the result is nil.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	var stopped partitions.Nodes
 	var caused []string
@@ -56,16 +56,16 @@ func (r *Report) goOnWithout(brokerText string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), brokerText, state)
 }
 
-// awaitsLeader reports whether is-whole must report p as leaderless. For ok-to-stop, the result is always false. The
-// result is also false if every replica is gone. A replica is gone if --ignore-broker lists its broker, and the replica is
-// down or out of sync (see [Stop.isGone]).
+// awaitsLeader reports whether is-whole must report the partition as leaderless. It must do so if the partition has no
+// leader and at least one of its replicas is not gone. A replica is gone if it doesn't work and --ignore-broker lists its
+// broker (see [Stop.isGone]). For ok-to-stop, the result is always false.
 func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
 
-// noteIndispensable finds ignored brokers that must come back anyway. It applies only if is-whole must report p as
-// leaderless (see [Stop.awaitsLeader]). If --ignore-broker lists all of the brokers that could give p a leader again,
-// noteIndispensable adds these brokers to s.indispensable.
+// noteIndispensable records the brokers that must come back although --ignore-broker lists them. It does something only if
+// is-whole must report the partition p as leaderless (see [Stop.awaitsLeader]). If --ignore-broker lists every broker that
+// could give p a leader again, noteIndispensable adds these brokers to s.indispensable.
 func (s *Stop) noteIndispensable(p *placement) {
 	if s.awaitsLeader(p) && partitions.NodesOf(p.ToStart()).Without(s.IgnoreBrokers) == nil {
 		s.indispensable = partitions.NodesOf(s.indispensable, p.ToStart())

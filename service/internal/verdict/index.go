@@ -122,9 +122,9 @@ func (s *Stop) addResilientTopics() {
 }
 
 // concernedTopics yields each user topic to check, together with the partitions to check in that topic. For is-whole, it
-// yields all user topics. For ok-to-stop, it yields the topics that have a replica on a stopping broker, except for the
-// topics that addResilientTopics has already counted as safe. It may yield all partitions of such a topic, even partitions
-// without a replica on a stopping broker. The slice of partitions is valid only until the next iteration.
+// yields all user topics. For ok-to-stop, it yields the topics that have a replica on a stopping broker, but skips the
+// topics that addResilientTopics has already counted as safe. The partitions may include some that have no replica on a
+// stopping broker. The slice of partitions is valid only until the next iteration.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

@@ -100,8 +100,8 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 		}
 	}
 
-	// Kafka's own topics are ignored only by a pattern that begins with __. Otherwise "*" would accidentally accept an
-	// outage of consumer groups or of tiered storage.
+	// Only an --ignore-topic pattern that begins with __ can match Kafka's own topics. Without this rule, "*" would make the
+	// verdict overlook an outage of consumer groups or of tiered storage.
 	j.ignoreMatches(distinct(own), filter(j.IgnoreTopics, func(pattern string) bool { return strings.HasPrefix(pattern, "__") }))
 	for topics := range slices.Chunk(visible, maxMatcherNames) {
 		if err := interrupted(); err != nil {

@@ -15,7 +15,7 @@ type Partition struct {
 
 	Topic *inspect.Topic
 
-	// NextLeader is the leader once the requested brokers have stopped, or [kafkawire.NoNode].
+	// NextLeader is the broker that would lead the partition after the planned stop, or [kafkawire.NoNode].
 	NextLeader int32
 	Fate       partitions.Fate
 	// Keys is the number of groups or transactional ids in the partition. It is 0 if Fate is Stays, because coordsvc
@@ -34,7 +34,8 @@ func (p Partition) lacksListener() bool {
 // Partitions is a list that is sorted by key type, and then by partition number.
 type Partitions []Partition
 
-// WithFate returns the partitions with one of the fates, or nil.
+// WithFate returns the partitions whose Fate (what happens to the partition if the brokers stop) is one of the given
+// values. It returns nil if there are none.
 func (list Partitions) WithFate(fates ...partitions.Fate) Partitions {
 	return filter(list, func(p Partition) bool { return slices.Contains(fates, p.Fate) })
 }

@@ -33,8 +33,8 @@ const maxMatcherNames = 64
 // one by one would be too slow. A call may have 256 patterns, and a pattern such as *aaab* takes len(pattern) * len(name)
 // steps for each name.
 type matcher struct {
-	// The field having indexes the names by character and position. For example, having['x'][n] is the set of names with an
-	// x at position n. having['?'][n] is the set of names with any character at position n.
+	// having['x'][n] is the set of topic names that have an x at position n, and likewise for other characters.
+	// having['?'][n] is the set of names that have any character at position n.
 	having [utf8.RuneSelf][]nameSet
 	// ofLength[n] are the names with n characters.
 	ofLength []nameSet
@@ -116,10 +116,10 @@ func stretch(matching []nameSet) {
 	}
 }
 
-// narrow drops the topic names that don't fit the pattern's next character, which is not a star. It reports whether any
-// name remains. matching[n] holds the names that fit the pattern so far, assuming that its stars have consumed n
-// characters. Under the same assumption, having[n] holds the names whose next character fits. narrow reduces matching[n]
-// to the names that are in both sets.
+// narrow applies one pattern character, other than a star, to the names that still match. It reports whether any name
+// remains. In both slices, the index n is the number of characters that the pattern's stars have consumed so far.
+// matching[n] holds the names that match up to this point, and having[n] holds the names whose next character fits. narrow
+// removes from matching[n] the names that are not in having[n].
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 	for n, names := range having[:len(matching)] {

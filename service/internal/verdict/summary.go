@@ -119,9 +119,9 @@ func (s *Summary) addNotChecked(gaps []inspect.Gap) {
 	}
 }
 
-// headline returns a new Summary whose headline has three parts: the sentence from [Report.answer], the separator and the
-// cause. If the headline can't be made to fit in maxHeadline bytes, the cause goes into Effects instead, and the field
-// Cause stays empty.
+// headline starts a Summary. It builds the headline by joining the sentence from [Report.answer], the separator and the
+// cause. If that can't be made to fit in maxHeadline bytes, the headline leaves out the cause. The cause then goes into
+// Summary.Effects instead of Summary.Cause.
 func (r *Report) headline(separator, cause string) Summary {
 	answer := r.answer(r.clusterName())
 	if cause == "" {
@@ -189,8 +189,8 @@ func (s *Summary) addEffects(clauses []string, except ...string) {
 	}
 }
 
-// lead returns the Reason that the headline gives as the cause of the verdict. It picks the most urgent Reason that
-// [Report.leading] returns.
+// lead returns the Reason that the headline gives as the cause of the verdict. It is the most urgent of the candidates
+// from [Report.leading].
 func (r *Report) lead() Reason {
 	return slices.MinFunc(r.leading(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
 }
@@ -214,8 +214,9 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the operator's next step. The step normally comes from lead, the reason in the headline. But if waiting
-// would resolve lead, action prefers the first reason that waiting won't resolve. It always keeps lead if lead blames
+// action returns the operator's next step. The argument is the lead reason, which is the reason in the headline. The step
+// comes from the lead reason, with one exception. If waiting would resolve the lead reason but not some other reason, the
+// step comes from the first reason that waiting won't resolve. The exception doesn't apply if the lead reason blames
 // brokers that are down, or advises stopping fewer nodes.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })

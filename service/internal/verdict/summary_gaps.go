@@ -6,9 +6,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// markGapsInSummary sets InSummary on each gap (a fact that coordsvc could not check) for which the summary already says
-// what to do. The summary recommends only one action. So markGapsInSummary takes the reasons that recommend the same
-// action, and marks the gaps that those reasons cover (see Reason.covers).
+// markGapsInSummary sets InSummary on a gap (a fact that coordsvc could not check) if the summary already says what to do
+// about that gap. The summary recommends only one action, so reasons with a different action are skipped. Reason.covers
+// says which gaps a reason's action deals with.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
 		if reason.covers == nil || reason.action != r.Summary().Action {

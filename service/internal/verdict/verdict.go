@@ -69,7 +69,7 @@ type Reason struct {
 
 	// Message is a clause, in lower case and without a period. Advice consists of whole sentences.
 	Message, Advice string
-	// Brokers are the brokers to wait for or to check.
+	// Brokers are the brokers that the operator should wait for or check.
 	Brokers      []int32
 	WaitingHelps bool
 
@@ -78,7 +78,7 @@ type Reason struct {
 	// sets it for all other rules.
 	isFault bool
 	// covers reports whether Reason.action already says what to do about a gap (a fact that coordsvc could not check). If
-	// so, the gap need not be shown separately. The function may be nil.
+	// so, the gap need not be shown separately. This field may be nil.
 	covers func(inspect.Gap) bool
 	choice choice // the remedy and any --ignore flags in Advice; zero if Advice was not built from a [choice]
 
@@ -97,8 +97,9 @@ type Reason struct {
 	suspects      []int32 // brokers that could not be checked, but look as if they have just failed
 }
 
-// complete sets a reason's Name and Verdict from its rule, and gives defaults to the fields that the rule left empty. If
-// r.outageFirst is set, it also puts the advice for the outage before the rule's own advice.
+// complete copies Name and Verdict from the rule that produced the reason, and gives defaults to the fields that the rule
+// left empty. If r.outageFirst is set, complete also puts s.outage, the advice for bringing back failed nodes, before the
+// rule's own advice.
 func (r *Reason) complete(from rule, s *Stop) {
 	r.Name, r.Verdict = from.name, from.verdict
 	r.isFault = r.isFault || r.Verdict != Unknown
@@ -130,8 +131,8 @@ type Report struct {
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists the facts that coordsvc could not check. NotChecked lists the gaps that could hide a problem, but that
-	// don't make the verdict Unknown. These gaps are in both lists.
+	// Gaps lists the facts that coordsvc could not check. NotChecked is a subset of Gaps. It holds the gaps that could hide
+	// a problem, but don't make the verdict Unknown.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
