@@ -5,11 +5,10 @@
 //
 // # Running the drill
 //
-// SEED, STATES and MINUTES are variables of "make drill". SEED is the first seed. The drill stops once it has checked the
-// number of states in STATES, or has run for about the number of minutes in MINUTES. "make drill SEEDS=7,12" repeats only
-// the states of those seeds. CLUSTERS=2 runs two clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another
-// build. If the drill finds a wrong answer or can't build a state, it fails and keeps the logs. "make test-kafka" runs a
-// few fixed seeds.
+// "make drill" takes several variables. SEED is the first seed. STATES is how many cluster states to check, one per seed.
+// MINUTES is an approximate limit on the running time. SEEDS=7,12 runs only the seeds 7 and 12. CLUSTERS=2 runs two
+// clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another build. If the drill finds a wrong answer or
+// can't build a state, it fails and keeps the logs. "make test-kafka" runs a few fixed seeds.
 //
 // Some states have a transient fault, such as a quick restart of a broker. Whether that fault exposes a wrong answer
 // depends on timing, so REPEATS sets how many times the drill injects it. Repetitions that could not have caught a wrong
@@ -36,12 +35,12 @@
 //   - In two, Kafka is healthy, but coordsvc has a slow link, a lost or late response, or connections that are reset or
 //     silently dropped. In some of these states, topics are being created and reassigned instead.
 //
-// Six out of sixty seeds get a transient fault instead. They come from the first two items of the list above. For each
-// Kafka version, one seed kills a broker and restarts it at once, and another seed pauses a broker until its session
-// expires. When the broker is back, the drill keeps one of its replicas out of sync for a while. The drill polls
-// ok-to-stop and is-whole throughout, on the command line and over REST. coordsvc reaches Kafka through proxies that
-// accept every connection. The drill also starts four calls before the fault. It holds back Kafka's ListGroups responses
-// to these calls until the broker is back.
+// Six out of sixty seeds get a transient fault instead. These six would otherwise get one of the first two states in the
+// list above. For each Kafka version, one seed kills a broker and restarts it at once, and another seed pauses a broker
+// until its session expires. When the broker is back, the drill keeps one of the broker's replicas out of sync for a
+// while. The drill polls ok-to-stop and is-whole throughout, on the command line and over REST. coordsvc reaches Kafka
+// through proxies that accept every connection. The drill also starts four calls to coordsvc before the fault. To keep
+// these calls running, the drill holds back Kafka's ListGroups responses until the broker is back.
 //
 // After the drill has repaired the faults, coordsvc must recover within two minutes. The limit is one minute if the faults
 // left Kafka healthy, as a slow link does.
@@ -57,16 +56,16 @@
 //   - If coordsvc says that commits or writes fail, now or after a stop, the witness's commits or writes must fail.
 //   - A broker reported as down must have exited, or be hung and dropped by Kafka. All commands must name the same brokers.
 //   - A broker reported as starting must be loading its logs.
-//   - The first step of the advice must do no harm, and must be able to help. Where it can, the drill carries it out.
+//   - The first step of coordsvc's advice must do no harm, and must be able to help. If possible, the drill takes that step.
 //   - If a metric would fire an alert about Kafka, Kafka must really have that fault.
 //   - If Kafka has no fault, an UNKNOWN answer, an error or a refused stop must name the problem that coordsvc really has.
 //     A single cut connection is no such problem, because coordsvc must retry the request.
 //
-// A transient fault hits one of three brokers. Meanwhile, the witness keeps reading the ISRs from the other
-// two. SAFE is wrong if the broker to stop has the only in-sync replica of a partition, and "healthy" is
-// wrong if that partition is under-replicated. But the ISR may shrink after coordsvc's last check, while the
-// answer is on its way. So an answer counts as wrong only if both brokers had been reporting the shrunken
-// ISR for more than one second when the answer arrived.
+// A transient fault hits one of three brokers. Meanwhile, the witness (the drill's own Kafka client) keeps reading the
+// ISRs from the other two. SAFE is wrong if the broker to stop has the only in-sync replica of a partition, and "healthy"
+// is wrong if that partition is under-replicated. But the ISR may shrink after coordsvc's last check, while the answer is
+// on its way. So an answer counts as wrong only if both brokers had been reporting the shrunken ISR for more than one
+// second when the answer arrived.
 //
 // A repetition of the transient fault counts only if it could have caught a wrong answer. Two conditions must hold. First,
 // each polled command must have answered SAFE or "healthy" both before the fault and after the repair. Second, the four
