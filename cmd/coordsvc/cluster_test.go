@@ -404,7 +404,7 @@ func TestDemoExampleCommandsUseTheProgramPathThatTheUserRan(t *testing.T) {
 }
 
 // The grpcurl command that the demo prints must work whether or not grpcurl is installed.
-func TestDemoSuggestsRunningGrpcurlWithGoIfItIsNotInstalled(t *testing.T) {
+func TestDemoSuggestsRunningGrpcurlViaGoIfGrpcurlIsNotInstalled(t *testing.T) {
 	tools := t.TempDir()
 	install := func(name string) {
 		require.NoError(t, os.WriteFile(filepath.Join(tools, name), []byte("#!/bin/sh\n"), 0o755))

@@ -24,7 +24,7 @@ func failedCall(t *testing.T, retriable string) error {
 // Each letter in the field "script" is the result of one OkToStop call, and the last letter repeats. S, N and W are the
 // verdicts SAFE, NOT_SAFE and WAIT. L is WAIT from a call that takes 2 seconds, and P is WAIT with the reason NOT_SERVED.
 // E is a retriable error, and X is a permanent error.
-func TestOkToStopWithWaitPollsUntilTheVerdictHasBeenSafeLongEnough(t *testing.T) {
+func TestOkToStopWithWaitPollsUntilTheAnswerHasBeenSafeLongEnough(t *testing.T) {
 	const second = time.Second
 	for name, c := range map[string]struct {
 		script           string
@@ -95,7 +95,7 @@ func scriptedResponse(t *testing.T, step byte) (*coordsvcv1.OkToStopResponse, er
 	return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_WAIT, WaitingHelps: true}, nil
 }
 
-func TestOkToStopAndIsWholeRejectInvalidArguments(t *testing.T) {
+func TestOkToStopAndIsWholeCommandsRejectInvalidArguments(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")

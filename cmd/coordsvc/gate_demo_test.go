@@ -16,7 +16,7 @@ import (
 
 // If the settings leave it unclear whether the user means the demo or another cluster, ok-to-stop and is-whole must refuse
 // to run. Otherwise a user could mistake a result about the demo for a result about their own cluster.
-func TestClusterCheckCommandsRejectSettingsThatMixDemoAndRealClusters(t *testing.T) {
+func TestOkToStopAndIsWholeCommandsRejectSettingsThatMixDemoAndRealClusters(t *testing.T) {
 	t.Parallel()
 	const (
 		demo    = "COORDSVC_SERVER=$url "
@@ -89,7 +89,7 @@ func TestClusterCheckCommandsRejectSettingsThatMixDemoAndRealClusters(t *testing
 	}
 }
 
-func TestServerEnvVarOverridesBrokersEnvVarIfTheServerIsNotADemo(t *testing.T) {
+func TestCLIPrefersANonDemoServerToBrokersIfBothAreSetInTheEnvironment(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		layout := democluster.Scene("staging")
 		layout.Alter = func(_ int32, resp kafkawire.Response) {

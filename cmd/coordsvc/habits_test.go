@@ -29,7 +29,7 @@ func TestHelpOfEachClientCommandFitsInFiftyLines(t *testing.T) {
 	}
 }
 
-func TestFilterFlagsNarrowCommandOutputAndTheOutputFlagSetsItsFormat(t *testing.T) {
+func TestCommandsHonorTheirFilterAndOutputFormatFlags(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "healing")
@@ -67,7 +67,7 @@ func TestKeysCommandSendsItsFiltersToTheService(t *testing.T) {
 	require.Equal(t, outcome{0, "[a&b] [Empty Dead]\n", ""}, coordsvc(t, "keys", "--contains=a&b", "--state=Empty,Dead", "-o", "name", "--server", server))
 }
 
-func TestCLIPrintsDetailsAndWarningsFromTheServiceResponse(t *testing.T) {
+func TestCLIPrintsTheWarningsProblemsAndSkippedChecksThatTheServiceReports(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		const (

@@ -28,7 +28,7 @@ func TestIdleServiceInLookupsOnlyModeSendsNoRequestThatNeedsAnACL(t *testing.T) 
 	})
 }
 
-func TestEnablingThePartitionCheckMakesALookupsOnlyServiceNeedACLs(t *testing.T) {
+func TestLookupsOnlyModeNeedsACLsIfThePartitionsMetricIsEnabled(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t, "--admin-key-partitions-interval=30s")
 		i.poll(t, time.Minute)

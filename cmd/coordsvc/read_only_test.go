@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestReadOnlyLookupRetriesUntilABrokerRespondsOrItTimesOut(t *testing.T) {
+func TestReadOnlyLookupWaitsUpToItsTimeoutForABrokerToRespond(t *testing.T) {
 	t.Parallel()
 
 	const timeout = 30 * time.Second

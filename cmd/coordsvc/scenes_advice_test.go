@@ -23,7 +23,7 @@ var outageScenes = []string{
 	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
 }
 
-func TestAdviceRepeatsNoSentenceAndEachSuggestedIgnoreFlagRemovesAProblem(t *testing.T) {
+func TestAdviceSuggestsIgnoreFlagsThatWorkAndRepeatsNoSentence(t *testing.T) {
 	t.Parallel()
 
 	for name, rows := range scenes {
@@ -129,7 +129,7 @@ func TestIsWholeCommandWaitsForTheLastInSyncReplicaDespiteIgnoreBrokerFlag(t *te
 	})
 }
 
-func TestAdviceSuggestsCheckingTheBrokerIDOnlyIfTheBrokerHasNoReplicas(t *testing.T) {
+func TestIsWholeSuspectsAMistypedBrokerIDOnlyIfThatBrokerHasNoReplicas(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

@@ -211,14 +211,14 @@ func TestCLIChoosesServerOrBrokersFromFlagsThenEnvironmentThenFile(t *testing.T)
 	}
 }
 
-func TestConfigCommandIgnoresTheCLIServerTokenAndClusterSettings(t *testing.T) {
+func TestConfigCommandIgnoresSettingsForCallingARemoteService(t *testing.T) {
 	args := []string{"config", "--kafka-brokers=a:1", "--config"}
 	with := commandLine{args: append(args, consoletest.File(t, "server: http://a\ntoken-file: /missing")), env: []string{"COORDSVC_TOKEN=x", "COORDSVC_CLUSTER=eu"}}.run(t)
 	require.Equal(t, coordsvc(t, append(args, consoletest.File(t, ""))...), with)
 	require.Contains(t, coordsvc(t, append(args, consoletest.File(t, "token-file: tokens"))...).err, "the service reads auth.token-file")
 }
 
-func TestOkToStopRejectsASafeVerdictFromAnOutdatedService(t *testing.T) {
+func TestOkToStopCommandFailsIfAnOutdatedServiceSaysSafe(t *testing.T) {
 	const refusal = "is too old for this command: it does not check user topics or the controller quorum"
 	for _, c := range []struct {
 		response string

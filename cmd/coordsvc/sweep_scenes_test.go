@@ -151,7 +151,7 @@ func okToStopCommandFor(scene string) string {
 	return "ok-to-stop 2 --strict"
 }
 
-func TestOkToStopDetectsTheProblemInScenesWhereOneBrokerDiffersFromTheRest(t *testing.T) {
+func TestOkToStopDetectsASingleMisconfiguredOrFaultyBrokerInSimulatedScenes(t *testing.T) {
 	t.Parallel()
 
 	for name, scene := range unevenScenes {
