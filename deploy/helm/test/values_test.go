@@ -383,7 +383,7 @@ func TestDefaultValuesGiveAHighlyAvailableDeployment(t *testing.T) {
 }
 
 // With each example values file, "helm lint" must pass, and rendering must take less than a second of CPU time.
-func TestChartPassesHelmLintAndRendersWithinASecond(t *testing.T) {
+func TestChartPassesHelmLintAndRendersInUnderASecondOfCPUTime(t *testing.T) {
 	for name, path := range valuesFiles(t) {
 		for helmName, program := range helms {
 			t.Run(name+"/"+helmName, func(t *testing.T) {
