@@ -104,7 +104,7 @@ func TestUnexpiredTokenIsUsedWhileTheEndpointFails(t *testing.T) {
 	require.NoError(t, err)
 }
 
-func TestOnlyTemporaryTokenEndpointErrorsCountAsOutages(t *testing.T) {
+func TestTokenEndpointErrorsCountAsOutagesOnlyIfTheyAreTemporary(t *testing.T) {
 	serving := func(handler http.HandlerFunc) string {
 		server := httptest.NewServer(handler)
 		t.Cleanup(server.Close)
@@ -291,7 +291,7 @@ func TestOAuthClientRemembersWhetherCredentialsGoInHeaderOrBody(t *testing.T) {
 // The OAuth client may try twice: first with its credentials in the header, and then with them in the body. This endpoint
 // reads only one of those places, and answers the other attempt with "there is no client id". The client must not report
 // that error, because the attempt whose credentials were read has a more useful one.
-func TestTokenFetchReportsABadScopeOrSecretRatherThanAMissingClientID(t *testing.T) {
+func TestOAuthTokenErrorBlamesTheBadScopeOrSecretNotTheClientID(t *testing.T) {
 	for name, test := range map[string]struct {
 		inHeader      bool
 		secret, scope string
