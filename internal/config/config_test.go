@@ -358,7 +358,7 @@ func TestLoadReportsAllErrorsAtOnce(t *testing.T) {
 	}, strings.Split(err.Error(), "\n"))
 }
 
-func TestRequiredSettingIsReportedMissingOnlyIfItsSectionCouldBeRead(t *testing.T) {
+func TestRequiredSettingIsNotReportedMissingIfItsYAMLSectionIsUnreadable(t *testing.T) {
 	_, err := Load(Sources{Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, "+
 		"for example kafka-1.example:9092,kafka-2.example:9092")
@@ -544,7 +544,7 @@ func TestDurationsAreFormattedWithoutTrailingZeroUnits(t *testing.T) {
 	}
 }
 
-func TestNewFlagsCreatesFlagsOnlyForTheGivenSections(t *testing.T) {
+func TestCommandLineFlagsAreCreatedOnlyForTheGivenConfigSections(t *testing.T) {
 	flags := NewFlags("admin", "log")
 	require.Len(t, flags.settings, 5)
 	require.Empty(t, flags.values())

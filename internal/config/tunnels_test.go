@@ -17,7 +17,7 @@ func TestAddressMapParsesHostPortPairsAndRejectsInvalidOnes(t *testing.T) {
 	}
 }
 
-func TestProxySettingNeverShowsItsUsernameOrPassword(t *testing.T) {
+func TestProxyCredentialsAreHiddenWhenTheSettingIsPrintedOrRejected(t *testing.T) {
 	setting := find(table, "kafka.proxy")
 	for text, valid := range map[string]bool{
 		"ada:s3cret@p:1080": true, "socks5://ada:s3cret@p:1080/": true, "SOCKS5H://ada:s3cret@p:1080": true, "p:1080": true,
