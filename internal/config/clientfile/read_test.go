@@ -30,7 +30,7 @@ func read(t *testing.T, text string) (*File, []string, []string) {
 }
 
 // The cases are typical client properties files, as users copy them from their Kafka vendor's documentation.
-func TestReadTranslatesTypicalClientFilesToSettings(t *testing.T) {
+func TestTypicalKafkaClientPropertiesFilesAreTranslatedToSettings(t *testing.T) {
 	for name, tc := range map[string]struct {
 		text     string
 		want     []string
