@@ -147,7 +147,7 @@ func (okToStopAPI) OkToStop(context.Context, *coordsvcv1.OkToStopRequest) (*coor
 	return &coordsvcv1.OkToStopResponse{NodeIds: []int32{1}}, nil
 }
 
-func TestSuggestedCommandEscapesLeadingDashesAndCommas(t *testing.T) {
+func TestCommandShownInTheConsoleEscapesCommasAndLeadingDashesInFlagValues(t *testing.T) {
 	req := &coordsvcv1.OkToStopRequest{Racks: []string{"a,b", "-c"}, IgnoreTopics: []string{"-d*"}}
 	api := okToStopAPI{scriptedAPI{json: `{"brokers":[{"nodeId":1}]}`}, req}
 	page := httptest.NewRecorder()
@@ -155,7 +155,7 @@ func TestSuggestedCommandEscapesLeadingDashesAndCommas(t *testing.T) {
 	reply{status: page.Code, html: page.Body.String()}.requireText(t, http.StatusOK, `--strict '--ignore-topic=-d*' --rack 'a\,b' --rack=-c --server`)
 }
 
-func TestCouldNotCheckNoticeHasAWarningIconForAMissingACLOrUnlistedKeys(t *testing.T) {
+func TestConsoleShowsAWarningIconIfAnACLIsMissingOrKeysCannotBeListed(t *testing.T) {
 	for gap, colored := range map[string]bool{
 		`"kind":"SERVING"`:         false,
 		`"kind":"PARTITION_COUNT"`: false,
