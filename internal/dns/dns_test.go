@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestContextTimeoutPausesForASharedDNSQueryButNotForAnUnrelatedOne(t *testing.T) {
+func TestTimeoutIsExtendedOnlyByDNSQueriesThatTheCallerWaitsFor(t *testing.T) {
 	for name, c := range map[string]struct {
 		isShared bool
 		want     time.Duration
