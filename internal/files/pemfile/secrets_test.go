@@ -11,7 +11,7 @@ import (
 
 // If the BEGIN line has lost its closing dashes and newline, the key's data looks like part of the PEM label, and an
 // error could quote it.
-func TestErrorsDoNotShowPrivateKeyData(t *testing.T) {
+func TestErrorForADamagedPEMBeginLineDoesNotQuoteThePrivateKey(t *testing.T) {
 	data := strings.Repeat("HUNTER22", 8)
 	for _, between := range []string{"", " "} {
 		text := []byte("-----BEGIN PRIVATE KEY" + between + data + "\n" + data + "\n-----END PRIVATE KEY-----")
