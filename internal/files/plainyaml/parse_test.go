@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestSecondYAMLDocumentHasTheCorrectLineNumber(t *testing.T) {
+func TestLineNumberOfASecondYAMLDocumentCountsFromTheStartOfTheFile(t *testing.T) {
 	for text, want := range map[string]int{
 		"0\n---":          2, // nothing follows the dashes
 		"a: 1\n---\nb: 2": 3,
