@@ -68,7 +68,7 @@ func (l *limitCounter) count(setting string) int {
 	return l.counts[setting]
 }
 
-func TestEachServerLimitHasAMatchingMetricLabelValue(t *testing.T) {
+func TestServerAndMetricsUseTheSameNamesForLimits(t *testing.T) {
 	require.ElementsMatch(t, telemetry.Limits, []string{LimitCallsInFlight, LimitMemory, LimitMessageBytes, LimitWaitingKeys, LimitKeys})
 }
 

@@ -596,7 +596,7 @@ func TestOpenAPIIsServed(t *testing.T) {
 }
 
 // In addition to the documented methods, every path allows OPTIONS, and every GET path allows HEAD.
-func TestRESTPathsAllowTheirOpenAPIMethodsPlusOPTIONSAndGETPathsAlsoAllowHEAD(t *testing.T) {
+func TestAllowedRESTMethodsMatchTheOpenAPISpecApartFromOPTIONSAndHEAD(t *testing.T) {
 	var doc struct {
 		Paths map[string]map[string]json.RawMessage
 	}
