@@ -32,7 +32,7 @@ import (
 
 // Unlike the server's other limits, limits.max-waiting-keys is enforced by service.Finder. A call that exceeds this limit
 // must still get the same kind of error, and be counted in the same metric, as a call that exceeds any other limit.
-func TestFullLookupQueueRefusesCallsAndIncrementsTheLimitMetric(t *testing.T) {
+func TestLookupWithMoreKeysThanTheQueueLimitIsRefusedAndCountedInAMetric(t *testing.T) {
 	r := start(t, options{finder: service.FinderConfig{MaxWaitingKeys: 2}})
 	_, err := r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"a", "b"}})
 	require.NoError(t, err)
