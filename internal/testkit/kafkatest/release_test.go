@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestReleaseNumberDeterminesKRaftModeProtocolKeyTypesAndJars(t *testing.T) {
+func TestKRaftModeKeyTypesAndJarsAreDerivedFromTheKafkaVersion(t *testing.T) {
 	tests := []struct {
 		version   string
 		kraft     bool

@@ -119,7 +119,7 @@ func TestStubBrokerAnswersApiVersionsMetadataAndFindCoordinatorByDefault(t *test
 }
 
 // RawFind can read the stub's responses in every FindCoordinator version.
-func TestRawFindDecodesTheStubsResponseInEveryFindCoordinatorVersion(t *testing.T) {
+func TestStubBrokerAnswersFindCoordinatorInVersions0To6(t *testing.T) {
 	s := NewStub(t, StubConfig{Node: 4})
 	for v := range int16(7) {
 		got, err := RawFind(s.Addr(), v, 0, "g")
@@ -338,7 +338,7 @@ func TestStubBrokerClosesTheConnectionOnAMalformedRequest(t *testing.T) {
 	require.NotZero(t, dial(t, s).LocalAddr())
 }
 
-func TestFakeClusterAnswersFindCoordinatorWithTheExpectedBroker(t *testing.T) {
+func TestFakeClusterAnswersFindCoordinatorWithTheCoordinatorOfTheGroup(t *testing.T) {
 	c := Fake(t, 3)
 	require.Len(t, c.ListenAddrs(), 3)
 	got, err := RawFind(c.ListenAddrs()[0], 6, 0, "g")
