@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestSettingNamesAreDistinguishedFromPasswordLikeText(t *testing.T) {
+func TestRedactionTellsSettingNamesFromTextThatLooksLikeAPassword(t *testing.T) {
 	for _, name := range []string{"pool", "dial-timeout", "clientID", "awsRoleArn", "kafkaOAuthSecret", "KAFKA_1_USER", "db1.password", "größe"} {
 		require.True(t, IsName(name), name)
 	}
@@ -47,7 +47,7 @@ func TestPathRedactionKeepsRealPathsAndHidesPossibleSecrets(t *testing.T) {
 }
 
 // The secrets are 32 random bytes in hex or base64, like the output of "openssl rand".
-func TestRandomSecretsAreNotMistakenForNamesOrPaths(t *testing.T) {
+func TestRedactionDoesNotMistakeRandomSecretsForNamesOrPaths(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{31})
 	for range 1000 {
 		data := make([]byte, 32)
