@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestLongestRecordedWaitIncludesWaitsStillInProgress(t *testing.T) {
+func TestLongestWaitOfACallIsReportedEvenIfItHasNotEndedYet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		record := new(Record)
 		ctx := With(t.Context(), record)
@@ -23,7 +23,7 @@ func TestLongestRecordedWaitIncludesWaitsStillInProgress(t *testing.T) {
 	})
 }
 
-func TestWaitTimesAreNotRecordedUnlessTheContextEnablesRecording(t *testing.T) {
+func TestTimingAWaitDoesNothingIfTheContextHasNoRecorder(t *testing.T) {
 	Begin(t.Context(), Wait{Cause: Turn})()
 	require.Zero(t, Of(t.Context()).Longest())
 }
