@@ -69,7 +69,7 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 // To save allocations, the decoder cuts many short slices out of one larger block. It allocates spare room in a block only
 // after it has decoded minSharedElements elements, which the field "taken" counts. The size of a new block is then a
 // quarter of that count, but no more than the rest of the message can fill.
-func TestDecoderPreallocatesInProportionToTheMessageSize(t *testing.T) {
+func TestDecoderLimitsPreallocationByElementsDecodedAndBytesRemaining(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},
 		"large message":       {400, 4000, 99},

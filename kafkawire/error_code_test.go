@@ -24,7 +24,7 @@ func TestErrorCodesMatchApacheKafka(t *testing.T) {
 
 // This test checks the error codes against a second source, franz-go's kerr package. The known differences are listed
 // below. In those cases we follow Apache Kafka 4.4.0 (see TestErrorCodesMatchApacheKafka).
-func TestErrorCodesMatchFranzGo(t *testing.T) {
+func TestErrorCodesMatchFranzGoExceptForKnownDifferences(t *testing.T) {
 	type row struct {
 		name      string
 		retriable bool

@@ -84,7 +84,7 @@ func TestEncodeRejectsInvalidMessagesBeforeWritingAnything(t *testing.T) {
 	}
 }
 
-func TestEncodeAcceptsValidEdgeCases(t *testing.T) {
+func TestEncodeAcceptsUnusualButValidMessagesSuchAsEmptyListsAndTheLongestKey(t *testing.T) {
 	cluster := ""
 	for name, c := range map[string]struct {
 		message Request

@@ -99,7 +99,7 @@ func recordedBodies(t testing.TB, m message) []recordedBody {
 }
 
 // This test counts the exchanges in testdata/brokers.jsonl, so that we notice if a line is deleted by accident.
-func TestRecordedBrokerTrafficHasTheExpectedNumberOfExchanges(t *testing.T) {
+func TestRecordedTrafficFileHasTheExpectedRequestCountPerKafkaVersion(t *testing.T) {
 	type count struct{ answered, closed, silent int }
 	want := map[string]count{
 		"Apache Kafka 0.8.2.2":                          {answered: 90, closed: 10}, // answers every FindCoordinator as if it were v0
