@@ -68,7 +68,7 @@ func TestPoolConnectsAndReconnectsDespiteSlowDNS(t *testing.T) {
 
 // The first two IP addresses of a host name accept connections, but never respond to ApiVersions, just like Kafka 0.9. The
 // pool must not conclude that the broker at the third address is too old to support ApiVersions.
-func TestBrokerIsNotMistakenForOldKafkaIfOtherIPAddressesOfItsHostHang(t *testing.T) {
+func TestPoolNegotiatesAPIVersionsEvenIfSomeIPAddressesOfTheHostHang(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		startHungBroker(t, network, "10.0.0.1")
 		startHungBroker(t, network, "10.0.0.2")

@@ -98,7 +98,7 @@ func TestReconnectFailsWhenTheAddressNowLeadsToAnotherBroker(t *testing.T) {
 	})
 }
 
-func TestPoolPausesDescribeConfigsAfterLosingAConnectionWithOneInFlight(t *testing.T) {
+func TestPoolStopsSendingDescribeConfigsForAWhileAfterAFirewallDropsAPendingOne(t *testing.T) {
 	var firewall kafkatest.Firewall
 	behindFirewall := func(cfg *Config) {
 		dial := cfg.Dial

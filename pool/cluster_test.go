@@ -227,7 +227,7 @@ func TestWaitingCallersAreServedInOrderOfArrival(t *testing.T) {
 	})
 }
 
-func TestAcquireReportsAnExhaustedPoolOnAFullQueueOrATimeout(t *testing.T) {
+func TestAcquireFailsIfTooManyCallersWaitOrNoConnectionBecomesFreeInTime(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection, func(cfg *Config) { cfg.MaxWaiters = 2 })
@@ -607,7 +607,7 @@ func TestPoolClosesIdleConnectionsToABrokerAfterLosingAConnectionToIt(t *testing
 
 // After a broker has closed one connection, the pool stops reusing the other connections to that broker, including those
 // that callers are holding.
-func TestConnectionIsClosedOnReleaseIfItsBrokerDroppedAnotherConnection(t *testing.T) {
+func TestPoolDiscardsAReleasedConnectionIfTheBrokerClosedAnotherOne(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.First(1, kafkatest.Hangup))
@@ -729,7 +729,7 @@ func TestPanicInDialIsReturnedAsAnError(t *testing.T) {
 	requireKind(t, err, Unreachable, "broker:9092", "panic: at the disco")
 }
 
-func TestUsingALeaseAfterReleasePanics(t *testing.T) {
+func TestUsingAConnectionAfterReleasePanics(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		lease := acquire(t, newCluster(t, network, kafkatest.Addrs(stub)))
@@ -800,7 +800,7 @@ func TestCloseAbortsRequestsInFlightWhenItsContextExpires(t *testing.T) {
 }
 
 // Only the pool's own Metadata request is in flight. Close cancels that request, and has no reason to report an error.
-func TestCloseWithACanceledContextSucceedsIfNoCallerHoldsALease(t *testing.T) {
+func TestCloseWithACanceledContextSucceedsIfNoCallerHoldsAConnection(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

@@ -554,7 +554,7 @@ func TestFailedRequestClosesTheConnectionOnlyIfTheRequestWasSent(t *testing.T) {
 
 // Programs that use the deprecated Ask must keep working. Ask takes two contexts, but ignores the second one, so canceling
 // that context must not end the wait for the responses.
-func TestDeprecatedAskMethodSucceedsEvenIfItsSecondContextIsCanceled(t *testing.T) {
+func TestDeprecatedAskMethodIgnoresCancellationOfItsSecondContextArgument(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, kafkatest.After(time.Second, kafkatest.Default))

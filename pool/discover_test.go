@@ -323,7 +323,7 @@ func TestAllBrokersAreRediscoveredSoonAfterAFullOutage(t *testing.T) {
 
 // A broker that is cut off from the cluster still lists itself, but returns stale coordinators. The pool therefore goes by
 // the Metadata of the other brokers.
-func TestBrokerIsDroppedIfTheOtherBrokersNoLongerListIt(t *testing.T) {
+func TestPoolKeepsOnlyTheBootstrapAddressOfABrokerThatOthersNoLongerList(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))

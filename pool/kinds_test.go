@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestPoolClassifiesEverySupportedKafkaAPIExceptSASL(t *testing.T) {
+func TestPoolHasRequestHandlingRulesForEverySupportedKafkaAPIExceptSASL(t *testing.T) {
 	for api := range kafkawire.APIKey(maxCountedKey) {
 		spoken := kafkawire.Supported(api)
 		isLogin := api == kafkawire.APIKeySaslHandshake || api == kafkawire.APIKeySaslAuthenticate

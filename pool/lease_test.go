@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestLeaseReportsItsBrokerAsSlowOnlyIfAMuchFasterBrokerIsAvailable(t *testing.T) {
+func TestBrokerCountsAsSlowOnlyIfAHealthyConnectedBrokerIsMuchFaster(t *testing.T) {
 	const ownLatency = 30 * time.Millisecond
 
 	for name, c := range map[string]struct {

@@ -157,7 +157,7 @@ func TestErrorForARequestBlockedByAnUnansweredRequestSaysHowToRecover(t *testing
 	}
 }
 
-func TestAcquireForPreemptsARequestThatIsStuckWaitingForZooKeeper(t *testing.T) {
+func TestCallerTakesOverTheConnectionOfARequestStuckWaitingForZooKeeper(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		recalled := make(chan error, 2)
 		for broker := range 2 { // the first request is sent, and the second is queued behind it
@@ -236,7 +236,7 @@ func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T)
 	}
 }
 
-func TestPoolCanBeConfiguredNotToResendALostRequestWhileZooKeeperIsDown(t *testing.T) {
+func TestPoolCanBeSetToStopDescribeConfigsAfterADisconnectInAZooKeeperOutage(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
 		o.dropConnections()
@@ -263,7 +263,7 @@ func TestLostConnectionPausesBackgroundDescribeConfigsOnlyTemporarily(t *testing
 
 // The second DescribeConfigs call has to wait for the first, which is blocked inside a broker. The second caller holds a
 // connection while it waits, so it must give up soon.
-func TestCallerQueuedBehindABlockedZooKeeperRequestFailsQuickly(t *testing.T) {
+func TestDescribeConfigsFailsQuicklyWhileAnEarlierOneWaitsForZooKeeper(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		first := make(chan error)
 		go func() { first <- o.describeConfigs(t.Context(), 0) }()

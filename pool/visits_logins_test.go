@@ -88,7 +88,7 @@ func TestPoolBacksOffFromProbingBootstrapAddressesAfterARejectedLogin(t *testing
 	}
 }
 
-func TestBootstrapAddressesRecoverOnceTheBrokerAcceptsARotatedPassword(t *testing.T) {
+func TestBootstrapBrokersAreMarkedDownUntilTheyAcceptARotatedPassword(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		var password atomic.Pointer[string]
 		password.Store(new(testPassword))
@@ -106,7 +106,7 @@ func TestBootstrapAddressesRecoverOnceTheBrokerAcceptsARotatedPassword(t *testin
 	})
 }
 
-func TestRejectedLoginRestartsARunningBackoffAtTheSameTwoMinutes(t *testing.T) {
+func TestLoginRejectedDuringABackoffRestartsTheBackoffWithoutLengtheningIt(t *testing.T) {
 	l := logins{haveWorked: true}
 	for second := range 30 {
 		l.beginPause(int64(second+1) * int64(time.Second))
@@ -115,7 +115,7 @@ func TestRejectedLoginRestartsARunningBackoffAtTheSameTwoMinutes(t *testing.T) {
 	require.EqualValues(t, 30*time.Second+2*time.Minute, l.refusedUntil)
 }
 
-func TestBootstrapChecksBackOffLongerIfTheKDCRejectsALoginThanIfABrokerDoes(t *testing.T) {
+func TestPoolRetriesALoginLessOftenIfTheKDCRejectsItThanIfABrokerDoes(t *testing.T) {
 	for name, c := range map[string]struct {
 		token string
 		err   error
@@ -199,7 +199,7 @@ func TestPoolRarelyRedialsABootstrapAddressThatDisconnectsDuringLogin(t *testing
 	}
 }
 
-func TestPoolProbesBootstrapAddressesLessOftenIfItsTokenRequestIsRejected(t *testing.T) {
+func TestPoolBacksOffFromProbingBootstrapAddressesAfterARejectedTokenRequest(t *testing.T) {
 	refusal := errors.New("invalid_client")
 
 	for _, failure := range []error{refusal, &LoginOutageError{Service: "the token endpoint", Err: errors.New("503")}} {

@@ -95,7 +95,7 @@ func TestTryAcquireReturnsNilIfNoConnectionIsIdle(t *testing.T) {
 	})
 }
 
-func TestAcquireForErrorSaysWhetherABrokerIsUnknownDownOrNoLongerListed(t *testing.T) {
+func TestErrorSaysWhetherARequestedBrokerIsUnknownDownOrNoLongerListed(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))

@@ -98,7 +98,7 @@ func TestLowPriorityCallerCanRejectALargeResponseBeforeReadingIt(t *testing.T) {
 	})
 }
 
-func TestPrepareOpensThreeOfTheFourAllowedConnectionsInAdvance(t *testing.T) {
+func TestPreparingThePoolOpensThreeConnectionsToABrokerBeforeAnyLookup(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
