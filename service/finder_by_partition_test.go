@@ -125,7 +125,7 @@ func manyKeys(n int) []string {
 	return keys
 }
 
-func TestLargeLookupSendsOnlyASampleOfItsKeysToTheBrokers(t *testing.T) {
+func TestLargeLookupFindsAllCoordinatorsBySendingOnlyASampleOfItsKeys(t *testing.T) {
 	for _, release := range []string{"4.4.0", "2.4.1", "1.1.1"} {
 		t.Run(release, func(t *testing.T) {
 			withPartitionedCluster(t, release, func(p *partitionedCluster) {
@@ -155,7 +155,7 @@ func TestBulkLookupAsksKafkaAboutEveryKeyIfACLsAreEnabled(t *testing.T) {
 
 // The brokers may use another hash function than Apache Kafka, or another partition count than Metadata reports. The
 // Finder then can't derive one key's coordinator from another key's.
-func TestFinderAsksKafkaForEachKeyIfBrokersHashKeysInAnUnexpectedWay(t *testing.T) {
+func TestLookupSendsEveryKeyToKafkaIfBrokersHashKeysInAnUnexpectedWay(t *testing.T) {
 	for name, partition := range map[string]func(string) int32{
 		"another hash function":    func(key string) int32 { return int32(len(key)+int(key[len(key)-1])) % partitionCount },
 		"one partition fewer":      func(key string) int32 { return partitionOf(key, partitionCount-1) },

@@ -465,7 +465,7 @@ func TestLookupReturnsPartialResultsIfAnOldBrokerHangsOnOneKey(t *testing.T) {
 
 // FindCoordinators stops retrying before the caller's deadline, so that its response arrives in time. The margin is a tenth
 // of the caller's timeout, but at most 100 ms.
-func TestFindCoordinatorsReturnsShortlyBeforeTheCallersDeadline(t *testing.T) {
+func TestFindCoordinatorsStopsRetryingShortlyBeforeTheCallersDeadline(t *testing.T) {
 	for timeout, want := range map[time.Duration]time.Duration{
 		100 * time.Millisecond: 90 * time.Millisecond,
 		time.Second:            900 * time.Millisecond,

@@ -152,7 +152,7 @@ func TestKeysThatMakeBrokersDisconnectDoNotFailOtherCallersLookups(t *testing.T)
 
 // After two closed connections, the Finder suspects a bad key and retries the keys in small batches, one batch at a time.
 // If one of these batches gets no response, it must not hold up the others for long.
-func TestLookupFinishesQuicklyIfARetryHangsAfterTwoClosedConnections(t *testing.T) {
+func TestOneHungBatchDoesNotStallALookupThatIsRetriedInSmallBatches(t *testing.T) {
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var seen atomic.Int64
 		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {
@@ -240,7 +240,7 @@ func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
 // The first broker takes 1.5 s to send an invalid response, and the second broker doesn't respond. The Finder now suspects
 // that the key causes the failures, so it would normally wait only 0.25 s for the third response. Here it must wait
 // longer, because the first response has shown that the brokers are slow.
-func TestThirdLookupAttemptWaitsLongEnoughForASlowBroker(t *testing.T) {
+func TestLookupWaitsForASlowThirdBrokerAfterTwoBrokersFailed(t *testing.T) {
 	const takes = 1500 * time.Millisecond
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var seen atomic.Int64

@@ -32,7 +32,7 @@ func (n *line) takeKeys(most int, broker string) []string {
 	return keys
 }
 
-func TestBatchesAlternateBetweenKeysOfSmallAndLargeLookups(t *testing.T) {
+func TestSmallAndLargeLookupsTakeTurnsFillingFindCoordinatorBatches(t *testing.T) {
 	n := newLine(3, 4)
 	require.Equal(t, []string{"short-0", "short-1"}, n.takeKeys(2, ""))
 	require.Equal(t, []string{"long-0", "long-1"}, n.takeKeys(2, ""))
@@ -41,7 +41,7 @@ func TestBatchesAlternateBetweenKeysOfSmallAndLargeLookups(t *testing.T) {
 	require.Empty(t, n.takeKeys(2, ""))
 }
 
-func TestKeyMovedBetweenLookupQueuesIsDequeuedOnlyOnce(t *testing.T) {
+func TestKeyMovedToTheQueueForSmallLookupsIsDequeuedOnlyOnce(t *testing.T) {
 	n := newLine(1, 4)
 	n.moveToShortQueue(n.keys["long-3"])
 	require.Equal(t, []string{"short-0", "long-3"}, n.takeKeys(10, ""))
@@ -74,7 +74,7 @@ func TestDequeuingABatchOfKeysDoesNotCopyTheQueue(t *testing.T) {
 
 // If the requests that contain a key are lost repeatedly, the Finder suspects that key and sends it in smaller batches.
 // The field atMost holds the largest batch size that is allowed for the key.
-func TestLookupBatchDoesNotExceedTheBatchSizeLimitOfAnyOfItsKeys(t *testing.T) {
+func TestKeysSuspectedOfBreakingRequestsAreSentInSmallerBatches(t *testing.T) {
 	n := newLine(6, 0)
 	for i, atMost := range []int{8, 3, 8, 1, 8, 8} {
 		n.keys[fmt.Sprint("short-", i)].atMost = atMost

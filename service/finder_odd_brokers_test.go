@@ -321,7 +321,7 @@ func simulateOddBrokers(t *testing.T, try func(testing.TB, environment, *kafkate
 	}
 }
 
-func TestMisbehavingBrokerCasesHaveUniqueNames(t *testing.T) {
+func TestTableOfMisbehavingFakeBrokersHasNoDuplicateNames(t *testing.T) {
 	seen := make(map[string]bool)
 	for _, b := range kafkatest.OddBrokers() {
 		require.NotEmpty(t, b.Name)

@@ -78,7 +78,7 @@ func TestExplainReportsAnInvalidResponseEvenIfTheRetryGoesUnanswered(t *testing.
 	require.Equal(t, "INVALID_ANSWER", resp.GetResults()[0].GetExplanation().GetFinding())
 }
 
-func TestKeysAreSplitIntoChunksByTotalSizeAndByCount(t *testing.T) {
+func TestLookupKeysAreSplitIntoBatchesLimitedByBytesAndKeyCount(t *testing.T) {
 	half := strings.Repeat("k", maxBatchBytes/2)
 	require.Equal(t, [][]string{{half, half}, {"a", "b", "c"}, {"d"}}, splitKeys([]string{half, half, "a", "b", "c", "d"}, 3))
 }

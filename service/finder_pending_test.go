@@ -59,7 +59,7 @@ func (r *rig) warmConnections(connections int) {
 	r.forgetRequests()
 }
 
-func TestBatchIsDelayedOnlyWhenMoreThan16KeysArePending(t *testing.T) {
+func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		check := func() {
 			t.Helper()
@@ -94,7 +94,7 @@ func TestBatchIsDelayedOnlyWhenMoreThan16KeysArePending(t *testing.T) {
 
 // A busy Finder delays a batch briefly to collect more keys. 17 pending lookups of the same key make the Finder busy, just
 // as 17 different keys do.
-func TestRepeatedLookupsOfOneKeyCountAsLoadAndMakeTheNextBatchLinger(t *testing.T) {
+func TestManyPendingLookupsOfOneKeyDelayTheNextBatch(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)
 		r.withResponsesHeld(func(wg *sync.WaitGroup) {
@@ -108,7 +108,7 @@ func TestRepeatedLookupsOfOneKeyCountAsLoadAndMakeTheNextBatchLinger(t *testing.
 	})
 }
 
-func TestBatchStopsWaitingForMoreKeysOnce100AreQueued(t *testing.T) {
+func TestLookupBatchIsSentEarlyOnce100KeysAreQueued(t *testing.T) {
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		for _, c := range []struct{ keys, requests int }{{99, 1}, {100, 2}} {
 			r.warmConnections(3)
@@ -191,7 +191,7 @@ func TestLargeCallToOldBrokersDoesNotStarveSingleKeyCalls(t *testing.T) {
 
 // The Finder splits a large call into many batches. They must not all wait for a connection at once, because the pool
 // rejects any waiters beyond MaxWaiters.
-func TestLargeLookupSucceedsEvenIfOnlyOneBatchMayWaitForAConnection(t *testing.T) {
+func TestLargeLookupSucceedsEvenIfThePoolAllowsOnlyOneWaiter(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 2, release, service.FinderConfig{ChunkKeys: 10}, func(r *rig) {

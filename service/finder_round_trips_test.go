@@ -126,7 +126,7 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 
 // One of three brokers takes 100 ms per key. If the Finder spread the 100 keys evenly over the 12 connections, each would
 // get up to 9 keys, and a call would take 920 ms, including the 20 ms round trip.
-func TestOneSlowBrokerAddsLittleDelayToLookupsOnOldKafkaVersions(t *testing.T) {
+func TestLookupOf100KeysOnOldKafkaWaitsForOnlyAFewResponsesFromASlowBroker(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
 		// usualTime is how long a call takes if each connection to the slow broker gets only the minimum batch of 4 keys.
@@ -149,7 +149,7 @@ func TestOneSlowBrokerAddsLittleDelayToLookupsOnOldKafkaVersions(t *testing.T) {
 
 // On a low-latency network, an extra round trip costs less than waiting for the slowest of several large batches. So the
 // Finder sends smaller batches, and leaves the remaining keys in the queue for whichever connection is free first.
-func TestBatchesForOldBrokersShrinkOnALowLatencyNetwork(t *testing.T) {
+func TestFewerLookupsArePipelinedToOldBrokersOnALowLatencyNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kafka := newOldKafka(t, 1, 200*time.Microsecond)
 		kafka.meanCallTime(1, 3, 100) // lets the pool measure the latency

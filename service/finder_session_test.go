@@ -77,7 +77,7 @@ func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T
 // The broker has lost the SASL sessions of all open connections. On those connections, it answers each lookup with
 // ILLEGAL_SASL_STATE after a delay. A key gets only one retry after that error, so the retry must use a new connection.
 // That holds even for the first keys to fail, when the other old connections have not yet returned an error.
-func TestLookupSucceedsAfterAnOldBrokerLosesItsSASLSessions(t *testing.T) {
+func TestLookupSucceedsAfterABrokerLosesItsSASLSessions(t *testing.T) {
 	inSimulation(t, 1, "2.8.2", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(30*time.Millisecond, kafkatest.Default))
 		r.requireFound(r.find(10*time.Second, keysOf(100, "warm")...)) // opens several connections

@@ -158,7 +158,7 @@ func TestOkToStopReturnsAnErrorForABrokerThatIsStarting(t *testing.T) {
 	})
 }
 
-func TestAdviceAfterQuorumLossIsToStartADownBrokerFirstOnlyIfItWasAVoter(t *testing.T) {
+func TestAdviceOnQuorumLossBeginsWithStartingADownBrokerOnlyIfItIsAVoter(t *testing.T) {
 	for want, voters := range map[string][]int32{
 		`^Start broker 3\. If that doesn't bring the quorum back`:                      {1, 2, 3},
 		`^Check that a majority of the controllers.* Once the quorum is back, start b`: {7, 8, 9},

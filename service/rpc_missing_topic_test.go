@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestVerdictIsUnknownIfAnInternalTopicMissingFromMetadataMightExist(t *testing.T) {
+func TestOkToStopSaysUnknownIfAnInternalTopicMissingFromMetadataMightExist(t *testing.T) {
 	t.Parallel()
 
 	const slowLink = 300 * time.Millisecond

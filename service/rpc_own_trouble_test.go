@@ -137,7 +137,7 @@ func TestTimeoutOnASlowNetworkSuggestsTheTimeoutFlagNotAKafkaOutage(t *testing.T
 	}
 }
 
-func TestSingleLostResponseIsNotReportedAsAnOutage(t *testing.T) {
+func TestSingleLostRequestIsNotReportedAsAnOutage(t *testing.T) {
 	t.Parallel()
 	for _, api := range []kafkawire.APIKey{
 		kafkawire.APIKeyMetadata, kafkawire.APIKeyOffsetFetch, kafkawire.APIKeyDescribeQuorum, kafkawire.APIKeyDescribeConfigs,
@@ -221,7 +221,7 @@ func TestFailedLoginAtTheCoordinatorIsNotReportedAsAnOutage(t *testing.T) {
 	})
 }
 
-func TestSlowOkToStopRecordsWhichBrokerRequestTookLongest(t *testing.T) {
+func TestOkToStopRecordsTheAPIAndBrokerOfItsSlowestRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("hidden-topic")
 		layout.Alter = func(_ int32, resp kafkawire.Response) {

@@ -67,7 +67,7 @@ func withWaitingCommits(resp kafkawire.Response) {
 	}
 }
 
-func TestShareStatePartitionsAreListedAsHealthyIfTheCoordinatorCannotBeChecked(t *testing.T) {
+func TestShareStatePartitionsAreReportedHealthyIfTheCoordinatorCannotBeChecked(t *testing.T) {
 	type changes []func(kafkawire.Response)
 	const calls, brokers = 3, 3
 	for name, c := range map[string]struct {
@@ -127,7 +127,7 @@ func TestShareStatePartitionsAreListedAsHealthyIfTheCoordinatorCannotBeChecked(t
 	}
 }
 
-func TestIsWholeRPCBlamesADeadFollowerIfAShareCoordinatorStalls(t *testing.T) {
+func TestIsWholeRPCReportsBothAStalledShareCoordinatorAndADeadBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("crashed")
 		layout.Alter = func(_ int32, resp kafkawire.Response) { withWaitingCommits(resp) }
