@@ -28,7 +28,7 @@ func (s *fakeCluster) ignoreFirstDescribeConfigs(t *testing.T) context.Context {
 	return ctx
 }
 
-func TestInspectorResendsAnUnansweredDescribeConfigsRequest(t *testing.T) {
+func TestUnansweredDescribeConfigsRequestIsSentAgain(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		ctx := s.ignoreFirstDescribeConfigs(t)
@@ -39,7 +39,7 @@ func TestInspectorResendsAnUnansweredDescribeConfigsRequest(t *testing.T) {
 	})
 }
 
-func TestExplainOfAMissingOffsetsTopicResendsAnUnansweredDescribeConfigs(t *testing.T) {
+func TestExplainRetriesAnUnansweredDescribeConfigsIfTheOffsetsTopicIsMissing(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		s.topics = nil

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-func TestCompactMetadataDecodingMatchesTheRegularDecoder(t *testing.T) {
+func TestMemorySavingMetadataDecoderReturnsTheSameTopicsAsTheRegularOne(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	someNodes := func() (nodes []int32) {
 		for range random.IntN(4) {

@@ -30,7 +30,7 @@ func (s *fakeCluster) refuseLookups(code kafkawire.ErrorCode) {
 	}
 }
 
-func TestBrokerThatHashesKeysWithAnotherPartitionCountIsDetected(t *testing.T) {
+func TestBrokerUsingTheWrongOffsetsTopicPartitionCountIsDetected(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(*fakeCluster, *Topic)
 		changed bool
@@ -68,7 +68,7 @@ func TestBrokerThatHashesKeysWithAnotherPartitionCountIsDetected(t *testing.T) {
 
 // Broker 1 still uses an old partition count, so it lists no groups and returns NOT_COORDINATOR, much like a broker that
 // is loading. Only broker 2 is really loading its groups.
-func TestBrokerWithAnOldPartitionCountIsNotReportedAsLoading(t *testing.T) {
+func TestBrokerWithAStalePartitionCountIsNotReportedAsALoadingCoordinator(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		i := s.inspector(t)

@@ -22,7 +22,7 @@ func survey(t testing.TB, i *Inspector, counted ...int32) (*Survey, error) {
 	return i.Survey(t.Context(), view, func(*Topic) partitions.Nodes { return counted }, view.Brokers), nil
 }
 
-func TestInspectorDetectsBrokersThatAreDownOrStillLoadingGroups(t *testing.T) {
+func TestUnresponsiveBrokersAndBrokersStillLoadingGroupsAreDetected(t *testing.T) {
 	s := newFakeCluster(t)
 	s.setGroups(s.stubs[0], kafkawire.ErrCoordinatorLoadInProgress)
 	s.setProbeErrors(s.stubs[1])

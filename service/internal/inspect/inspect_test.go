@@ -174,7 +174,7 @@ func (s *fakeCluster) view(t testing.TB) (*Inspector, *View) {
 	return i, view
 }
 
-func TestInspectorReportsTheBrokersAndInternalTopicsOfAHealthyCluster(t *testing.T) {
+func TestBrokersAndInternalTopicsAreReadCorrectlyFromAHealthyCluster(t *testing.T) {
 	_, view := newFakeCluster(t).view(t)
 	require.Equal(t, partitions.Nodes{1, 2, 3}, view.Brokers)
 	require.Empty(t, view.Gaps)
@@ -198,7 +198,7 @@ func TestTopicsAreRequestedByNameOnlyWithMetadataV10OrLater(t *testing.T) {
 	}
 }
 
-func TestInspectorReportsWhatItCouldNotCheckAndWhy(t *testing.T) {
+func TestUnreadableInternalTopicPartitionsOrConfigsAreReportedWithTheCause(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*fakeCluster)
 		want   []string
@@ -277,7 +277,7 @@ func gapTexts(gaps []Gap) (list []string) {
 	return list
 }
 
-func TestGroupsAreCountedPerPartition(t *testing.T) {
+func TestGroupsAreCountedPerOffsetsPartitionOnlyIfItsLeaderListsThem(t *testing.T) {
 	s := newFakeCluster(t)
 	inPartition := make(map[int32][]string) // group names by partition of __consumer_offsets
 	i, view := s.view(t)
@@ -402,7 +402,7 @@ func TestConcurrentCallsShareOneListGroupsRequestPerBroker(t *testing.T) {
 	})
 }
 
-func TestGeneratedKeysHashToTheRequestedPartitions(t *testing.T) {
+func TestKeyGeneratedForAPartitionHashesToThatPartition(t *testing.T) {
 	topic := &Topic{Partitions: make([]partitions.Partition, 50)}
 	for partition := range int32(50) {
 		require.Equal(t, partition, partitions.Of(topic.KeyType, topic.madeUpKeys([]int32{partition})[0], 50))

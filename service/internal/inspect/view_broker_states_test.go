@@ -45,7 +45,7 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 
 // While the controller quorum is down, brokers can disagree about the broker list. The pool may then drop a broker and add
 // it again during a single call.
-func TestBrokerThatLeavesAndRejoinsThePoolIsReportedDownOnlyIfUnreachable(t *testing.T) {
+func TestBrokerThatRejoinsThePoolDuringACallIsReportedDownOnlyIfUnreachable(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {
 			s := newFakeCluster(t)
