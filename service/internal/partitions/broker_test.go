@@ -91,7 +91,7 @@ func TestBrokerFailuresAreDiagnosedWithAStateACauseAndAdvice(t *testing.T) {
 
 // If coordsvc can't read the controller quorum, different broker failures look the same and get the same advice. That
 // advice must be harmless for each of those failures.
-func TestAdviceAvoidsHarmfulBrokerRestartsEvenIfTheQuorumStateIsUnknown(t *testing.T) {
+func TestNoHarmfulBrokerRestartIsAdvisedEvenIfTheQuorumStateIsUnknown(t *testing.T) {
 	for _, c := range conditions {
 		for _, reply := range c.replies {
 			for _, quorum := range []Hearing{c.quorum, QuorumUnknown, QuorumSilent} {

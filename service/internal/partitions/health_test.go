@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestPartitionHealthReflectsLeaderFollowerAndQuorumFailures(t *testing.T) {
+func TestPartitionHealthIsDerivedFromTheStatesOfItsReplicasAndTheQuorum(t *testing.T) {
 	two := []int32{2}
 	type states = map[int32]BrokerState
 	for name, c := range map[string]struct {
