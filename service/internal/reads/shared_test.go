@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestSharedReadStartsAtOnceIfTheContextDisablesTheBatchingDelay(t *testing.T) {
+func TestCacheFetchesAtOnceIfTheContextDisablesTheBatchingDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewShared[int, string](Unlimited())
 		took := func(ctx context.Context) time.Duration {
@@ -32,7 +32,7 @@ func TestSharedReadStartsAtOnceIfTheContextDisablesTheBatchingDelay(t *testing.T
 
 // Calls may hold at most maxLargeResults large results for the same id at once, or only one if memory is tight. At that
 // limit, the next read can't start until a call ends and frees its result.
-func TestReadFailsWhileOtherCallsHoldTooManyLargeResults(t *testing.T) {
+func TestReadOverTheLimitOfLargeResultsInMemoryFailsUntilAnotherCallEnds(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -73,7 +73,7 @@ func TestReadFailsWhileOtherCallsHoldTooManyLargeResults(t *testing.T) {
 	}
 }
 
-func TestOptionalReadOverTheMemoryLimitFailsButARequiredReadCancelsTheCall(t *testing.T) {
+func TestExceedingTheMemoryLimitCancelsTheCallOnlyIfTheReadIsRequired(t *testing.T) {
 	ctx, end := NewMemory(10).BeginCall(t.Context())
 	require.Error(t, Reserve(Optional(ctx), 11))
 	require.NoError(t, ctx.Err())
@@ -83,7 +83,7 @@ func TestOptionalReadOverTheMemoryLimitFailsButARequiredReadCancelsTheCall(t *te
 	require.Equal(t, &MemoryError{Need: 12, Max: 10}, end())
 }
 
-func TestListCallsAndOtherCallsHaveSeparateLimitsOnLargeResults(t *testing.T) {
+func TestListRPCsAndOtherRPCsHaveSeparateLimitsOnHowManyLargeResultsTheyHold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory(100 * largeResult)
 		lists := NewShared[int, string](m)
