@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func TestIndexingPartitionsByBrokerDoesNotChangeAnyVerdict(t *testing.T) {
+func TestIndexingPartitionsByBrokerDoesNotChangeOkToStopAnswers(t *testing.T) {
 	r := rand.New(rand.NewPCG(31, 1))
 	summarized := 0
 	for range 1000 {

@@ -125,7 +125,7 @@ func (m model) facts() *inspect.Facts {
 	return f
 }
 
-func TestVerdictsMatchAReferenceModelOnRandomClusters(t *testing.T) {
+func TestOkToStopAnswersMatchAReferenceModelOnRandomClusters(t *testing.T) {
 	r := rand.New(rand.NewPCG(29, 1))
 	seen := map[Verdict]int{}
 	for range 20_000 {

@@ -124,7 +124,7 @@ func TestOkToStopSaysNotSafeIfAUserTopicWouldGoOfflineOrRejectWrites(t *testing.
 // Tiered storage keeps its metadata in __remote_log_metadata, which Kafka doesn't mark as internal. --ignore-topic must
 // still treat it like an internal topic, which matches only patterns that start with two underscores. Otherwise "*" would
 // ignore the topic by accident.
-func TestRemoteLogMetadataTopicIsIgnoredOnlyByPatternsStartingWithTwoUnderscores(t *testing.T) {
+func TestIgnoreTopicPatternMustStartWithTwoUnderscoresToMatchRemoteLogMetadata(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"
 		offline = notSafe + `1 partition of topic "` + name + `" would go offline.`
@@ -235,7 +235,7 @@ func TestOkToStopChecksThatTheControllerQuorumWouldKeepAMajority(t *testing.T) {
 
 // If stopping fewer brokers would avoid some of the damage, the advice must not suggest an --ignore flag. A user who
 // copied the flag would accept the avoidable damage too.
-func TestAdviceSuggestsStoppingFewerBrokersInsteadOfIgnoreFlags(t *testing.T) {
+func TestAdviceForAnUnsafeStopOfTwoBrokersIsToStopFewerNotToAddIgnoreFlags(t *testing.T) {
 	const fewer = "Stop fewer brokers at the same time."
 	roomy := []change{noTopic, voters("189", ""), func(c *cluster) { c.view.Brokers = nodes("1235") }}
 	for name, c := range map[string]struct {
