@@ -29,7 +29,7 @@ func TestPartialResultsArriveBeforeTheGRPCDeadline(t *testing.T) {
 	service.ready(t)
 	client := service.client(t)
 	// The service responds 100 ms before the deadline. On a busy machine, the response may still arrive too late, so
-	// inTime retries. TestFindCoordinatorsReturnsShortlyBeforeTheCallersDeadline in package service checks the exact times.
+	// inTime retries. TestFindCoordinatorsStopsRetryingShortlyBeforeTheCallersDeadline in package service checks the exact times.
 	inTime := func(ask func(context.Context) error) error {
 		var err error
 		for range 20 {

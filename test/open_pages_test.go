@@ -20,7 +20,7 @@ import (
 
 // When a broker hangs, people open the console, and its pages then wait for that broker. These pages must not use up the
 // memory that ok-to-stop, is-whole and explain need.
-func TestRESTClusterChecksRespondWhileConsolePagesWaitForAHungBroker(t *testing.T) {
+func TestRESTCallsSucceedWhileConsolePagesWaitForAHungBroker(t *testing.T) {
 	hang := make(chan struct{})
 	groups := democluster.Names(60_000)
 	sick, err := democluster.Start(democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {

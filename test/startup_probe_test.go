@@ -155,7 +155,7 @@ func runBash(t *testing.T, script string, env ...string) (string, error) {
 
 // The probe searches the response for "whole":true, and a response can quote names from the request or from Kafka. Such a
 // name must not fool the probe. It can't, because JSON escapes the quotation marks in the name.
-func TestStartupProbeFailsIfTheSuccessTextIsOnlyEchoedFromTheRequest(t *testing.T) {
+func TestStartupProbeDoesNotMistakeAnEchoedQueryParameterForAHealthyCluster(t *testing.T) {
 	t.Parallel()
 	cluster := startStaging(t)
 	require.NoError(t, cluster.Change(brokerOneLags))
