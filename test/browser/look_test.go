@@ -100,7 +100,7 @@ var views = map[string]string{
 	"which-cluster":  "ok-to-stop?nodeIds=2",
 }
 
-func TestEveryScreenPassesLayoutAndAccessibilityChecks(t *testing.T) {
+func TestConsoleScreensPassLayoutAndAccessibilityChecks(t *testing.T) {
 	b := newTab(t)
 	b.open("/console/lookup?cluster=prod-eu&keys=orders&keys=billing-daily")
 	b.look("sign-in")
