@@ -184,7 +184,7 @@ func (s *state) leaveRoomForStop() {
 	}
 }
 
-func TestDrillGeneratesTheSameClusterAndFaultsFromTheSameSeed(t *testing.T) {
+func TestSameSeedGeneratesTheSameRandomClusterAndFaults(t *testing.T) {
 	for seed := range uint64(100) {
 		require.Equal(t, stateFromSeed(seed), stateFromSeed(seed))
 	}
@@ -206,7 +206,7 @@ func TestRandomFaultGeneratorProducesEveryKindOfFault(t *testing.T) {
 
 // Any 60 consecutive seeds must cover these faults on every Kafka version: stuck request handlers, a slow broker, a slow
 // start, a quick restart and a brief pause. The seeds must also kill a dedicated controller on both KRaft versions.
-func TestSixtyConsecutiveSeedsCoverHungSlowAndRestartingBrokers(t *testing.T) {
+func TestFaultInjectionCoversHungSlowAndRestartingBrokersWithin60Seeds(t *testing.T) {
 	for first := range uint64(60) {
 		seen := map[string]bool{}
 		for seed := first; seed < first+60; seed++ {
