@@ -143,6 +143,7 @@ func TestConfigProviderErrorsHideAPathOrVariableNameThatMayBeASecret(t *testing.
 		_, _, mistakes := read(t, providers+withPlain+"sasl.password=${"+reference+"}")
 		require.Len(t, mistakes, 1, reference)
 		require.NotContains(t, mistakes[0], "changeit")
+		require.NotContains(t, mistakes[0], "hunter2")
 	}
 }
 
