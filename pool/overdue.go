@@ -30,8 +30,8 @@ const (
 	slowAfter = 300 * time.Millisecond
 	// overdueAfter is how long a request may go unanswered before it counts as overdue. [lane.startTimer] adds time for the
 	// request's size and for the network. Once a request is overdue, the callers that wait behind it in its lane get an
-	// error. A request that doesn't need ZooKeeper may be slow only because it is large. So such a request is never overdue
-	// while its own caller is still waiting.
+	// error. A request that needs ZooKeeper is overdue as soon as this time is up. Any other request may just be large, so
+	// it is overdue only after its own caller has given up too.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
 	// multiplies the pause by pauseFactor, until a response shows that the cause is gone. The pause grows this fast
