@@ -116,8 +116,8 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 }
 
 // again returns a copy of the lookup for another batch, with the calls that are still waiting. addr is the broker that was
-// just tried, or "". again adds addr to the copy's list of tried brokers, which later batches avoid for this key. If the
-// list would then be as long as brokerCount, the number of known brokers, the list starts over with only addr.
+// just tried, or "". The copy avoids that broker and those that were tried earlier. Once all brokerCount brokers have been
+// tried, the copy avoids only addr.
 func (l *lookup) again(addr string, brokerCount int) *lookup {
 	next := *l
 	next.slots = nil
