@@ -214,10 +214,9 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the operator's next step. The argument is the lead reason, which is the reason in the headline. The step
-// comes from the lead reason, with one exception. If waiting would resolve the lead reason but not some other reason, the
-// step comes from the first reason that waiting won't resolve. The exception doesn't apply if the lead reason blames
-// brokers that are down, or advises stopping fewer nodes.
+// action returns the operator's next step, which normally comes from lead, the reason in the headline. If waiting would
+// resolve lead, action prefers the first reason that waiting won't resolve. But it always uses lead if lead blames brokers
+// that are down, or advises stopping fewer nodes.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {
