@@ -76,7 +76,7 @@ func TestCommandsReportUnresponsiveDNSWhenTheyTimeOut(t *testing.T) {
 	}
 }
 
-func TestIsWholeCommandDoesNotBlameABrokerForADNSFailure(t *testing.T) {
+func TestHealthCommandDoesNotBlameABrokerForADNSFailure(t *testing.T) {
 	for _, c := range []struct {
 		lookup               dns.LookupFunc
 		timeout, says, omits string

@@ -193,7 +193,7 @@ func TestLoadBalancerInFrontOfKafkaDoesNotChangeResultsInARollingRestart(t *test
 	})
 }
 
-func TestCommandOutputIsTheSameIfTheBootstrapAddressLeadsToAnIsolatedBroker(t *testing.T) {
+func TestBootstrappingFromAnIsolatedBrokerDoesNotChangeCommandOutput(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

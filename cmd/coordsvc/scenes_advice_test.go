@@ -89,7 +89,7 @@ func requireNoRepeats(t *testing.T, advice string) {
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(sentences))), len(sentences), advice)
 }
 
-func TestIsWholeCommandDoesNotMistakeALaggingReplicaForAReassignment(t *testing.T) {
+func TestHealthCommandDoesNotMistakeALaggingReplicaForAReassignment(t *testing.T) {
 	t.Parallel()
 
 	for says, topic := range map[string]democluster.Topic{
@@ -110,7 +110,7 @@ func TestIsWholeCommandDoesNotMistakeALaggingReplicaForAReassignment(t *testing.
 	}
 }
 
-func TestIsWholeCommandWaitsForTheLastInSyncReplicaDespiteIgnoreBrokerFlag(t *testing.T) {
+func TestHealthCommandWaitsForTheLastInSyncReplicaDespiteIgnoreBrokerFlag(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -129,7 +129,7 @@ func TestIsWholeCommandWaitsForTheLastInSyncReplicaDespiteIgnoreBrokerFlag(t *te
 	})
 }
 
-func TestIsWholeSuspectsAMistypedBrokerIDOnlyIfThatBrokerHasNoReplicas(t *testing.T) {
+func TestHealthCommandSuspectsAMistypedBrokerIDOnlyIfThatBrokerHasNoReplicas(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

@@ -10,7 +10,7 @@ import (
 )
 
 // The settings under clusters.<name> override those under kafka, so advice to change a kafka.* setting would be useless.
-func TestAdviceRefersToTheSettingsOfTheSelectedCluster(t *testing.T) {
+func TestSuggestedFixesNameTheConfigKeysOfTheSelectedCluster(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")

@@ -13,7 +13,7 @@ import (
 
 // While ZooKeeper is down, each request for topic configs blocks a broker thread, so is-whole must send only one. In this
 // test the broker closes the connection after a second without responding, as real Kafka does after ten minutes.
-func TestIsWholeCommandDoesNotResendARequestThatMayBeStuckOnZooKeeper(t *testing.T) {
+func TestHealthCommandDoesNotResendARequestThatMayBeStuckOnZooKeeper(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		stub := n.stub(t, kafkatest.StubConfig{Release: "2.7.2"})
