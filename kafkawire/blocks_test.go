@@ -25,7 +25,7 @@ func largeMetadata(t testing.TB, topics int) (*MetadataResponse, []byte) {
 }
 
 // Decoding a Metadata response with 200,000 partitions takes fewer than 150 allocations.
-func TestLargeMetadataAllocatesLittle(t *testing.T) {
+func TestDecodingALargeMetadataResponseAllocatesLittle(t *testing.T) {
 	_, body := largeMetadata(t, 20_000)
 	var err error
 	allocs := testing.AllocsPerRun(1, func() { err = new(MetadataResponse).Decode(body, 10) })
@@ -35,7 +35,7 @@ func TestLargeMetadataAllocatesLittle(t *testing.T) {
 
 // DecodeBrokers must not copy the whole Metadata response. coordsvc pings brokers with Metadata requests, and before Kafka
 // 0.10 the response always lists all topics, so a copy would double the memory that each ping needs.
-func TestDecodeBrokersAllocatesLittle(t *testing.T) {
+func TestDecodingOnlyTheBrokersOfMetadataAllocatesLittle(t *testing.T) {
 	m, _ := largeMetadata(t, 5_000)
 	m.Brokers = []MetadataBroker{{NodeID: 1, Host: "kafka-1.example", Port: 9092}}
 	body, err := m.Encode(nil, 0)

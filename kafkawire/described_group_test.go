@@ -181,7 +181,7 @@ func TestDecodeSkipsUnusedFieldsOfDescribedGroups(t *testing.T) {
 }
 
 // Decoding a DescribeGroups response with 1,000 members must not copy the members' large metadata and assignment bytes.
-func TestLargeGroupAllocatesLittle(t *testing.T) {
+func TestDecodingALargeGroupAllocatesLittle(t *testing.T) {
 	large := make([]byte, 4096)
 	member := kmsg.DescribeGroupsResponseGroupMember{MemberID: "m-1", ClientID: "app", ProtocolMetadata: large, MemberAssignment: large}
 	theirs := kmsg.DescribeGroupsResponse{Version: 6, Groups: []kmsg.DescribeGroupsResponseGroup{
