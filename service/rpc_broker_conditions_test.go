@@ -215,7 +215,7 @@ func TestAdviceForASlowBrokerIsToTryALongerTimeoutFirst(t *testing.T) {
 
 // Concurrent calls occupy all connections to the slow broker, so some calls time out while they wait for a connection or
 // for a dial. Those calls must not conclude that the broker is unreachable.
-func TestIsWholeRPCAdvisesALongerTimeoutIfAllConnectionsAreBusy(t *testing.T) {
+func TestClusterHealthCheckAdvisesALongerTimeoutIfAllConnectionsAreBusy(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
@@ -246,7 +246,7 @@ func TestIsWholeRPCAdvisesALongerTimeoutIfAllConnectionsAreBusy(t *testing.T) {
 	}
 }
 
-func TestIsWholeRPCNamesACrashedBrokerInItsHeadline(t *testing.T) {
+func TestClusterHealthCheckNamesACrashedBrokerInItsHeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Layout{Brokers: 3, Crashed: []int32{2}, Lagging: map[int32][]int32{43: {1, 3}}}
 		whole := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).whole

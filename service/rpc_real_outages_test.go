@@ -69,7 +69,7 @@ func TestBrokerCutOffFromTheControllersIsNotReportedAsDown(t *testing.T) {
 	})
 }
 
-func TestIsWholeRPCReportsADownBrokerThatIsOnlyAReassignmentTarget(t *testing.T) {
+func TestClusterHealthCheckReportsADownBrokerThatIsOnlyAReassignmentTarget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		moving := democluster.Topic{Name: "moving", Replicas: []int32{1, 2, 4}, Adding: []int32{4}, MinInSync: 1}
 		layout := democluster.Layout{Brokers: 4, Down: []int32{4}, Unused: true, Topics: []democluster.Topic{moving}}
@@ -119,7 +119,7 @@ func TestOkToStopReturnsSafeWithAWarningIfAnUnrelatedCoordinatorIsNotServing(t *
 
 // Without a controller quorum, the brokers can disagree: broker 2 has removed the dead broker 1 from its Metadata, while
 // broker 3 still lists it.
-func TestIsWholeRPCReportsADeadBrokerThatOnlySomeBrokersStillList(t *testing.T) {
+func TestClusterHealthCheckReportsADeadBrokerThatOnlySomeBrokersStillList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var broken atomic.Bool
 		layout := democluster.Scene("staging")
@@ -163,7 +163,7 @@ func dropFirstBroker(m *kafkawire.MetadataResponse) {
 
 // On a slow network, the call times out while coordsvc is still retrying DescribeQuorum. IsWhole must report a quorum
 // problem anyway, based on the errors from the earlier attempts.
-func TestIsWholeRPCReportsAnUnresponsiveQuorumIfDescribeQuorumRetriesTimeOut(t *testing.T) {
+func TestClusterHealthCheckReportsAnUnresponsiveQuorumIfDescribeQuorumRetriesTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLink(t, democluster.Scene("migration-frozen"), 250*time.Millisecond).service(t)
 		askEverything(t, s, 30*time.Second)

@@ -127,7 +127,7 @@ func TestShareStatePartitionsAreReportedHealthyIfTheCoordinatorCannotBeChecked(t
 	}
 }
 
-func TestIsWholeRPCReportsBothAStalledShareCoordinatorAndADeadBroker(t *testing.T) {
+func TestClusterHealthCheckReportsBothAStalledShareCoordinatorAndADeadBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("crashed")
 		layout.Alter = func(_ int32, resp kafkawire.Response) { withWaitingCommits(resp) }
