@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// version is set in release builds, with -ldflags "-X main.version=v1.2.3". In other builds it is empty, and thisBuild
+// version can be set with -ldflags "-X main.version=v1.2.3". Normally it is empty, even in release builds, and thisBuild
 // uses the Go module's version instead.
 var version string
 

@@ -31,8 +31,8 @@ const (
 	// defaultStableFor is the default of --stable-for, which is how long a check must keep passing. It gives leaders and
 	// replicas time to settle after a restart.
 	defaultStableFor = 30 * time.Second
-	// With --wait, the pause between two calls is slowFactor times the duration of the last call, but at least minPause
-	// and at most maxPause.
+	// With --wait, the pause between two calls is slowFactor times the duration of the last call, but at least minPause and
+	// at most maxPause. The pause is cut short when --wait or --stable-for runs out.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
 	// confirmFor keeps a false alarm from ending --wait early. If a response says that waiting won't help, --wait ends at
