@@ -172,7 +172,8 @@ func (c *controlPlane) resources(ctx context.Context) (resources, error) {
 	return r, nil
 }
 
-// inventory returns the sorted names of all objects in a namespace, and of all cluster-scoped objects.
+// inventory returns the sorted names of the objects in a namespace, and of the cluster-scoped objects. It
+// lists only the kinds in r.
 func (c *controlPlane) inventory(ctx context.Context, r resources, namespace string) ([]string, error) {
 	own, err := c.kubectl(ctx, "-n", namespace, "get", r.namespaced, "-o", "name")
 	if err != nil {
