@@ -67,8 +67,9 @@ func newKeySet(issuer string, roots func() *x509.CertPool, times keyTimes) *keyS
 	}
 }
 
-// find returns the key that verifies a token with this header. If the key is unknown, find asks for a fetch of the
-// issuer's keys and waits for it, unless the last fetch was too recent.
+// find returns the key that verifies a token with this header. If the key is unknown, find asks for a fetch
+// of the issuer's keys, unless the last fetch was too recent. It waits for that fetch, unless maxWaiting
+// calls are already waiting.
 func (s *keySet) find(ctx context.Context, header jose.Header) (jose.JSONWebKey, *RefusalError) {
 	key, known, refusal := s.lookup(header)
 	if known {
