@@ -90,8 +90,8 @@ type position struct {
 
 var directive = regexp.MustCompile(`^(include|includedir|module)\s+([^=\s].*)$`)
 
-// readLine parses one line. Its errors never quote the line, because the user may have named a file with secrets
-// instead of a krb5.conf.
+// readLine parses one line. Its errors never quote the line, because the user may have named a file with secrets instead
+// of a krb5.conf. An error may still show an included path, filtered by [redact.Path].
 func (p *profile) readLine(at *position, line, dir string) error {
 	if found := directive.FindStringSubmatch(line); found != nil {
 		return p.include(found[1], found[2], dir)
