@@ -74,8 +74,9 @@ func (s *source) config(ctx context.Context, region string) (*aws.Config, error)
 	return s.cfg, nil
 }
 
-// requestTimeout limits each request to AWS, because the SDK has no timeout of its own. All new broker connections wait
-// for the same request for credentials, so one that hangs would block them all.
+// requestTimeout limits requests to AWS, because the SDK has no timeout of its own. All new broker connections wait for
+// the same request for credentials, so one that hangs would block them all. The limit doesn't apply to the credentials
+// endpoint for containers, for which the SDK uses its own HTTP client.
 const requestTimeout = 10 * time.Second
 
 func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
