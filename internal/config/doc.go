@@ -1,4 +1,5 @@
-// Package config reads the settings of coordsvc. One table (table.go) describes them all.
+// Package config reads the settings of coordsvc. One table (table.go) describes them, except for those that only the
+// command-line client uses (terminal.go).
 //
 // Each setting has a path in the YAML file, an environment variable and a flag:
 //

@@ -36,8 +36,8 @@ func (o Origin) String() string {
 
 // Error is one mistake in the settings.
 type Error struct {
-	// Setting is the path of the setting, or the unknown name that the user wrote. It is empty if Origin alone locates
-	// the mistake, as for a file that can't be read.
+	// Setting is the path of the setting, or the name that the user wrote, such as an unknown name or a key in a Kafka
+	// client file. It is empty if Origin alone locates the mistake, as for a settings file that can't be read.
 	Setting string
 	Origin  Origin
 	Reason  string
