@@ -4,8 +4,9 @@
 // Kerberos login in a JAAS file.
 //
 // The package ignores configs that a lookup doesn't need. A kind of login that coordsvc doesn't support is an error. Any
-// other unused TLS or login config causes a warning, unless it is known to be harmless (unused.go). A value that looks
-// like a mistake also causes a warning (doubts.go).
+// other unused TLS or login config causes a warning, unless it is known to be harmless, or doesn't apply to the security
+// protocol and SASL mechanism that the file sets (unused.go). A value that looks like a mistake also causes a warning
+// (doubts.go).
 //
 // Secrets and certificates that are written in the properties file itself are not copied into the settings. For example,
 // if the file has a password, Read sets kafka.sasl.password-file to the path of the properties file. To get the password,
