@@ -58,8 +58,8 @@ func (s Store) Trusted() ([]byte, error) {
 	return found, nil
 }
 
-// KeyPairs returns each private key with its certificates, in PEM format. It skips keys that the password doesn't
-// decrypt, but returns an error if no key is left.
+// KeyPairs returns each private key with its certificates, in PEM format. It skips keys that the password doesn't decrypt,
+// and may skip keys that have no certificate. It returns an error if no key is left.
 func (s Store) KeyPairs() ([][]byte, error) {
 	if isPKCS12(s.Content) {
 		return s.keyPairsPKCS12()
