@@ -32,8 +32,8 @@ const (
 	ReasonUnreachable = "SERVICE_UNREACHABLE"
 	// ReasonUnauthenticated means that the service does not accept the credentials.
 	ReasonUnauthenticated = "UNAUTHENTICATED"
-	// ReasonTooOld means that the service doesn't know an RPC or a request field. For a field, the message begins with
-	// the field's name and a colon.
+	// ReasonTooOld means that the service is too old for the request. For example, it doesn't know an RPC or a request
+	// field. For a field, the message begins with the field's name and a colon.
 	ReasonTooOld = "SERVICE_TOO_OLD"
 	// ReasonTooLarge means that the service or a proxy refuses the size of the request.
 	ReasonTooLarge = "REQUEST_TOO_LARGE"
