@@ -130,7 +130,7 @@ func (a *access) authorize(caller auth.Caller, cluster string, req any) error {
 		// Every authenticated caller may make these calls, for any cluster that the policy lets it see.
 	case *coordsvcv1.ListPartitionsRequest, *coordsvcv1.OkToStopRequest, *coordsvcv1.IsWholeRequest:
 		// Every authenticated caller may also call ListPartitions, OkToStop and IsWhole. Their responses contain no keys, and
-		// name only the topics that the policy lets the caller see.
+		// name only Kafka's own topics and the topics that the policy lets the caller see.
 	case *coordsvcv1.ListKeysRequest:
 		// Every authenticated caller may list keys, because the service omits the keys that the caller may not see
 		// (withNameFilters).
@@ -151,8 +151,8 @@ const maxDeniedKeys = 50
 // issuerRetry is how long a client should wait before it retries, if the OIDC issuer does not respond.
 const issuerRetry = time.Second
 
-// refusalStatus converts an *auth.RefusalError to a gRPC status. The status lists up to maxDeniedKeys denied keys. It
-// gives only their positions in the request, because the keys themselves might not fit into a gRPC trailer. formatIndex
+// refusalStatus converts an *auth.RefusalError to a gRPC status. The status's details identify up to maxDeniedKeys denied
+// keys by their positions in the request, because the keys themselves might not fit into a gRPC trailer. formatIndex
 // formats a position, for example 3 as keys[3].
 func refusalStatus(err error, formatIndex func(i int) string) error {
 	var refused *auth.RefusalError

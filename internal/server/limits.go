@@ -86,7 +86,7 @@ const (
 // that the server has begun to read.
 //
 // Connections have a maximum age, so that clients behind a load balancer find new instances. When a connection reaches
-// that age, its calls get more than MaxTimeout to finish, so no unary call is lost.
+// that age, its calls get more than MaxTimeout to finish, which is normally enough for a unary call.
 func grpcLimits(cfg Config) []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxRecvMsgSize(maxOtherMessageBytes),

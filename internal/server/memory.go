@@ -48,8 +48,9 @@ func memoryOf(req any) int64 {
 // quarter of the memory limit, so that a few huge calls can't block lookups of a single key.
 const smallCall = 256 << 10
 
-// defaultMemory is the default memory limit for all calls together, in bytes. It applies if the process has no memory
-// limit of its own. It is enough for more than a hundred concurrent calls with 10,000 keys each.
+// defaultMemory is the default memory limit for all calls together, in bytes. It is enough for more than a
+// hundred concurrent calls with 10,000 keys each. [chooseMemory] starts from this value if the process has
+// no memory limit of its own.
 const defaultMemory = 1 << 30
 
 // Memory returns the memory limit for all calls together, in bytes. If MaxMemory is set, Memory returns that value. If

@@ -48,7 +48,7 @@ func sizeInTrailers(s *status.Status) int {
 }
 
 // withShorterDetails returns a copy of s with the given message. It keeps at most maxText/4 field violations, and shortens
-// their texts and the ErrorInfo's metadata values to maxText bytes each.
+// their texts and the ErrorInfo's metadata values to maxText bytes each, plus an ellipsis.
 func withShorterDetails(s *status.Status, message string, maxText int) *status.Status {
 	var details []protoadapt.MessageV1
 	for _, detail := range s.Details() {
