@@ -13,6 +13,7 @@ const (
 
 // ignoredVariables lists the standard OpenTelemetry environment variables that coordsvc ignores, and what to do instead.
 // Some platforms inject them into every container, so honoring them would change the behavior of existing installations.
+// As an exception, the exporter library does honor the value http/json in the two PROTOCOL variables.
 var ignoredVariables = []struct{ name, instead string }{
 	{"OTEL_SDK_DISABLED", onOrOff},
 	{"OTEL_TRACES_EXPORTER", onOrOff},
