@@ -63,7 +63,8 @@ var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", Li
 var jsonOddities = slices.Insert(slices.Clone(oddities), 1,
 	oddity{containsAny("\r\n"), "has a line end", asIs + "strip the line ends, and send each line as a separate string"})
 
-// Warnings returns one warning for each kind of problem in the keys, with the most specific problem first.
+// Warnings returns one warning for each kind of problem that it finds in the keys, with the most specific problem first.
+// If a key has several problems, only the most specific one counts.
 func Warnings(keys []string) []Warning { return warningsOf(keys, oddities) }
 
 // JSONWarnings is Warnings for the strings of a JSON array.
