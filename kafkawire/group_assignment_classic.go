@@ -21,7 +21,7 @@ func (s *assignmentSums) classicSubscription(c *codec, field string) {
 	}
 }
 
-// addSubscribed makes sure that s.Owned has an entry for each topic that the current member subscribes to.
+// addSubscribed makes sure that s.Owned has an entry for each topic in s.Topics that the current member subscribes to.
 func (s *assignmentSums) addSubscribed() {
 	for n, topic := range s.Topics {
 		if _, known := s.Owned[topic.Name]; known || !s.subscribed[n] {

@@ -12,8 +12,8 @@ import "fmt"
 //
 // Source: ListGroupsRequest.json; KIP-518 (v4), KIP-848 (v5).
 type ListGroupsRequest struct {
-	// States and Types filter the groups by state, such as "Stable", and by type, such as "share". An empty filter
-	// selects all groups. Brokers ignore the letter case.
+	// States and Types filter the groups by state, such as "Stable", and by type, such as "share". An empty filter selects
+	// all groups. Spell a state exactly as Kafka does, because older brokers don't ignore the letter case.
 	States []string
 	Types  []string
 }
