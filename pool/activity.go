@@ -130,8 +130,9 @@ func (a *activity) unansweredDial() int64 {
 	return 0
 }
 
-// silentFor returns how long the broker has kept requests waiting without responding on any connection. If the broker has
-// throttled coordsvc, the silence counts only from the end of the throttling.
+// silentFor returns how long the broker has kept requests waiting without responding on any connection. Requests that are
+// expected to be slow (see [kafkaconn.Conn.Slow]) don't count as waiting. If the broker has throttled coordsvc, the
+// silence counts only from the end of the throttling.
 func (a *activity) silentFor(now int64) time.Duration {
 	if a.inFlight.Load() == 0 {
 		return 0

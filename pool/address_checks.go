@@ -67,11 +67,11 @@ func (k *check) wait(ctx context.Context) {
 	}
 }
 
-// CheckBootstrap waits until the pool has tried every bootstrap address once, or until ctx ends. Afterwards,
-// [Cluster.AddressProblems] shows whether the addresses belong to different clusters. Once a broker has responded, the
-// wait for addresses that don't respond is short: about half a second, or longer on a slow link or if an ACL hides the
-// brokers' ids. Later calls don't wait for those addresses again. With only one bootstrap address there is nothing to
-// compare, so CheckBootstrap returns immediately.
+// CheckBootstrap waits until the pool has tried every bootstrap address once, and then calls [Cluster.CheckBrokerLists],
+// which may take a few seconds. It returns early if ctx ends. Afterwards, [Cluster.AddressProblems] shows whether the
+// addresses belong to different clusters. Once a broker has responded, the wait for addresses that don't respond is short:
+// about half a second, or longer on a slow link or if an ACL hides the brokers' ids. Later calls don't wait for those
+// addresses again. With only one bootstrap address there is nothing to compare, so CheckBootstrap returns immediately.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBootstrap()
@@ -183,9 +183,9 @@ func (c *Cluster) recheckBootstrap() {
 	c.bootstrapCheck = nil
 }
 
-// CheckAddresses looks for addresses that lead to the wrong cluster or broker, which [Cluster.AddressProblems] then
-// lists. It runs CheckBootstrap, and then asks the connected brokers for their node ids, once per connection. If no
-// broker is responding, CheckAddresses returns immediately.
+// CheckAddresses looks for addresses that lead to the wrong cluster or broker, which [Cluster.AddressProblems] then lists.
+// It runs CheckBootstrap, and then asks the connected brokers for their node ids, once per connection. If no broker has
+// responded recently (see [Cluster.Ready]), CheckAddresses returns immediately.
 func (c *Cluster) CheckAddresses(ctx context.Context) {
 	if !c.Ready() {
 		return

@@ -31,7 +31,8 @@ const (
 	SharedAddress AddressProblemKind = "SHARED_ADDRESS"
 	// WrongBroker means that the address of a broker leads to another broker.
 	WrongBroker AddressProblemKind = "WRONG_BROKER"
-	// AdvertisedUnreachable means that a broker is running, but the pool cannot reach the address that it advertises.
+	// AdvertisedUnreachable means that Metadata lists a broker, but the pool cannot reach the address that it advertises. It
+	// can also mean that the pool doesn't dial that address, because broker discovery is off.
 	AdvertisedUnreachable AddressProblemKind = "ADVERTISED_UNREACHABLE"
 )
 
@@ -223,8 +224,9 @@ func (c *Cluster) wrongBroker(cn *conn, node, found int32) AddressProblem {
 	return p
 }
 
-// listedWhileDown is how long Metadata must keep listing an unreachable broker before we conclude that the broker is
-// running. By default, a crashed broker stays listed for only 9 seconds with KRaft, and 18 seconds with ZooKeeper.
+// listedWhileDown is how long Metadata must keep listing an unreachable broker before we conclude, without
+// other evidence, that the broker is running. By default, a crashed broker stays listed for only 9 seconds
+// with KRaft, and 18 seconds with ZooKeeper.
 const listedWhileDown = time.Minute
 
 // advertisedUnreachable reports the brokers whose advertised address coordsvc has never reached. It returns one problem
@@ -291,7 +293,8 @@ func (b *broker) neverReached() bool {
 	return b.discovered && b.newest == nil && b.lastError != nil && slices.Contains([]ErrorKind{Unreachable, Timeout, NotKafka}, b.lastError.Kind)
 }
 
-// isAlias reports whether b is a bootstrap address that works, and that no broker advertises.
+// isAlias reports whether b is a bootstrap address that works, and that no broker advertises. If discovery is off, it
+// returns true for every bootstrap address that works, even an advertised one.
 func (b *broker) isAlias() bool {
 	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
 }

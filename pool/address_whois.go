@@ -33,9 +33,10 @@ const checkAgainAfter = 30 * time.Second
 // unexpectedID extracts a broker's own id from the error that Kafka and Redpanda return for another broker's configs.
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
-// identify returns the id of the broker on a lease's connection, or NoNode if it cannot find out. It remembers the result
-// for the connection. Pass the most likely id as expectedID, because identify first requests the configs of the broker
-// with that id. Any other broker rejects that request, and identify then looks for the real id in the error message.
+// identify returns the id of the broker on a lease's connection. If it cannot find out, it returns the id that another
+// open connection to the same address has found, or else NoNode. It normally remembers the result for the connection. Pass
+// the most likely id as expectedID, because identify first requests the configs of the broker with that id. Any other
+// broker rejects that request, and identify then looks for the real id in the error message.
 func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil

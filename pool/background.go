@@ -44,8 +44,8 @@ func (c *Cluster) Start() {
 	})
 }
 
-// Ready reports whether a broker has responded on a ready connection in the last 15 seconds. Without traffic, the
-// pool pings every 5 seconds, so one lost ping does not matter.
+// Ready reports whether a broker has responded on a ready connection in the last 15 seconds. Without traffic, the pool
+// pings at least every 5 seconds, so one lost ping does not matter.
 func (c *Cluster) Ready() bool {
 	at := c.respondedAt.Load()
 	return at != 0 && time.Duration(c.clock.now()-at) <= readyFor
@@ -76,8 +76,8 @@ func (c *Cluster) maintain() {
 	}
 }
 
-// pingEvery returns the interval between pings. It is shorter than MaxIdleTime, so that pings keep one connection to
-// each broker open.
+// pingEvery returns the usual interval between pings (see [Cluster.pingDue] for the exceptions). It is shorter than
+// MaxIdleTime, so that pings keep one connection to each broker open.
 func (c *Cluster) pingEvery() time.Duration { return min(pingInterval, c.cfg.MaxIdleTime/2) }
 
 // startDueWork starts the refreshes, address checks, dials and pings that are due. It returns when to call it again.

@@ -69,9 +69,9 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 //   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker, or discovery is off and the broker
 //     has no bootstrap address. AcquireFor fetches Metadata before it reports a node id as unknown, so it finds a broker
 //     that has just joined, and works before Start.
-//   - KindOf(err) is [Unreachable] or a more specific kind such as [TLSFailed], without ErrUnknownBroker: the broker is
-//     down, or refuses connections. This includes a broker that Metadata has stopped listing, because the Cluster
-//     remembers it.
+//   - KindOf(err) is [Unreachable] or a more specific kind such as [TLSFailed], without ErrUnknownBroker: the pool has
+//     no connection to the broker. The broker may be down, or the cause may be on our side, such as a DNS failure. This
+//     case includes a broker that Metadata has stopped listing, because the Cluster remembers it.
 //   - errors.As finds a *[AddressProblem]: the broker may be running, but its address does not lead to it.
 //
 // If the [Want] has a node id, AcquireFor asks the broker for its id once per connection, and never lends a connection that

@@ -43,13 +43,14 @@ type Config struct {
 	// broker takes one DialTimeout plus up to two seconds. The pool then skips ApiVersions there for ten minutes.
 	DialTimeout time.Duration
 
-	// RequestTimeout is the maximum wait for each response. If requests are pipelined, the wait starts when the previous
-	// response arrives. Default 10s. The caller's context may end the wait earlier.
+	// RequestTimeout is the maximum wait for each response on a ready connection. If requests are pipelined, the wait starts
+	// when the previous response arrives. If the broker is throttling the connection, the wait starts when the throttling
+	// ends. Default 10s. The caller's context may end the wait earlier.
 	RequestTimeout time.Duration
 
-	// MaxAPIVersions is the highest version of the ApiVersions request to send. Zero means version 0, and is not replaced
-	// by a default. [DefaultConfig] sets 3, because Azure Event Hubs resets the connection if it gets version 4 or later.
-	// Brokers either answer version 3 or reject it in a known way.
+	// MaxAPIVersions is the highest version of the ApiVersions request to send when opening a connection. Zero means version
+	// 0, and is not replaced by a default. [DefaultConfig] sets 3, because Azure Event Hubs resets the connection if it gets
+	// version 4 or later. Brokers either answer version 3 or reject it in a known way.
 	MaxAPIVersions kafkawire.Version
 
 	// MaxConnectionsPerBroker is the maximum number of connections to one broker, including dials in progress. Default 4.
@@ -62,16 +63,17 @@ type Config struct {
 	// broker from reaching this limit.
 	MaxIdleTime time.Duration
 
-	// MaxLifetime is the maximum age of a connection. Default 1h. Each connection gets a random 90 to 100% of it, so
-	// that connections do not expire together. Expiry never interrupts an exchange.
+	// MaxLifetime is the maximum age of a connection. Default 1h. Each connection gets a random 90 to 100% of it, so that
+	// connections do not expire together. A connection may expire earlier if the pool is unsure of the broker's version or
+	// id. Expiry never interrupts an exchange.
 	MaxLifetime time.Duration
 
 	// AcquireTimeout is the maximum wait for a connection. Default 2s. The caller's context may end the wait earlier.
 	// Callers with a context from [Yielding] may wait longer.
 	AcquireTimeout time.Duration
 
-	// MaxWaiters is the maximum number of callers that may wait for a connection. Any further caller gets an error
-	// immediately. Default 1024. Callers with a context from [Yielding] are counted separately.
+	// MaxWaiters limits the number of callers that wait for a connection. At this limit, a new caller that would have to
+	// wait gets an error immediately. Default 1024. Callers with a context from [Yielding] are counted separately.
 	MaxWaiters int
 
 	// TLS returns the TLS configuration, and is called for each new connection. If the result has no ServerName, the
@@ -91,10 +93,10 @@ type Config struct {
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 
 	// LookupHost resolves a name, and the pool passes the resulting addresses to Dial one by one. If an address has not
-	// responded after about 250 ms, the pool tries the next address as well. LookupHost may take up to a minute, which
-	// doesn't count toward DialTimeout, and doesn't make the broker look unresponsive. For a name that doesn't exist, it
-	// should return a [net.DNSError] with IsNotFound. Nil means that Dial gets the name, and must resolve it within
-	// DialTimeout.
+	// responded after 250 ms, or longer on a slow link, the pool tries the next address as well. LookupHost may take up to a
+	// minute, which doesn't count toward DialTimeout, and doesn't make the broker look unresponsive. For a name that doesn't
+	// exist, it should return a [net.DNSError] with IsNotFound. Nil means that Dial gets the name, and must resolve it
+	// within DialTimeout.
 	LookupHost func(ctx context.Context, host string) ([]string, error)
 
 	// AddressMap redirects dials from a bootstrap or advertised address (the key) to another address (the value). Both
@@ -108,10 +110,10 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler makes the pool block at most one request handler thread in the whole cluster while ZooKeeper is down. A
-	// request that waits for ZooKeeper keeps blocking its thread even if its connection is lost, so a retry would block a
-	// second thread. With OneHandler, the pool refuses all requests that need ZooKeeper while the lost request may still be
-	// blocking a thread. Without OneHandler, the pool tries again after a pause.
+	// OneHandler makes the pool try to block at most one request handler thread in the whole cluster while ZooKeeper is
+	// down. A request that waits for ZooKeeper keeps blocking its thread even if its connection is lost, so a retry would
+	// block a second thread. After such a loss, the pool therefore refuses all requests that need ZooKeeper (see the
+	// function [OneHandler] for how long). If this field is false, the pool tries again, possibly after a pause.
 	OneHandler bool
 
 	// SettingNames rewrites error texts, so that a program can replace the names of coordsvc's settings, such as

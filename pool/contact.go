@@ -23,15 +23,17 @@ type Contact struct {
 	// or when the broker responds on an established connection.
 	Connecting time.Duration
 	// Stalled is how long the broker has been stalled, or 0. A stalled broker accepts new connections, but doesn't respond
-	// to requests on an established connection. A stall counts only if other brokers respond in the meantime.
+	// to requests on an established connection. Unanswered requests count only if some broker has responded recently (see
+	// [Cluster.Ready]).
 	Stalled time.Duration
 	// LastServed is when the broker last answered a request after the login. It is zero if it never has.
 	LastServed time.Time
-	// LastRefused is when a dial last found nothing listening at the broker's address. It is zero if that has never
-	// happened.
+	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
+	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].
 	LastRefused time.Time
 	// DialError is the broker's latest error, but is set only if the last dial failed. The error usually comes from that
-	// dial. It may also come from a request that failed after the dial.
+	// dial, but may come from a later request. While Worked is false, a dial also counts as failed if the broker closes the
+	// connection instead of responding.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
@@ -39,7 +41,8 @@ type Contact struct {
 	// exist is not a failure of DNS, so it sets only DialError. Time spent waiting for DNS doesn't count
 	// toward the fields Silence and Connecting.
 	DNSError *BrokerError
-	// Dropped reports that the pool no longer connects to the broker, because Metadata has stopped listing it.
+	// Dropped reports that the pool has stopped using the broker. Either Metadata has stopped listing it, or the pool has
+	// started over from the bootstrap addresses.
 	Dropped bool
 }
 

@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// refreshInterval is the interval between Metadata refreshes, before jitter. It is short for two reasons. The pool uses
-	// a restarted broker only after Metadata lists it again. And a broker that has lost contact with the controllers
-	// returns stale coordinators until the pool drops it.
+	// refreshInterval is the usual interval between Metadata refreshes, before jitter. Some events, such as a failed dial,
+	// can cause an earlier refresh. The interval is short for two reasons. The pool uses a restarted broker only after
+	// Metadata lists it again. And a broker that has lost contact with the controllers returns stale coordinators until the
+	// pool drops it.
 	refreshInterval = 3 * time.Second
 	// rebootstrapAfter is how long the pool goes without a response from any broker before it forgets the discovered
 	// brokers. It then starts over from the bootstrap addresses, in case the cluster has moved.

@@ -9,7 +9,7 @@ import (
 )
 
 // Error describes a failure to get a connection or to exchange a request. If the caller's context was canceled, there is
-// no *Error, and errors.Is(err, context.Canceled) holds instead. An Error has these fields:
+// usually no *Error, and errors.Is(err, context.Canceled) holds instead. An Error has these fields:
 //
 //	Kind        what went wrong
 //	Addr        the broker as host:port; often empty if Op is "acquire"
@@ -28,7 +28,7 @@ const (
 	// Unreachable means that there is no connection, or that the broker closed it. Another broker may respond, and so
 	// may the same broker later.
 	Unreachable = kafkaconn.Unreachable
-	// TLSFailed means that the TLS handshake failed because of our configuration or the broker's.
+	// TLSFailed means that the TLS handshake failed, usually because of our configuration or the broker's.
 	TLSFailed = kafkaconn.TLSFailed
 	// SASLFailed means that the SASL login failed, or that the broker has lost the session. For example, the broker rejected
 	// the credentials or the mechanism, or coordsvc could not get its credentials.
@@ -45,8 +45,8 @@ const (
 	Exhausted = kafkaconn.Exhausted
 	// Closed means that the pool is closed.
 	Closed = kafkaconn.Closed
-	// InvalidAnswer means that a response does not match its request, or cannot be decoded, although the server is known
-	// to speak Kafka's protocol.
+	// InvalidAnswer means that a response is unusable, although the server is known to speak Kafka's protocol. For example,
+	// the response does not match its request, cannot be decoded, or is too large (see [ErrListTooLarge]).
 	InvalidAnswer = kafkaconn.InvalidAnswer
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file queues the requests that can block a broker thread. Each queue is called a lane, and lets only one request
-// through at a time. overdue.go explains why.
+// This file queues the requests that can block a broker thread. Each queue is called a lane, and lets only one exchange
+// through at a time. An exchange is one or more requests on one connection. overdue.go explains why lanes are needed.
 
 // laneOf returns the lane (a one-at-a-time queue) for a kind of request that can block a broker's thread. Requests that
 // need ZooKeeper share one lane across all brokers. The other blocking requests have one lane per broker and API.

@@ -91,9 +91,10 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // number of requests in flight; fewer are in flight if they are large. The responses in resps[:done] are valid, even if
 // there is an error.
 //
-// Exchange waits for each response until RequestTimeout or the end of ctx. Most errors leave the lease unusable, and the
-// caller can then only release it. An encoding error leaves it usable: Exchange reads the responses to the earlier
-// requests, and sends neither the bad request nor any later one.
+// Exchange waits for each response until RequestTimeout or the end of ctx. If the broker is throttling the connection,
+// RequestTimeout starts when the throttling ends. Most errors leave the lease unusable, and the caller can then only
+// release it. An encoding error leaves it usable: Exchange reads the responses to the earlier requests, and sends neither
+// the bad request nor any later one.
 //
 // Some requests can block a broker's thread while they wait for ZooKeeper, a disk or a lock. The pool sends a broker
 // only one such request of each kind at a time, and first makes sure that the broker responds. If an earlier request of

@@ -19,7 +19,8 @@ const (
 	// BrokerUp means that a connection is open, and the broker is healthy.
 	BrokerUp
 	// BrokerSuspect means that a connection is open, but the broker has recently failed or stopped responding, or its
-	// address leads to another broker.
+	// address leads to another broker. The ListBrokers RPC also gives this state to a broker that is cut off from the
+	// controllers, even if no connection is open.
 	BrokerSuspect
 	// BrokerDown means that the broker has had an error, and the pool has no working connection to it. The brokers in
 	// [Cluster.Departed] have this state too.
@@ -75,8 +76,9 @@ type ClusterStatus struct {
 	Ready bool
 	// LastResponse is when a broker last responded on a fully established connection; zero if none has.
 	LastResponse time.Time
-	// LastError is the newest error of any broker that the pool still has, or nil if there is none. It stays set after
-	// the broker recovers.
+	// LastError is the newest error of any broker that the pool still has, or nil if there is none. It normally stays set
+	// after the broker recovers. But an error about a slow DNS lookup goes away when the lookup ends (see
+	// [BrokerStatus.LastError]).
 	LastError *BrokerError
 }
 
@@ -289,8 +291,9 @@ type Stats struct {
 	// Throttles counts how often a broker has throttled a connection because of a client quota (KIP-219).
 	Throttles int64
 
-	// Idle, InUse, Throttled and Dialing are the current numbers of connections in each state, and Waiting is the number
-	// of waiting callers. The pool doesn't lend a throttled connection until its throttle time is over.
+	// Idle, InUse, Throttled and Dialing are the current numbers of connections in each state, and Waiting is the number of
+	// waiting callers. If a connection is throttled when it comes back to the pool, the pool doesn't lend it again until its
+	// throttle time is over.
 	Idle, InUse, Throttled, Dialing, Waiting int
 }
 

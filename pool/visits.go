@@ -13,9 +13,10 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// Once the pool has discovered the brokers, it no longer needs the bootstrap addresses. But coordsvc would need them
-// after a restart, so the pool checks them regularly. Each check is called a visit: the pool opens a connection, reads
-// the cluster id, and closes the connection. Only a new connection shows where an address leads now.
+// Once the pool has discovered the brokers, it normally no longer needs the bootstrap addresses. But coordsvc would need
+// them after a restart, or if it can't connect to any discovered broker. So the pool checks them regularly. Each check is
+// called a visit: the pool opens a connection, reads the cluster id, and closes the connection. Only a new connection
+// shows where an address leads now.
 
 const (
 	// visitEvery is how often the pool checks the bootstrap addresses, before jitter.
@@ -37,7 +38,7 @@ type visits struct {
 func (c *Cluster) visitBootstrap() {
 	queue := c.brokersWith(func(b *broker) bool { return b.bootstrap })
 
-	// Visits have their own dialers, so that a failed visit can't affect the pool's dials or the health of a broker.
+	// Visits have their own dialers, so that a failed visit doesn't count as a failed dial of the pool.
 	connections := c.cfg.connections()
 	connections.Check = c.checkVisited
 	for _, b := range queue {
@@ -63,9 +64,10 @@ func (c *Cluster) visitBootstrap() {
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
 // visitRound makes one pass over the bootstrap addresses in queue, and visits those that need it. It skips the addresses
-// of connected brokers (see isConnectedMember). It visits each address that has failed, or has not yet reported its
-// cluster id. It visits the remaining addresses only until one address is known to lead to our cluster, because one is
-// enough. The pass stops early if a login is refused or [Cluster.Ready] is false.
+// of connected brokers (see isConnectedMember). It visits each address that has failed. Once the pool has discovered
+// brokers, it also visits each address that has not yet reported its cluster id. It visits the remaining addresses only
+// until one address is known to lead to our cluster, because one is enough. The pass stops early if a login is refused or
+// [Cluster.Ready] is false.
 //
 // The result is the queue for the next pass. The visited addresses move to its end, so that every address gets a turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {

@@ -22,16 +22,16 @@ type Want struct {
 	Addr string
 
 	// Avoid lists the addresses of brokers that the caller would rather not use. The pool picks such a broker only if no
-	// other healthy broker is connected. If the other brokers' connections are merely busy, the caller waits for one to
-	// become free.
+	// better broker is connected (see [Cluster.rank]). If the better brokers' connections are merely busy, the caller waits
+	// for one to become free.
 	Avoid []string
 
 	yields     bool // the caller's context comes from [Yielding]
 	mayPreempt bool // this caller may take a connection from a low-priority caller; false for the pool's own requests
 }
 
-// ErrUnknownBroker means that the pool knows no address for the broker that a [Want] asks for. Either the cluster has
-// never listed that broker, or broker discovery is off.
+// ErrUnknownBroker means that the pool doesn't know the broker that a [Want] asks for. For example, the cluster has never
+// listed that node id, or no longer lists that address, or broker discovery is off.
 var ErrUnknownBroker = errors.New("unknown broker")
 
 // oneBroker reports whether only one broker can serve the caller.
