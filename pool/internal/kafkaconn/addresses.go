@@ -97,9 +97,9 @@ func (d *Dialer) try(ctx context.Context, addresses []string, index int) (a atte
 	return a
 }
 
-// allFailed returns the error for a host whose addresses have all failed. Its text lists each address with its cause.
-// Its kind and advice come from an address that accepted the connection, if any did, because such an error is more
-// informative than a failed dial.
+// allFailed returns the error for a host whose addresses have all failed. The error normally lists each address with its
+// cause. If an address accepted the connection, the kind and advice normally come from that address's error, because it is
+// more informative than a failed dial.
 func (d *Dialer) allFailed(addresses []string, errs []error) error {
 	if len(errs) == 1 {
 		return errs[0]

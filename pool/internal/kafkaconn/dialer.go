@@ -299,7 +299,7 @@ func (d *Dialer) SpokeRecently() bool { return d.learned.spokeRecently() }
 // negotiates from the beginning.
 func (d *Dialer) Forget() { d.learned.forget() }
 
-// LastCredential returns the password or the token of the last login, or "" if that login had none.
+// LastCredential returns the password or the token of the last login on a new connection, or "" if that login had none.
 func (d *Dialer) LastCredential() string {
 	credential, _ := d.credential.Load().(string)
 	return credential

@@ -42,8 +42,9 @@ func (k ErrorKind) String() string {
 	return kindNames[k]
 }
 
-// Error is the error that packages pool and kafkaconn return when a connection or a request fails. If the caller
-// cancels a request, there is no *Error in the chain, and errors.Is(err, context.Canceled) is true instead.
+// Error is the error that packages pool and kafkaconn return when a connection or a request fails. If the caller cancels a
+// request, there is usually no *Error in the chain, and errors.Is(err, context.Canceled) is true instead. But any error
+// from an [Admit] function becomes an *Error, even after a cancellation.
 type Error struct {
 	Kind ErrorKind
 	// Addr is the broker's address, as host:port. It may be empty, even if the error concerns only one broker.

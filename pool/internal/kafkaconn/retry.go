@@ -12,7 +12,8 @@ import (
 // If Connect fails, the pool concludes that the broker is down. A single refused or lost connection doesn't prove that, so
 // the Dialer retries (see takeRetry and mayRepeatCheck). The Dialer doesn't retry if its previous Connect also failed, and
 // it never repeats a SASL login. A broker that really is down must be reported without delay. So there is no pause before
-// a retry, and there is no retry after a timeout.
+// a retry, and there is no retry after a timeout. These limits on retries don't apply to the fallbacks of a [negotiation],
+// which may open a new connection even after a timeout.
 
 // open dials and does the TLS handshake. If the connection is refused or closed, it tries once more if takeRetry allows
 // that.

@@ -29,7 +29,8 @@ type SASL struct {
 	// Kerberos replaces Credential for GSSAPI. It begins a login to a broker, and needs the broker's host name because
 	// that is part of the broker's principal. Its errors should name the cause and the fix.
 	Kerberos func(ctx context.Context, host string) (*KerberosLogin, error)
-	// Timeout limits each call of Credential, Sign and Kerberos. If it is shorter than DialTimeout, DialTimeout applies.
+	// Timeout limits each call of Credential, Sign and Kerberos, not counting the wait for DNS. If it is shorter than
+	// DialTimeout, DialTimeout applies.
 	Timeout time.Duration
 }
 
@@ -46,7 +47,8 @@ func (s *SASL) Validate() error {
 type Session struct {
 	Mechanism string // empty if the connection has not authenticated
 	Begun     time.Time
-	// Lifetime is how long the broker accepts requests before the connection must authenticate again. 0 means no limit.
+	// Lifetime is how long the broker accepts requests before the connection must authenticate again, capped at maxLifetime.
+	// 0 means that the broker reported no limit.
 	Lifetime time.Duration
 }
 

@@ -19,7 +19,8 @@ type Versions struct {
 	Assumed bool
 	// Guessed reports that the broker seems to be older than Kafka 0.10, but that no response has proved its age. The only
 	// evidence is that the broker did not respond to newer requests. The guess may be wrong, so the connection must be
-	// replaced after [GuessedFor].
+	// replaced after [GuessedFor]. If the Dialer makes the same guess again, it may trust the guess and leave Guessed false
+	// (see [negotiation.guess]).
 	Guessed bool
 	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or "4.4 or later". It
 	// is "" if no release matches.
@@ -29,7 +30,8 @@ type Versions struct {
 	// as older than Kafka 0.10, and so lacks that API.
 	APIVersions kafkawire.Version
 
-	// These are the highest versions of other APIs that both sides support, or -1 if there is none.
+	// These are the highest versions of other APIs that both sides support, or -1 if there is none. If Assumed is true, all
+	// three are 0, although such a broker has no SASL APIs.
 	metadata         kafkawire.Version
 	saslHandshake    kafkawire.Version
 	saslAuthenticate kafkawire.Version
