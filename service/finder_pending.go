@@ -9,8 +9,8 @@ import (
 
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
-// A batch takes its keys only once it has a connection, and only one ordinary batch at a time waits for a connection. So
-// while all connections are busy, keys accumulate for one larger batch, and the pool's own queue stays short. A key whose
+// A batch first waits for a connection, and only then takes its keys. Only one ordinary batch waits at a time. So while
+// all connections are busy, keys accumulate for one larger batch, and the pool's own queue stays short. A key whose
 // requests repeatedly get no valid response is called a suspect, because the key itself may be the cause. Suspects go into
 // separate batches, and one such batch may wait in addition to the ordinary batch.
 type pending struct {

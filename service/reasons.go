@@ -38,8 +38,9 @@ type Contract struct {
 	// Kafka is true if the reason is a Kafka error code, which is then in Code.
 	Kafka bool
 	Code  kafkawire.ErrorCode
-	// Retriable means that the same lookup may succeed later without any change. The Finder itself retries such an error
-	// until the caller's timeout, except for SHUTTING_DOWN.
+	// Retriable means that the same lookup may succeed later without any change. If a key gets such an error,
+	// the Finder itself retries until the caller's timeout, except for SHUTTING_DOWN. It doesn't retry a call
+	// that is refused as a whole.
 	Retriable bool
 	// GRPC and HTTP are the statuses of a GetCoordinator call that fails with this reason.
 	GRPC codes.Code
@@ -137,8 +138,8 @@ func init() {
 	}
 }
 
-// Contracts returns one [Contract] for each known reason why a lookup can fail. Kafka's error codes come first, then the
-// reasons that coordsvc adds.
+// Contracts returns one [Contract] for each reason that has its own text or status. Kafka's error codes come first, then
+// the reasons that coordsvc adds. A lookup can also fail with other Kafka error codes (see [ContractOfCode]).
 func Contracts() []Contract {
 	rows := make([]Contract, 0, len(kafkaRows)+len(ownRows))
 	for _, row := range kafkaRows {

@@ -54,7 +54,8 @@ func (s *CoordinatorService) lastHealth() *healthSnapshot {
 }
 
 const (
-	// retryDeniedAfter is the minimum time before WatchKeyPartitions repeats a request that Kafka has denied.
+	// retryDeniedAfter is the minimum time before WatchKeyPartitions repeats a request that Kafka has denied. The wait ends
+	// early if the pool switches to another cluster.
 	retryDeniedAfter = 15 * time.Minute
 	// watchTimeout limits each read by WatchKeyPartitions, so that a slow read can't leave outdated counts in place for
 	// long.

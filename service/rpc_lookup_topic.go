@@ -26,8 +26,8 @@ func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) (
 }
 
 // refuseIfTopicMissing keeps a read-only lookup from creating the internal topic, which FindCoordinator would do. If the
-// topic exists, it returns nil, and the lookup can go ahead. If the topic is missing or coordsvc can't see it, it returns
-// a failed result for each key.
+// topic is known to exist, it returns nil, and the lookup can go ahead. If the topic seems to be missing, it returns a
+// failed result for each key. A topic that ACLs hide from coordsvc can seem to be missing too.
 func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()
