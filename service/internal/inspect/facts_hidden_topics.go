@@ -14,7 +14,8 @@ import (
 // Visibility says whether ACLs hide any of a broker's topics from coordsvc. Metadata omits such topics without an error.
 // The zero value means that no topic is hidden.
 type Visibility struct {
-	// Hidden holds the names of the hidden topics. They must never appear in a response of coordsvc.
+	// Hidden holds the names of the hidden topics. A response of coordsvc must not reveal them, except for the names of
+	// Kafka's own topics, such as __remote_log_metadata.
 	Hidden []string
 	// Unlisted says why coordsvc could not find out which topics are hidden. If it is set, Hidden is not known.
 	Unlisted Cause

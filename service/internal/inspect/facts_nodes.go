@@ -137,7 +137,8 @@ func (f *Facts) NodeAt(host string) (int32, error) {
 	}
 }
 
-// listAddresses formats one address per node for an error message. If nodes is nil, it lists all nodes.
+// listAddresses formats one address per node for an error message. If nodes is nil, it includes every node that has a
+// known address. A long list is cut short.
 func (f *Facts) listAddresses(nodes []int32) string {
 	all := slices.Concat(f.addresses, f.Quorum.addresses)
 	slices.SortStableFunc(all, func(a, b kafkawire.MetadataBroker) int { return int(a.NodeID) - int(b.NodeID) })

@@ -149,8 +149,8 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 }
 
 // probeLeader gets a connection to the leader, and asks whether the leader serves the partitions in indexes. If the
-// response is late, probeLeader may ask once more (see askTwice). It never asks twice about partitions of the share
-// coordinator. There, a timeout usually comes from a pending commit, which would delay the second attempt too.
+// response is late, probeLeader may ask once more (see askTwice). For partitions of the share coordinator, it doesn't ask
+// again after a timeout. There, a timeout usually comes from a pending commit, which would delay the second attempt too.
 func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	ask := func(ctx context.Context, lease *pool.Lease) (Cause, error) {
 		return i.askLeaderOn(ctx, lease, view, topic, node, indexes)
@@ -341,9 +341,10 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns one key for each partition number in indexes, which must be sorted. Each key hashes to its partition,
-// and no real client uses it. There is one exception. If Metadata left out partitions, a partition number can be t.Size()
-// or more, and no key hashes to such a number. That partition gets probeKey, which may hash to any partition.
+// madeUpKeys returns one key for each partition number in indexes, which must be sorted. No real client uses these keys.
+// Each key normally hashes to its partition. If a limited search finds no such key, the partition gets probeKey, which may
+// hash to any partition. That can happen if Metadata left out partitions: a partition number can then be t.Size() or more,
+// and no key hashes to it.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 	keys := fill(make([]string, len(indexes)), probeKey)

@@ -11,8 +11,8 @@ import (
 
 // This file keeps lookups from blocking a broker while ZooKeeper is down. If an internal topic is missing, a lookup makes
 // the broker create it, and one of the broker's request handler threads then waits for ZooKeeper. coordsvc retries slow
-// lookups, so it would soon block all of these threads. Therefore, until the topic is known to exist, each call first
-// looks up just one of its keys, the "trial key". The pool sends only one such request at a time.
+// lookups, so it would soon block all of these threads. Therefore, until the topic is known to exist, a call that may
+// create it first looks up just one of its keys, the "trial key". The pool sends only one such request at a time.
 
 // trialKeyTimeout is how long CheckCreation waits for the lookup of the trial key. If the lookup takes longer,
 // CheckCreation reads Metadata to see whether the internal topic exists. CheckCreation doesn't start with Metadata,

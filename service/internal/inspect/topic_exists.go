@@ -33,8 +33,9 @@ type Absence struct {
 // topic is known to exist. It returns an Absence if the topic is missing, or if coordsvc can't tell. The error wraps
 // [kafkawire.ErrKeyType] if the brokers do not support the key type.
 //
-// Once TopicAbsent has found that a topic exists, later calls return nil without sending a request. That saves the most
-// with old brokers, for which the check must request Metadata for all topics. Such a response can be megabytes long.
+// Once TopicAbsent has found that a topic exists, later calls normally return nil without sending a request (see
+// [Inspector.learned]). That saves the most with old brokers, for which the check must request Metadata for all topics.
+// Such a response can be megabytes long.
 func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	known := i.learned()
 	if known.seen[t].Load() {

@@ -303,8 +303,8 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 }
 
 // noteConfigsFailure decides whether a call can go on after a request for topic configs has failed. If the call can,
-// noteConfigsFailure records the cause in the view and returns nil. Otherwise it returns err. A call can go on in two
-// cases:
+// noteConfigsFailure records the cause in the view and returns nil. Otherwise it returns err. A call can go on after a
+// timeout that ZooKeeper has probably caused, and in the two cases below.
 //
 //   - A broker still hasn't answered an earlier request, usually because ZooKeeper is down.
 //   - The connection was closed, perhaps by a proxy that blocks this API.

@@ -29,7 +29,8 @@ type viewPlan struct {
 	// rollWait is how long currentView waits for a broker to return its broker list. Zero means minSilence.
 	// [Inspector.rollWait] lengthens the wait on a slow network, and shortens it if the call's deadline is near.
 	rollWait time.Duration
-	// mayAsk reports whether currentView may ask a broker for its broker list. Nil allows all brokers.
+	// mayAsk reports whether currentView may ask a broker for its broker list. It doesn't apply to the first request, which
+	// may go to any broker. Nil allows all brokers.
 	mayAsk func(node int32) bool
 }
 

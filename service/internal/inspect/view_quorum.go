@@ -261,7 +261,8 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 	return w.refusal
 }
 
-// isIdle reports whether no request is in flight, and none has timed out recently. The caller holds w.mu.
+// isIdle reports whether no request is in flight. After a timeout, the result stays false for up to
+// minSilence. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
 	return w.inFlight == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
 }

@@ -95,8 +95,8 @@ func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstR
 
 // extendRollCall asks more brokers for their broker lists, and adds the replies to r. It first asks the given brokers.
 // Then it compares every reply in r with the broker list in the call's first Metadata response. If any reply differs or is
-// an error, extendRollCall asks the remaining brokers on that list too. It skips the brokers that were already asked, and
-// the brokers that the filter r.mayAsk excludes.
+// an error, extendRollCall asks the remaining brokers on that list too. It never asks a broker that is missing from that
+// list. It also skips the brokers that were already asked, and the brokers that the filter r.mayAsk excludes.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
