@@ -36,8 +36,8 @@ type Partition struct {
 	// Offline lists the replicas that are unavailable, because their broker is down or their log directory has failed. With
 	// KRaft, a replica also counts as offline if its broker lacks the listener that coordsvc uses.
 	Offline []int32
-	// OnFailedDisk are the replicas that are offline although their brokers are running, which means that their log
-	// directory has failed.
+	// OnFailedDisk are the replicas that are offline although their brokers are running. That normally means that their log
+	// directory has failed. With ZooKeeper, the broker may instead be starting or shutting down.
 	OnFailedDisk []int32
 
 	release Release
