@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// A call tracks the memory that one RPC uses, both for its own Kafka responses and for the results of shared reads. Code
-// that runs outside of an RPC has a nil *call, which tracks nothing.
+// A call tracks the memory that one RPC or one periodic health check uses, both for its own Kafka responses and for the
+// results of shared reads. If a context doesn't come from [Memory.BeginCall], its *call is nil, and tracks nothing.
 type call struct {
 	Account
 	cancel context.CancelFunc

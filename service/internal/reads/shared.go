@@ -71,10 +71,11 @@ const (
 	// began before the read started, but had to read something else first. Calls that began later may not use the result.
 	keepFor = 5 * time.Second
 
-	// maxLargeResults is how many large results (see largeResult) may be in use at once. The limit applies to each ID of a
-	// [Shared] separately, for example to each broker. If memory is tight, only one large result may be in use. Calls that
-	// begin at different times need separate results. So without this limit, results would pile up while the calls wait for
-	// a hung broker. When the limit is reached, the next read waits, and all calls that arrive meanwhile share that read.
+	// maxLargeResults is how many large results (see largeResult) may be in use at once. The limit applies separately to
+	// each ID of a [Shared], for example to each broker. Shared.bypass keeps its own count. If memory is tight, the limit is
+	// one. The limit is needed because calls that begin at different times need separate results, which would pile up while
+	// the calls wait for a hung broker. When the limit is reached, the next read waits, and all calls that arrive meanwhile
+	// share that read.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
