@@ -90,7 +90,8 @@ type Reason struct {
 
 	// The remaining fields are used to build the [Summary]. The field cause is a short clause for the headline. The field
 	// action is the operator's next step. The field effects holds clauses that describe the harm. If a rule leaves one of
-	// these three fields empty, [Reason.complete] supplies the default.
+	// these three fields empty, [Reason.complete] supplies the default. But cause gets no default if the advice is to stop
+	// fewer nodes.
 	cause, action string
 	effects       []string
 	toStart       []int32 // the brokers that are down, if this reason blames them
