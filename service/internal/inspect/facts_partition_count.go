@@ -3,7 +3,6 @@ package inspect
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync/atomic"
 
@@ -117,10 +116,9 @@ type resizeCheck struct {
 }
 
 func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
-	const spread = 2654435761 // a prime near 2^32 divided by the golden ratio
 	s := &resizeCheck{keyType: topic.KeyType, lookUp: lookUp, turn: make(chan struct{}, 1), topic: topic}
 	for n := range uint32(resizeCheckKeys) {
-		key := fmt.Sprintf("%s-%x", probeKey, n*spread)
+		key := scatteredKey(n)
 		if s.keyType == kafkawire.KeyTypeShare {
 			key += ":AAAAAAAAAAAAAAAAAAAAAQ:0"
 		}

@@ -402,10 +402,26 @@ func TestConcurrentCallsShareOneListGroupsRequestPerBroker(t *testing.T) {
 	})
 }
 
+// Java's hash multiplies by 31, so it is hardest to find keys for all partitions if their count is a multiple of 31.
 func TestKeyGeneratedForAPartitionHashesToThatPartition(t *testing.T) {
-	topic := &Topic{Partitions: make([]partitions.Partition, 50)}
-	for partition := range int32(50) {
-		require.Equal(t, partition, partitions.Of(topic.KeyType, topic.madeUpKeys([]int32{partition})[0], 50))
+	for _, keyType := range []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare} {
+		for _, count := range []int32{1, 31, 50, 62, 64, 93, 481, 960} {
+			topic := &Topic{KeyType: keyType}
+			var indexes []int32
+			for index := range count {
+				topic.Partitions = append(topic.Partitions, partitions.Partition{Index: index})
+				indexes = append(indexes, index)
+			}
+
+			for n, key := range topic.madeUpKeys(indexes) {
+				require.Equal(t, indexes[n], partitions.Of(keyType, key, count), "%v keys, %d partitions", keyType, count)
+			}
+		}
 	}
-	require.NotEmpty(t, topic.madeUpKeys([]int32{50})[0], "the search must end even if the partition does not exist")
+}
+
+func TestSearchForAKeyEndsIfThePartitionDoesNotExist(t *testing.T) {
+	topic := &Topic{Partitions: make([]partitions.Partition, 50)}
+
+	require.Equal(t, []string{probeKey}, topic.madeUpKeys([]int32{50}))
 }

@@ -366,7 +366,7 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 // group, so that they fit into one request.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
-		return probeKey + "-" + strconv.Itoa(n)
+		return scatteredKey(uint32(n))
 	}
 	size := len(t.Partitions)
 	return kafkawire.SharePartition{GroupID: probeKey + "-" + strconv.Itoa(n/size), TopicID: t.id, Partition: t.Partitions[n%size].Index}.String()

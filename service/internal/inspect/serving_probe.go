@@ -108,6 +108,13 @@ const likeEmpty = "f5a5a608"
 // probeKey is a key that no real client uses. coordsvc asks about it to test whether a broker serves a partition.
 const probeKey = pool.MadeUpKey
 
+// scatteredKey returns a different unused key for each n. The keys hash to all partitions of a topic. Keys that simply
+// ended in n would not: with 31 partitions, Java's hash would pick the partition mostly by the last digit.
+func scatteredKey(n uint32) string {
+	const spread = 2654435761 // a prime near 2^32 divided by the golden ratio
+	return fmt.Sprintf("%s-%x", probeKey, n*spread)
+}
+
 // served reports whether the error code from a probe means that the broker serves the key.
 func served(code kafkawire.ErrorCode) bool {
 	return code == kafkawire.ErrNone
