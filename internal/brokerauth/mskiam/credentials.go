@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	awsconfig "github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
@@ -74,10 +75,9 @@ func (s *source) config(ctx context.Context, region string) (*aws.Config, error)
 	return s.cfg, nil
 }
 
-// requestTimeout limits requests to AWS, because the SDK has no timeout of its own. All new broker connections wait for
-// the same request for credentials, so one that hangs would block them all. The limit doesn't apply to the credentials
-// endpoint for containers, for which the SDK uses its own HTTP client.
-const requestTimeout = 10 * time.Second
+// requestTimeout limits each request to AWS, because the SDK has no timeout of its own. All new broker connections wait
+// for the same request for credentials, so one that hangs would block them all. Tests shorten it.
+var requestTimeout = 10 * time.Second
 
 func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 	if err := checkSizes(); err != nil {
@@ -91,6 +91,9 @@ func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 		awsconfig.WithDefaultRegion(region),
 		awsconfig.WithSharedConfigProfile(s.settings.Profile),
 		awsconfig.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(requestTimeout).WithTransportOptions(s.useProxy)),
+		awsconfig.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { // a container's endpoint ignores WithHTTPClient
+			o.HTTPClient = awshttp.NewBuildableClient().WithTimeout(requestTimeout)
+		}),
 		awsconfig.WithDefaultsMode(aws.DefaultsModeStandard), // "auto" would query the EC2 metadata service while loading
 		awsconfig.WithAPIOptions([]func(*middleware.Stack) error{s.limitRetries}),
 		awsconfig.WithLogger(logging.LoggerFunc(s.log)),

@@ -294,6 +294,28 @@ func TestLoginTimingOutOnSTSDoesNotFailAnotherWaitingLogin(t *testing.T) {
 	require.Empty(t, aws.asked)
 }
 
+// ECS and EKS Pod Identity serve a container's credentials from a local endpoint. If a request to that endpoint hangs,
+// it must time out, or all later logins would wait for it forever.
+func TestHungRequestForContainerCredentialsTimesOut(t *testing.T) {
+	aws := startFakeAWS(t)
+	aws.hold = make(chan struct{})
+	defer close(aws.hold)
+	t.Setenv("AWS_ACCESS_KEY_ID", "")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "")
+
+	defer func(usual time.Duration) { requestTimeout = usual }(requestTimeout)
+	requestTimeout = 10 * time.Millisecond
+	s, err := New(config.KafkaAWS{}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+
+	_, err = s.Message(ctx, mskHost)
+
+	require.ErrorIs(t, err, ErrOutage)
+	require.NoError(t, ctx.Err(), "the request must end before the login's own deadline")
+}
+
 // The test builds the error that the AWS SDK returns when it finds no credentials, because a real search would contact
 // the EC2 metadata service.
 func TestMissingCredentialsErrorSaysHowToProvideThem(t *testing.T) {
