@@ -237,7 +237,7 @@ func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Leas
 }
 
 // lend wraps a connection from the pool in a lease. It can't lend a connection that has expired or must re-authenticate
-// first. In that case it returns nil, nil, and the caller must take another connection.
+// first. In that case it returns neither a lease nor an error, and the caller must take another connection.
 func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	cn := g.res.Value()
 	if why := cn.expired(g.when, &c.cfg); why != keep {
