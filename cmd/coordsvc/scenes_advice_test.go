@@ -110,7 +110,7 @@ func TestHealthCommandDoesNotMistakeALaggingReplicaForAReassignment(t *testing.T
 	}
 }
 
-func TestHealthCommandWaitsForTheLastInSyncReplicaDespiteIgnoreBrokerFlag(t *testing.T) {
+func TestHealthCommandWaitsForAnIgnoredBrokerThatHasTheLastInSyncReplica(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
