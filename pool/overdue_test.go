@@ -157,7 +157,7 @@ func TestErrorForARequestBlockedByAnUnansweredRequestSaysHowToRecover(t *testing
 	}
 }
 
-func TestCallerTakesOverTheConnectionOfARequestStuckWaitingForZooKeeper(t *testing.T) {
+func TestFullPoolReclaimsAConnectionFromARequestThatWaitsForZooKeeper(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		recalled := make(chan error, 2)
 		for broker := range 2 { // the first request is sent, and the second is queued behind it
