@@ -180,7 +180,7 @@ func TestTopicsHiddenByACLsAreDetectedThroughDescribeLogDirs(t *testing.T) {
 	}
 }
 
-func TestReassignmentsAreRequestedOnlyIfAReplicaIsOutOfSync(t *testing.T) {
+func TestListPartitionReassignmentsIsSentOnlyIfAReplicaIsOutOfSync(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)
 		move := kafkawire.Reassignment{Replicas: []int32{1, 2, 3}, Adding: []int32{3}}
