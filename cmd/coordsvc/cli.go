@@ -143,8 +143,7 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 }
 
 // newCLI returns the command definitions for kong. Each setting has a flag, such as --kafka-brokers, and kong is slow to
-// process that many flags. So if the first word names a command that reads settings, only that command gets those flags.
-// Otherwise, all commands that read settings get them.
+// process that many. So if the first word names a command that reads settings, the other commands don't get these flags.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){

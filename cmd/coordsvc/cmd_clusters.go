@@ -108,9 +108,8 @@ func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.Li
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// listFromSettings lists the clusters that the local settings define. With --cluster, it lists only that cluster, unless
-// --names is given too. The second result is the number of clusters that it tried to list. The list may be shorter,
-// because it omits a cluster that fails with an error, such as invalid settings.
+// listFromSettings lists the clusters that the local settings define, or those that the flags select from them. It also
+// returns how many it tried to list, because it omits any that fail with an error, such as invalid settings.
 func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
 	if err := t.requireServiceOrBrokers(); err != nil {
 		return nil, 0, err

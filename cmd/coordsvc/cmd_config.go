@@ -68,10 +68,9 @@ func (c *configCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// showTerminal implements --terminal, which shows the settings of client commands such as lookup, instead of the settings
-// of serve. It first prints the settings that only client commands have, such as the service URL. Then it prints the
-// "lookup" settings and the selected cluster's "kafka" settings, but omits those that come from defaults. If the client
-// commands call a service, it prints no "kafka" settings.
+// showTerminal implements --terminal, which shows the settings of client commands such as lookup, instead of
+// those of serve. It omits "lookup" and "kafka" settings that come from defaults, and all "kafka" settings
+// if the commands call a service.
 func (c *configCmd) showTerminal(inv *invocation) error {
 	c.terminal, c.listens = true, false
 	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)

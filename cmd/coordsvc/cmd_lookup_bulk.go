@@ -38,9 +38,7 @@ type bulkLookup struct {
 const maxFailedCalls = 3
 
 // do looks up the keys in batches, prints the results, and returns how many keys failed. If the API call for the first
-// batch fails, the method returns an error, and prints results only if b.printEveryKey is set. If the call for a later
-// batch fails, the keys of that batch are reported as failed, and the lookup continues. After maxFailedCalls such failures
-// in a row, the remaining keys are reported as failed without being sent.
+// batch fails, it returns an error. A later failure normally fails only the keys of that batch (see maxFailedCalls).
 func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 	failed, failedCalls := 0, 0
 	var response *coordsvcv1.FindCoordinatorsResponse

@@ -169,9 +169,9 @@ func (w *watcher) outOfTime(stableFor time.Duration) error {
 	}
 }
 
-// show prints a key's result if the result is new. A result is new if the coordinator or the error has changed, or if a
-// warning has appeared or disappeared. After a failed call, show prints the key again even if nothing has changed. show
-// returns true only if the coordinator or the error has changed.
+// show prints a key's result if it differs from the last one, or if it is the first one after a failed call.
+// It reports whether the coordinator or the error has changed. A warning that comes or goes is printed, but
+// doesn't count as a change.
 //
 // A timeout, or an error that says that coordsvc could not check the key, doesn't show that anything has changed in Kafka.
 // So show prints such an error only if it is the key's first result.

@@ -35,9 +35,8 @@ const (
 	// at most maxPause. The pause is cut short when --wait or --stable-for runs out.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
-	// confirmFor keeps a false alarm from ending --wait early. If a response says that waiting won't help, --wait ends at
-	// once, unless the problem may be a false alarm (see mayBeMomentary). For such a problem, confirmFor is how long the
-	// responses must keep saying that waiting won't help.
+	// confirmFor is how long the responses must keep saying that waiting won't help before --wait ends early. It applies
+	// only to problems that may be false alarms (see mayBeMomentary).
 	confirmFor = 10 * time.Second
 )
 
@@ -117,10 +116,9 @@ func (g *gate) run(inv *invocation, settings *clientFlags, call gateCall) (gateA
 	return last, err
 }
 
-// poll calls ask repeatedly, and returns the last response. If g.limit is 0, it calls ask only once. Polling ends when the
-// check has kept passing for g.stableFor, or when g.limit has elapsed. Polling also ends when a response says that waiting
-// won't help. A possible false alarm must be confirmed first (see confirmFor). A retriable error doesn't end the polling,
-// because calls may fail while brokers restart. Any other error does.
+// poll calls ask until the check has kept passing for g.stableFor, g.limit has elapsed, or it is clear that waiting won't
+// help (see confirmFor). It returns the last response. It keeps going after a retriable error, because calls may fail
+// while brokers restart.
 func (g *gate) poll(ctx context.Context, ask func() (gateAnswer, error)) (gateAnswer, error) {
 	if g.limit == 0 {
 		return ask()

@@ -51,10 +51,9 @@ func isBrokersVariable(other config.Target) bool {
 	return other.Origin.Source == config.SourceEnv && len(other.Brokers) > 0
 }
 
-// mayBeLeftOver reports whether the target could come from a setting that the user forgot to remove after
-// trying "coordsvc demo". It returns true for any service. For a direct connection to Kafka, it returns true
-// only if kafka.brokers comes from an environment variable. A named cluster is a deliberate choice, and so
-// are brokers from a flag or the settings file.
+// mayBeLeftOver reports whether the target could come from a setting that the user forgot to remove after trying "coordsvc
+// demo". That can be a service URL, or kafka.brokers in an environment variable. Any other way to choose the brokers
+// counts as deliberate.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
 		return true

@@ -21,9 +21,8 @@ func addressText(b *coordsvcv1.Broker) string {
 	return net.JoinHostPort(b.GetHost(), strconv.Itoa(int(b.GetPort())))
 }
 
-// printBrokers prints the table of brokers. The table has the column HEALTH only if some broker is not up, and RACK only
-// if the cluster uses racks. Below the table, printBrokers says why brokers are not up, and lists the brokers' last
-// errors. It gives no reason for a broker that resp.Problems mentions, because those problems are printed separately.
+// printBrokers prints the table of brokers, followed by notes on their health and their last errors. It leaves
+// resp.Problems to be printed separately.
 func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
 	racks := slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetRack() != "" })
 	health := len(resp.GetBrokerHealth()) > 0
