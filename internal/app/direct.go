@@ -51,15 +51,13 @@ func (d *Direct) Close() {
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
 // dialsWithinTimeout is how many dial timeouts must fit into a command's timeout, unless the user has set
-// kafka.dial-timeout. A new connection may wait one dial timeout for each of three requests. The first two are ApiVersions
-// requests in different versions, and Kafka 0.9.0 answers neither. The third is a Metadata request. The fourth dial
-// timeout leaves time to report a broker that never answers.
+// kafka.dial-timeout. A new connection may use up three: two for ApiVersions requests, which Kafka 0.9.0 doesn't answer,
+// and one for Metadata. The fourth leaves time to report a broker that never answers.
 const dialsWithinTimeout = 4
 
 // FitTimeouts adjusts the other timeouts to a CLI command's timeout, which is lookup.default-timeout. Call it before
-// Connect. It raises lookup.max-timeout and pool.acquire-timeout to at least the command's timeout. These two limits
-// protect a service's clients from each other, so a command doesn't need them. It also caps kafka.dial-timeout at a
-// quarter of the command's timeout, unless the user has set kafka.dial-timeout.
+// Connect. It raises the limits that protect a service's clients from each other, because a command doesn't need them. It
+// also caps the default kafka.dial-timeout at a quarter of the command's timeout.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
 	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)
