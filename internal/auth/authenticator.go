@@ -279,9 +279,8 @@ func prefixFilter(find func() []string) func(name string) bool {
 	}
 }
 
-// shortestPrefixes sorts the prefixes, and drops the redundant ones: "ab" is dropped if "a" is present. In
-// the result, the only prefix that can match a name is the last one that doesn't sort after the name. So
-// prefixFilter can use a binary search.
+// shortestPrefixes sorts the prefixes and drops the redundant ones, such as "ab" if "a" is present. At most one of the
+// rest can then match a name, so prefixFilter can use a binary search.
 func shortestPrefixes(prefixes []string) (kept []string) {
 	for _, prefix := range slices.Sorted(slices.Values(prefixes)) {
 		if kept == nil || !strings.HasPrefix(prefix, kept[len(kept)-1]) {

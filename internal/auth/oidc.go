@@ -90,9 +90,8 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 		return "", refusal
 	}
 
-	// The token is cached below together with the issuer's key set. The cache entry is valid only while that key set is
-	// current. So load the key set before calling v.keys.find. After that call, the current key set could be a newer one,
-	// without the key that signed the token.
+	// Load the key set before calling v.keys.find, because the token stays cached only while this set is current. A set
+	// loaded afterwards could be a newer one, without the key that signed the token.
 	keys := v.keys.current.Load()
 	key, refusal := v.keys.find(ctx, header)
 	if refusal != nil {
