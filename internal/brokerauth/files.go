@@ -27,9 +27,8 @@ type contents struct {
 // loadReloadable reads the files, and calls the function `parse` to build a value from them. It returns a function that
 // reads the files again and returns the current value, or the last good value if the files have become unusable.
 //
-// A secret or a certificate can also be written inline in the properties file (the Kafka client config that the setting
-// kafka.properties-file points to). The entry in files then has the path of the properties file. For such an entry,
-// `parse` gets only the inline value, not the whole file.
+// A secret or a certificate can also be written inline in the Kafka client config (kafka.properties-file). Its entry in
+// files then has that config's path, and `parse` gets only the inline value.
 func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
 	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
 	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })

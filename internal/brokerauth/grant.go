@@ -35,10 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Register g in the global map refreshTokens now, instead of at g's first request. Another cluster's grant may start
-	// from the same refresh token, and the token endpoint may replace that token. g must then use the replacement too.
-	// Without the registration, only the other grant would know the replacement, and would forget it once that grant's
-	// refresh token file changes.
+	// Register g in refreshTokens now, instead of at its first request. Another cluster's grant may share g's refresh token,
+	// and get a replacement for it in the meantime. If g weren't registered, that replacement would be lost as soon as the
+	// other grant's token file changed.
 	g.sharedRefreshToken()
 	return g, nil
 }

@@ -12,10 +12,9 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens maps each [grant] (a set of OAuth credentials) to the [refreshToken] that the grant used last. The
-// variable is global because grants may share a refresh token. Each cluster has its own grant, or sometimes two, and
-// several grants may start from the same token. When the token endpoint replaces that token, all of these grants must use
-// the replacement.
+// refreshTokens maps each [grant] (a set of OAuth credentials) to the [refreshToken] that it used last. The variable is
+// global because several grants, even of different clusters, may start from the same token. When the endpoint replaces
+// that token, they must all use the replacement.
 var refreshTokens = struct {
 	sync.Mutex
 
