@@ -46,9 +46,8 @@ func hasCode(err error, code int32) bool {
 	return ok && e.code == code
 }
 
-// Error returns a message with advice for the error code e.code. For some codes, good advice needs details that a kdcError
-// lacks, such as the principal. For these codes, callers replace the kdcError with the result of explainLogin or
-// unknownServer.
+// Error returns a message with advice. Where good advice needs more details, such as the principal, callers use
+// explainLogin or unknownServer instead.
 func (e *kdcError) Error() string {
 	kdc := "the KDC of " + e.realm
 	switch e.code {
