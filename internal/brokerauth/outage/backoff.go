@@ -43,9 +43,8 @@ func (b *Backoff) InOutage() bool {
 	return b.err != nil
 }
 
-// Fail records a failed attempt, and starts a pause. retryAfter is the pause that the service has asked for (see
-// [RetryAfter]), or 0. If retryAfter is longer than the usual pause, Fail pauses for retryAfter instead, and wraps err
-// with a note that says so. Fail returns err, wrapped or not.
+// Fail records a failed attempt, and starts a pause. The pause lasts at least retryAfter, which is the wait that the
+// service asked for (see [RetryAfter]), or 0. Fail returns err, with a note added if that wait is longer than usual.
 func (b *Backoff) Fail(err error, retryAfter time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
