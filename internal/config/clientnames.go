@@ -17,10 +17,9 @@ type settingAt struct {
 	origin Origin
 }
 
-// sameInClient lists settings that each correspond to exactly one Kafka client config. If such a setting comes from a
-// Kafka client file, messages call it by the name that the user wrote there. Messages also do that for every setting that
-// ends in -file, so those settings need no entry here. kafka.tls.enabled and kafka.sasl.mechanism are left out, because
-// they also depend on security.protocol.
+// sameInClient lists settings that match exactly one Kafka client config, so that messages can use the name from the
+// user's client file. Settings that end in -file need no entry. kafka.tls.enabled and kafka.sasl.mechanism are left out,
+// because they also depend on security.protocol.
 var sameInClient = []string{
 	brokersSetting, "kafka.tls.version", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify",
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,
@@ -35,10 +34,9 @@ func (l *Loaded) noteClientName(s clientfile.Setting, origin Origin, file string
 	}
 }
 
-// WrittenNames rewrites the setting paths in text to the names that the user wrote. For example, if kafka.tls.cert-file
-// comes from a Kafka client's properties file, it becomes "the properties file's ssl.keystore.location". Only some
-// settings get the name of a Kafka client config (see sameInClient). The other paths stay as they are, except that kafka.X
-// becomes clusters.NAME.X for a named cluster.
+// WrittenNames rewrites the setting paths in text to the names that the user wrote. For example, kafka.tls.cert-file may
+// become "the properties file's ssl.keystore.location" (see noteClientName), and kafka.X becomes clusters.NAME.X for a
+// named cluster.
 func (l *Loaded) WrittenNames(text string) string {
 	return renamePaths(text, func(path string) string {
 		isWholeLogin := path == "kafka.sasl.*" || path == "kafka.sasl.oauth.*"

@@ -188,9 +188,8 @@ func tlsAndSASL() []string {
 	return paths
 }
 
-// withCluster returns the settings of a named cluster. They are a copy of l, in which the cluster's values override the
-// kafka section. Flags in turn override the cluster's values, except for --kafka-brokers and --kafka-properties-file.
-// These two flags apply only to the kafka section.
+// withCluster returns the settings of a named cluster: a copy of l in which the cluster's values override the kafka
+// section. Flags in turn override the cluster's values, except for --kafka-brokers and --kafka-properties-file.
 func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error) {
 	cluster := *l
 	cluster.Cluster, cluster.Warnings, cluster.named, cluster.parent = c.name, nil, nil, l

@@ -45,9 +45,8 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// If the properties file has security.protocol, the JAAS file must not turn on GSSAPI, because security.protocol already
-	// decides whether to use SASL. To detect security.protocol, check kafka.tls.enabled: package clientfile sets it for
-	// every valid protocol.
+	// If the properties file has security.protocol, that decides whether to use SASL, so the JAAS file must not turn on
+	// GSSAPI. Package clientfile sets kafka.tls.enabled for every valid protocol, so test for that setting.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

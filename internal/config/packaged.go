@@ -23,9 +23,8 @@ func PackagedFile() string {
 	return b.String()
 }
 
-// OpenGroups writes the parent keys, such as "kafka:" and "tls:", that a YAML file needs before its next setting. open
-// holds the parent keys of the previous setting, and wanted holds those of the next setting. The leading keys that both
-// lists share are not written again. OpenGroups returns wanted, which the caller passes as open in the next call.
+// OpenGroups writes the parent keys, such as "kafka:" and "tls:", that a YAML file still needs before its next setting. It
+// takes the parents of the previous setting (open) and of the next one (wanted), and returns wanted for the next call.
 func OpenGroups(b *strings.Builder, open, wanted []string) []string {
 	same := 0
 	for same < min(len(open), len(wanted)) && open[same] == wanted[same] {

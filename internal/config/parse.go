@@ -53,9 +53,9 @@ func parseNumber(text string) (float64, error) {
 	return x, nil
 }
 
-// parseList splits a value into list entries. A text value is split at commas, line breaks and the characters in
-// separators. The entries of a YAML list are split only at the characters in separators. Empty entries are skipped,
-// because a trailing comma or an empty variable produces them by accident.
+// parseList splits a value into list entries at the characters in separators. Unless the value is a YAML
+// list, it also splits at commas and line breaks. It skips empty entries, because a trailing comma or an
+// empty variable produces them by accident.
 func parseList(value raw, separators string) ([]string, error) {
 	items, entryOf := value.items, strings.TrimSpace // the YAML parser has already unquoted a list's entries
 	if items == nil {

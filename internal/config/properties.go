@@ -17,9 +17,8 @@ const propertiesFile = "kafka.properties-file"
 const maxProperties = 1 << 20
 
 // relatedSettings lists groups of settings that must come from the same source, because a user name from one source
-// doesn't fit the password from another. Each row is one group. coordsvc ignores the properties file's values for a whole
-// row if two conditions hold. First, the properties file has the row's first setting. Second, a flag, an environment
-// variable or coordsvc's settings file sets any setting in the row.
+// doesn't fit the password from another. If the properties file has a group's first setting, a stronger source overrides
+// the whole group by setting any part of it.
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
@@ -32,10 +31,9 @@ var relatedSettings = [][]string{
 	{"kafka.tls.key-file", "kafka.tls.cert-file"},
 }
 
-// addProperties reads the properties file and the JAAS file, and adds their settings to valuesByPath with the lowest
-// precedence. valuesByPath already holds the values from the other sources. The named clusters are passed in for OAuth. A
-// named cluster may inherit an incomplete login from the properties file, and supply the missing settings itself (see
-// variablesFor).
+// addProperties adds the settings from the properties file and the JAAS file to valuesByPath, with lower precedence than
+// the values already there. It needs the named clusters because they may complete an OAuth login from the properties file
+// (see variablesFor).
 func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []namedCluster) []error {
 	named := valuesByPath[propertiesFile]
 	if named == nil {
@@ -111,8 +109,7 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 		}
 	}
 	// If a stronger source, such as a flag, sets a keytab or a ticket cache, ignore the conflicting Kerberos settings in the
-	// file. The list below deliberately leaves out kerberosPrincipal. If a stronger source sets only the principal, the
-	// file's keytab must still apply. Without that keytab, the login would use the default ticket cache.
+	// file. Setting only the principal must not override the file's keytab, or the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -121,10 +118,9 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 	return overridden
 }
 
-// variablesFor returns the environment variables whose values replace options in the properties file. The candidates are
-// the variables that Strimzi's OAuth client reads. coordsvc uses them only if the OAuth settings are incomplete without
-// them, because a variable must not change a login that already works. If the settings are complete, variablesFor returns
-// nil, and adds a warning for each ignored variable.
+// variablesFor returns the environment variables of Strimzi's OAuth client that should replace options in the properties
+// file. A variable must not change a login that already works. So if the OAuth settings are complete without them,
+// variablesFor returns nil and warns about each one.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {

@@ -24,9 +24,9 @@ func splitProtocol(address string) (protocol, rest string) {
 	return protocol, rest
 }
 
-// useProtocol removes a protocol prefix such as SASL_SSL:// from the addresses in kafka.brokers. If kafka.tls.enabled is
-// unset, or is only inherited from the top-level settings, useProtocol sets it to match the protocol. It reports a mistake
-// if the protocol contradicts the TLS or SASL settings.
+// useProtocol removes a protocol prefix such as SASL_SSL:// from the addresses in kafka.brokers. The protocol decides
+// whether to use TLS, unless the cluster sets kafka.tls.enabled itself. A protocol that contradicts the TLS or SASL
+// settings is reported as a mistake.
 func (l *Loaded) useProtocol(broken brokenRule) {
 	const brokers = "kafka.brokers"
 	listener := ""

@@ -24,9 +24,9 @@ func (l *Loaded) isNonDefault(path string) bool {
 	return s != nil && s.format(&l.Settings) != s.Default
 }
 
-// rejectUnused handles a setting that would have no effect. If the setting doesn't have its default value, rejectUnused
-// reports a mistake. The exception is a value that comes from a Kafka client file, or is inherited from the kafka section.
-// Such a value is often meant for another client or cluster, so rejectUnused silently resets the setting.
+// rejectUnused reports a mistake if a setting that would have no effect differs from its default. A value from a Kafka
+// client file, or inherited from the kafka section, is silently reset instead, because it is often meant for another
+// client or cluster.
 func (l *Loaded) rejectUnused(broken brokenRule, path, format string, args ...any) {
 	switch {
 	case !l.isNonDefault(path):
@@ -162,9 +162,8 @@ func (l *Loaded) needs(broken brokenRule, path, other string) {
 	}
 }
 
-// requireOneOf reports a mistake unless exactly one of the settings at pathA and pathB is set. If neither is set, the
-// mistake is reported for the setting at path. Its message then begins with the given subject, as in "a token endpoint
-// needs X or Y".
+// requireOneOf reports a mistake unless exactly one of the settings at pathA and pathB is set. If neither is, it blames
+// the setting at path, with the message "<subject> needs <pathA> or <pathB>".
 func (l *Loaded) requireOneOf(broken brokenRule, path, subject, pathA, pathB string) {
 	switch one, other := l.isNonDefault(pathA), l.isNonDefault(pathB); {
 	case one && other:

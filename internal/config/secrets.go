@@ -98,9 +98,8 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // hideSecret keeps a misplaced secret out of the output. It is called after the raw value v has been assigned to the
 // setting s, and handles two cases.
 //
-// If s is a setting for a file path, the user may have given a secret instead of a path. So hideSecret replaces the stored
-// value with the result of redact.Path. That breaks no working path, because redact.Path changes only paths that don't
-// exist. Opening the redacted path fails just as the original would, but the error doesn't show the secret.
+// If s is a setting for a file path, hideSecret stores the result of redact.Path, because the user may have given a secret
+// instead of a path. Errors then don't show the secret. This breaks nothing, because a path that exists stays unchanged.
 //
 // If s is a text setting and v is unquoted YAML that spans several lines, hideSecret makes [Loaded.Entries] show only the
 // first line, because the later lines may be a wrongly indented secret.

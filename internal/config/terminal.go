@@ -67,10 +67,9 @@ var similarServiceSettings = map[string]string{
 
 // keepTerminal saves the settings of the command-line client, such as server and token, for [Loaded.Terminal].
 //
-// The argument "listens" is true if the settings are for the service. keepTerminal then also warns about settings of the
-// command-line client that may have been meant for the service. For example, if auth.token-file loses its indentation, it
-// becomes the client's token-file. The service would then silently run without authentication. There is no warning if the
-// setting "server" is set too, and none for COORDSVC_TOKEN.
+// The argument "listens" is true if the settings are for the service. keepTerminal then warns about client settings that
+// look misplaced. For example, if auth.token-file loses its indentation, it becomes the client's token-file, and the
+// service would silently run without authentication.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
 		similar := similarServiceSettings[s.Path]
@@ -142,9 +141,8 @@ func strongest(values []located) *Terminal {
 }
 
 // chooseServerOrBrokers decides whether a command queries a coordsvc service (t.Server) or connects to Kafka directly
-// (kafka.brokers). If both are set, the stronger source wins. For example, a flag wins over a file. For a direct
-// connection, chooseServerOrBrokers clears the server, the token and the TLS files in t. It then also clears t.Cluster, if
-// kafka.brokers comes from a stronger source than t.Cluster.
+// (kafka.brokers), and clears the settings in t that then don't apply. If both are set, the stronger source wins. For
+// example, a flag wins over a file.
 func (l *Loaded) chooseServerOrBrokers(t *Terminal) error {
 	brokers := l.Origin(brokersSetting)
 	if file := l.Origin(propertiesFile); brokers.Source == SourceProperties || file.Source == SourceFlag && brokers.Source != SourceFlag {
