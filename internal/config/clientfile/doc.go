@@ -3,10 +3,8 @@
 // Kafka's tools take as --command-config, and those of librdkafka and kcat. ReadJAAS reads the
 // Kerberos login in a JAAS file.
 //
-// The package ignores configs that a lookup doesn't need. A kind of login that coordsvc doesn't support is an error. Any
-// other unused TLS or login config causes a warning, unless it is known to be harmless, or doesn't apply to the security
-// protocol and SASL mechanism that the file sets (unused.go). A value that looks like a mistake also causes a warning
-// (doubts.go).
+// The package ignores configs that a lookup doesn't need, but an unsupported kind of login is an error. It warns about
+// ignored TLS and login configs that may matter (unused.go), and about values that look like mistakes (doubts.go).
 //
 // Secrets and certificates that are written in the properties file itself are not copied into the settings. For example,
 // if the file has a password, Read sets kafka.sasl.password-file to the path of the properties file. To get the password,

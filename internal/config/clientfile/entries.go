@@ -91,9 +91,8 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline is like setValue, but for a secret or a certificate that is written in the properties file itself. The
-// argument path names a coordsvc setting that expects a file name, such as kafka.sasl.password-file. setInline uses the
-// name of the properties file as that setting's value. It stores the secret or certificate separately, for File.Text.
+// setInline is like setValue, but for a secret or a certificate that is written in the properties file itself. It keeps
+// the text for File.Text, and points the given setting, such as kafka.sasl.password-file, at the properties file.
 func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {

@@ -56,9 +56,8 @@ func (f *File) Variables(environ []string) []Variable {
 	return found
 }
 
-// useVariables lets the environment variables in t.variables override options of the login module. It does nothing unless
-// the file uses Strimzi's callback handler. Before overriding the options, it saves their values from the file.
-// [File.Variables] needs the saved values to tell which environment variables would change an option.
+// useVariables overrides options of the login module with t.variables, if the file uses Strimzi's callback handler. It
+// first saves the original values, so that [File.Variables] can tell which environment variables would change an option.
 func (t *translator) useVariables() {
 	if !t.isStrimzi() {
 		return

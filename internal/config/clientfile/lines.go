@@ -31,9 +31,8 @@ var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // parse returns the entries of a properties file by name. If a name is repeated, the last entry wins.
 //
-// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. parse reads a line as
-// librdkafka does if only librdkafka knows the name on that line, or if the whole file is for librdkafka (see
-// isLibrdkafka). It reads all other lines as Java does.
+// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. parse follows Java's
+// rules, unless the name on a line or the file as a whole is specific to librdkafka (see isLibrdkafka).
 func parse(content []byte) (map[string]entry, error) {
 	text, err := decode(content)
 	if err != nil {

@@ -80,9 +80,9 @@ func (t *translator) orderedNames(strimziOption string, others ...string) []stri
 	return append(others, option(strimziOption))
 }
 
-// secret translates Strimzi's options for one token to the setting at path, and reports whether it found a token. Strimzi
-// has two options for each token. The option with the given name, such as oauth.access.token, holds the token itself. The
-// same name with the suffix ".location" holds the path of a token file. If that file is readable, it takes precedence.
+// secret translates one of Strimzi's token options, such as oauth.access.token, to the setting at path, and
+// reports whether it found a token. If the same option with the suffix ".location" names a readable file,
+// that file takes precedence.
 func (t *translator) secret(path, name string) bool {
 	if e, ok := t.find(option(name + ".location")); ok {
 		if _, ok := t.readOptionalFile(e); ok {

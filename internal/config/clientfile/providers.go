@@ -78,9 +78,8 @@ func (t *translator) resolve(e entry) entry {
 	return e
 }
 
-// referredValue resolves text, which is one ${...} placeholder in the entry e. If the file configures no class for the
-// placeholder's provider, referredValue returns text unchanged. If the class is unsupported or the provider fails,
-// referredValue records a mistake and returns false.
+// referredValue resolves text, which is one ${...} placeholder in the entry e. The text stays as it is if the file
+// configures no class for its provider. On failure, referredValue records a mistake and returns false.
 func (t *translator) referredValue(e entry, text string) (string, bool) {
 	parts := reference.FindStringSubmatch(text)
 	class := t.entries["config.providers."+parts[1]+".class"]

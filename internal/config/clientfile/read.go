@@ -107,9 +107,7 @@ type translator struct {
 	mistakes  []*Error
 	referred  referredFiles
 	// activePrefixes selects the configs that warnAboutEntries may warn about, by the prefix of their names. The prefixes
-	// depend on the file's security protocol and SASL mechanism. For example, "ssl." is included if the file uses TLS. In a
-	// file without security.protocol, the configs for TLS, logins and tokens have no effect. warnAboutUnused then adds their
-	// prefixes, so that the user gets a warning.
+	// depend on the file's security protocol and SASL mechanism. For example, "ssl." is included if the file uses TLS.
 	activePrefixes []string
 }
 

@@ -71,11 +71,9 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the config names under which [translator.find] should look for one credential. Its arguments are the
-// credential's name in Java's client and its name in librdkafka. The result always has the Java name. If the file has the
-// same value under both names, the result has the librdkafka name too. find then marks both configs as used, which
-// prevents a warning about an unused config. orSame never falls back on the librdkafka config, because coordsvc could then
-// combine one client's user name with the other client's password.
+// orSame returns the config names to look up for one credential: its Java name, and also its librdkafka name if both have
+// the same value. That avoids a warning about an unused duplicate. It never falls back on the librdkafka config, because
+// that could combine one client's user name with the other's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
 		return []string{first, second}
@@ -118,9 +116,9 @@ func (t *translator) addOptions(found *login, line int) {
 	}
 }
 
-// refuseClasses records a mistake for each config in configNames that names a custom Java class, because coordsvc can't
-// run Java code. allowedClasses lists the classes whose behavior coordsvc implements itself. A class in the file is
-// accepted if its name ends with an entry of allowedClasses, so it may have an extra package prefix.
+// refuseClasses records a mistake for each of the named configs that is set to a custom class, because coordsvc can't run
+// Java code. allowedClasses are the ones that coordsvc implements itself. They match as suffixes, to allow an extra
+// package prefix.
 func (t *translator) refuseClasses(allowedClasses []string, configNames ...string) {
 	for _, name := range configNames {
 		if e, ok := t.find(name); ok && !hasAnySuffix(e.value, allowedClasses) {
