@@ -146,9 +146,8 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess fills in the page's result for a lookup that the access policy denied. It suggests a policy rule that
-// would allow the lookup. allKeys holds the requested keys, and n is how many of them were denied. namedKeys holds the
-// denied keys that the error lists. The error may list only the first few.
+// requestAccess fills in the page's result for a lookup that the access policy denied, and suggests a rule that would
+// allow it. The policy denied n of allKeys. namedKeys are the ones that the error lists, which may be only the first few.
 func (p *page) requestAccess(a *answer, kind *keyKind, allKeys, namedKeys []string, n int) {
 	what := fmt.Sprintf("%d of %s", n, kind.count(len(allKeys)))
 	if n == len(allKeys) {

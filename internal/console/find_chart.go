@@ -17,8 +17,8 @@ type chartBar struct {
 	Node   string // the broker's id; empty in the bar that counts the keys without a known coordinator
 	Anchor string
 	Keys   int
-	// A chart is drawn either as one horizontal bar with a piece for each chartBar, or as columns. Width is the size of the
-	// piece. It is only a relative size, because the stylesheet shrinks all pieces to fit. Height is the size of the column.
+	// Width is the size of this piece if the chart is one horizontal bar. It is relative, because the stylesheet shrinks all
+	// pieces to fit. Height is the size if the chart is drawn as columns.
 	Width, Height int
 }
 

@@ -71,10 +71,9 @@ func (p *page) fill(req request, ownParams ...string) error {
 	return nil
 }
 
-// withExtraSecond returns a context whose deadline is one second after the deadline of ctx. The service checks the cluster
-// twice before it reports "safe to stop" or "healthy". The first check may last until the deadline of ctx, so the extra
-// second is for the second check. The caller must set the request's Timeout field with verdictTimeout. Otherwise the first
-// check could use up the extra second too.
+// withExtraSecond returns a context whose deadline is one second after that of ctx. The extra time lets the service
+// recheck the cluster before it reports "safe to stop" or "healthy". The caller must set the request's Timeout field with
+// verdictTimeout, or the first check could use up that time too.
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))

@@ -17,8 +17,8 @@ type overview struct {
 	// the Others field instead, and shown as a collapsed list.
 	Brokers, Others []brokerTile
 	Partitions      *partitionChart
-	// Rebalancing is a sentence that says how many groups are rebalancing. Groups lists the first few of these groups. If no
-	// group is rebalancing, Groups may list a few example groups instead. IsSample is true if Groups holds such examples.
+	// Rebalancing is a sentence that says how many groups are rebalancing. The Groups field lists the first few of them, or
+	// a few example groups if IsSample is true.
 	Rebalancing string
 	Groups      []keyRow
 	IsSample    bool
@@ -39,8 +39,7 @@ type brokerTile struct {
 const (
 	overviewTimeout = 2 * time.Second
 	// The overview doesn't look for rebalancing groups in a cluster with more than maxListedTwice groups. The brokers have
-	// already listed all groups once, so that the overview can count them. To find the rebalancing groups, the brokers would
-	// have to list their groups a second time.
+	// already listed them all for the count, and would have to do so again.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
 	// The overview shows no example groups in a cluster with more than maxSampled groups, because the brokers must list

@@ -75,10 +75,9 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	return u
 }
 
-// needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon. Two kinds of gap
-// are common even on healthy clusters. SERVING is the check whether a coordinator serves its keys, and PARTITION_COUNT is
-// the check whether an internal topic's partition count has changed. These two get the icon only if an ACL is missing. If
-// a real problem has caused such a gap, the page reports that problem separately.
+// needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon. SERVING and
+// PARTITION_COUNT gaps are common even on healthy clusters, so they get the icon only if an ACL is missing. The page
+// reports any real problem behind them separately.
 func needsAttention(gap *coordsvcv1.Gap) bool {
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil
