@@ -173,9 +173,8 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 	}, time.Minute, time.Millisecond)
 
 	stopped.Store(true)
-	// Wait until the pool has noticed that the brokers from s.stopping() have left the cluster. The pool can't
-	// notice that in two scenes. In the scene "gone", no broker responds. In the scene "cut-off", broker 1
-	// still lists itself in its Metadata.
+	// Wait until the pool has noticed that the stopped brokers have left the cluster. It can't notice that in the scene
+	// "gone", where no broker responds, or in "cut-off", where broker 1 still lists itself in its Metadata.
 	if s.name != "gone" && s.name != "cut-off" {
 		require.Eventually(t, func() bool {
 			unknown := int32(1000)
@@ -207,8 +206,8 @@ func (s scene) stopping() []int32 {
 	}
 }
 
-// listUntil returns a hook for Layout.Alter that makes Metadata list the brokers from s.stopping until stopped becomes
-// true. coordsvc then sees those brokers leave the cluster.
+// listUntil returns a hook for Layout.Alter that adds the scene's stopping brokers to Metadata responses. Once stopped is
+// true, it no longer adds them, so coordsvc sees them leave the cluster.
 func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 	return func(from int32, resp kafkawire.Response) {
 		if s.layout.Alter != nil {
