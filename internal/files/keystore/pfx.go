@@ -62,10 +62,9 @@ func checkRounds(content []byte) error {
 	return nil
 }
 
-// splitByKey splits a PKCS #12 store with several keys into stores with one key each, because package pkcs12 can't read
-// more than one key from a store. Each new store keeps all certificates. The caller must verify the password first,
-// because a wrong password would pass the MAC check of the new stores: splitByKey ignores the old MAC, and computes the
-// new MACs from the given password.
+// splitByKey splits a PKCS #12 store into stores with one key each, because package pkcs12 can't read more than one. Each
+// new store keeps all certificates. The caller must verify the password first: splitByKey ignores the old MAC and computes
+// new ones from the given password, so even a wrong password would pass their check.
 func splitByKey(content []byte, password string) ([][]byte, error) {
 	var store pfx
 	var safes []asn1.RawValue
