@@ -42,9 +42,8 @@ var (
 	normalizer = strings.NewReplacer("\x00", "", "\ufeff", "", "\u200b", "", "\u00a0", " ", "\r\n", "\n", "\r", "\n", `\r`, "", `\n`, "\n")
 )
 
-// parse returns the blocks of a PEM or DER file in order. People sometimes write a heading that looks like a BEGIN or END
-// line. So parse ignores an unmatched BEGIN line if no base64 data follows it, and an unmatched END line if no base64 data
-// precedes it.
+// parse returns the blocks of a PEM or DER file in order. It ignores an unmatched BEGIN or END line that encloses no
+// base64 data, because people sometimes write headings that look like such lines.
 func parse(content []byte) ([]block, error) {
 	if isDER(content) {
 		return parseDER(content)
