@@ -56,9 +56,9 @@ func temporaryFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, true, format, args...)
 }
 
-// settingsFailure returns the error for a failure that is probably caused by a wrong setting, such as the URL. The error
-// is normally not retriable. It is retriable if the service has responded to this client before, because then the
-// settings are right, and a proxy is probably responding while the service is down.
+// settingsFailure returns the error for a failure that suggests a wrong setting, such as the URL. It is
+// retriable only if the service has responded before. Then the settings are right, and a proxy is probably
+// answering while the service is down.
 func (c *Client) settingsFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, c.answered.Load(), format, args...)
 }
