@@ -20,9 +20,8 @@ const (
 )
 
 // These constants estimate the additional memory, in bytes, of an inspection: a list, a check such as OkToStop, or a
-// lookup with explanations. An explained key needs memory for its explanation and that explanation's JSON. The explanation
-// quotes the key, so each byte of the key counts several times. A key in a page of ListKeys needs memory for its row and
-// that row's JSON. TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory checks the estimate.
+// lookup with explanations. They cover both the result and its JSON. An explanation quotes its key, so each byte of the
+// key counts several times. TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory checks the estimate.
 const (
 	memoryPerInspection    = 2 << 20
 	memoryPerExplainedKey  = 2560
@@ -62,10 +61,9 @@ func (c Config) Memory() int64 {
 	return chooseMemory(debug.SetMemoryLimit(-1), c.largestCall())
 }
 
-// chooseMemory returns the memory limit for all calls together. The result is half of processLimit, which leaves the other
-// half for Kafka's responses (service.LimitResponses). If the process has no limit, the result is defaultMemory. In both
-// cases, the result is raised if the largest call would not fit. The garbage collector needs no extra room, because the
-// memory estimates for calls include garbage.
+// chooseMemory returns the memory limit for all calls together: half of processLimit, or defaultMemory if the process has
+// no limit, but always enough for largestCall. The other half is for Kafka's responses (service.LimitResponses). The
+// garbage collector needs no extra room, because the estimates for calls include garbage.
 func chooseMemory(processLimit, largestCall int64) int64 {
 	if processLimit == math.MaxInt64 {
 		return max(defaultMemory, minMemory(largestCall))

@@ -54,11 +54,9 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	return c.permit, err
 }
 
-// releasePermitEarly releases the permit of a call that was refused with RESOURCE_EXHAUSTED. The call then
-// no longer counts as in flight, and its reserved memory is free again. Other calls keep their permit until
-// they are logged and their response is written. A refused call must not keep its permit that long, or
-// clients that keep repeating such a call would crowd out other calls. releasePermitEarly does nothing for a
-// console page, whose later API calls need the same permit.
+// releasePermitEarly releases the permit of a call that was refused with RESOURCE_EXHAUSTED, before the response is
+// written. Otherwise clients that keep repeating such a call would crowd out the others. A console page keeps its permit,
+// which its later API calls need.
 func (c *restCall) releasePermitEarly() {
 	if !c.isConsolePage {
 		c.permit.release()

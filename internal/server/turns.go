@@ -56,9 +56,8 @@ func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeou
 		return err
 	}
 
-	// The admission interceptor has reserved memory for each key's result. A waiting call has no results yet,
-	// so free that memory. The results are part of the estimate that memoryOf returns, and the call reserves
-	// that amount when its turn comes.
+	// The call has no results while it waits, so free the memory that the admission interceptor reserved for them. The call
+	// reserves memory for them again when its turn comes (see memoryOf).
 	if find, ok := req.(*coordsvcv1.FindCoordinatorsRequest); ok {
 		i.memory.shrink(max(0, i.memory.taken-memoryPerKey*int64(len(find.GetKeys()))))
 	}
