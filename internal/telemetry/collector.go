@@ -26,9 +26,8 @@ type Sources struct {
 // Collect registers the metrics whose values each scrape reads from s.
 func (m *ClusterMetrics) Collect(s Sources) { m.registry.MustRegister(collector{s}) }
 
-// maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. The brokers with the
-// lowest ids get their own series, and the rest share the label value "other". The metric for failed disks has no "other"
-// series. In that metric, a broker beyond the limit gets its own series if its disk has failed, and no series otherwise.
+// maxBrokerSeries limits how many brokers get their own series, because Metadata may list thousands. Those with the lowest
+// ids come first, and the rest share the label value "other". A failed disk is still reported under its broker's id.
 const maxBrokerSeries = 100
 
 // collector creates the metrics during each scrape, so that the series of a removed
