@@ -142,9 +142,8 @@ func (c *codec) nullArray(field string) {
 	}
 }
 
-// isNull handles the null case of a nullable array. When decoding, it sets *p to whether the next array is null, and if
-// so consumes the null. When encoding, it writes a null if *p is true. It returns *p. If that is false, the caller must
-// encode or decode the array itself.
+// isNull encodes or decodes the null case of a nullable array. *p says whether the array is null, and is also the result.
+// If it is false, the caller must encode or decode the array itself.
 func (c *codec) isNull(field string, size int, p *bool) bool {
 	if c.decoding {
 		*p = c.r.peekArray(field, size) == null

@@ -71,10 +71,9 @@ type GroupTopic struct {
 
 const maxGroupTopics = 100
 
-// An assignmentSums converts between a GroupAssignment and the wire format. The wire format lists each member's
-// subscription and assignment, and a GroupAssignment only summarizes these lists. While decoding, the methods add each
-// member to the summary. While encoding, they generate lists that match the summary. An assignmentSums handles one group
-// at a time, and is reused for the next.
+// An assignmentSums converts between a GroupAssignment, which is only a summary, and the wire format, which lists each
+// member's subscription and assignment. To encode, it makes up lists that match the summary. It handles one group at a
+// time, and is reused for the next.
 type assignmentSums struct {
 	GroupAssignment
 
@@ -231,9 +230,9 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions encodes or decodes an array of partition numbers. It returns the highest number plus one, or 0 if the
-// array is empty. If kept != nil, it appends the numbers to *kept. When decoding, it adds the array's length to *count.
-// When encoding, it writes *count consecutive numbers: first, first+1, and so on.
+// countPartitions encodes or decodes an array of partition numbers, and returns the highest plus one, or 0 if there are
+// none. Decoding adds the array's length to *count, and encoding writes *count consecutive numbers. If kept != nil, the
+// numbers are collected in *kept.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {

@@ -62,10 +62,9 @@ func (c *codec) embedded(field string) codec {
 	return inner
 }
 
-// consumerMessage encodes or decodes a subscription or an assignment in the consumer protocol. Such a message is nested in
-// a bytes field: c is the codec of the outer message, and "inner" is the codec of the nested one (see [codec.embedded]).
-// The nested message starts with a version number, and the callback handles the fields that follow. Decoding ignores any
-// remaining fields, because they differ between versions. Encoding writes v0, which ends with null user data.
+// consumerMessage encodes or decodes a subscription or an assignment, which is nested in a bytes field of c (see
+// [codec.embedded]). The callback handles the fields after the version number. Decoding ignores any further fields,
+// because they differ between versions. Encoding writes v0.
 func (s *assignmentSums) consumerMessage(c, inner *codec, fields func()) {
 	switch {
 	case c.decoding && !s.unreadable && inner.r.left() > 0:
