@@ -15,9 +15,8 @@ import (
 // This file runs the checks that find out which cluster and which broker each address leads to. address_problems.go
 // reports what is wrong in their results, as [AddressProblem] values.
 
-// checkTimeout is how long callers wait for an address check if some addresses don't respond. [Cluster.forEach] extends
-// this wait by twice the duration of the last successful dial, to allow for a slow link. forEach extends the wait further
-// if an ACL keeps the pool from reading each broker's node id from the broker's configs.
+// checkTimeout is how long callers wait for an address check if some addresses don't respond. [Cluster.forEach] allows
+// extra time for a slow link, and if an ACL keeps the pool from reading node ids from the brokers' configs.
 const checkTimeout = 500 * time.Millisecond
 
 // A check is a background task that callers can wait for. Fields of type *check are guarded by [Cluster.mu].
@@ -37,9 +36,9 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach runs f concurrently for each of the brokers, and returns when all calls of f have finished. The calls belong to
-// the background check k, which other goroutines may be waiting for. If the calls take too long (see checkTimeout),
-// forEach lets those goroutines stop waiting. The calls of f keep running.
+// forEach runs f concurrently for each of the brokers, as part of the background check k, and returns when
+// all have finished. If that takes too long (see checkTimeout), it releases the goroutines that wait for k,
+// but lets f keep running.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
 		// Wait longer if an ACL keeps the pool from reading a broker's id from its configs. The pool may then infer the id
@@ -67,11 +66,10 @@ func (k *check) wait(ctx context.Context) {
 	}
 }
 
-// CheckBootstrap waits until the pool has tried every bootstrap address once, and then calls [Cluster.CheckBrokerLists],
-// which may take a few seconds. It returns early if ctx ends. Afterwards, [Cluster.AddressProblems] shows whether the
-// addresses belong to different clusters. Once a broker has responded, the wait for addresses that don't respond is short:
-// about half a second, or longer on a slow link or if an ACL hides the brokers' ids. Later calls don't wait for those
-// addresses again. With only one bootstrap address there is nothing to compare, so CheckBootstrap returns immediately.
+// CheckBootstrap checks whether the bootstrap addresses belong to different clusters, which [Cluster.AddressProblems] then
+// shows. It tries each address once, and then calls [Cluster.CheckBrokerLists], which may take a few seconds. It returns
+// early if ctx ends, and immediately if there is only one address. Once a broker has responded, silent addresses get about
+// half a second, or longer on a slow link or if an ACL hides the brokers' ids. Later calls don't wait for them again.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBootstrap()
@@ -130,9 +128,9 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
 // cluster id. [identity.verify] calls it.
 //
-// sawCluster ignores a response from another cluster, unless addr is a bootstrap address whose cluster id has not been
-// checked yet. If an address starts to lead to another cluster after that check, [identity.verify] rejects its
-// connections. The regular checks of the bootstrap addresses (visits.go) then report the change.
+// sawCluster ignores a response from another cluster, unless addr is a bootstrap address that is still unchecked. If an
+// address changes clusters after its check, [identity.verify] rejects its connections, and the regular visits (visits.go)
+// report the change.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -168,9 +166,8 @@ func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 }
 
 // recheckBootstrap makes the pool ask the bootstrap addresses for their cluster ids again, because the cluster may have
-// been recreated. It clears the stored ids, unless they differ from each other. Different ids mean that the addresses lead
-// to different clusters. The pool may now switch to another of these clusters, so it must keep reporting that problem. The
-// caller holds c.mu.
+// been recreated. If the stored ids differ, it keeps them, so that the pool still reports the mixed clusters after
+// switching to another of them. The caller holds c.mu.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {

@@ -23,18 +23,16 @@ import (
 // cluster is a clone of the other, and the pool is not allowed to read the broker configs.
 
 const (
-	// compareAgainAfter is the pause before the pool checks again whether the bootstrap addresses lead to the same cluster.
-	// It applies after a comparison that failed or found different clusters. For the pause after a comparison that found
-	// just one cluster, see askAgainAfter.
+	// compareAgainAfter is the pause before the pool repeats a comparison that failed or found different clusters. If it
+	// found just one cluster, askAgainAfter normally applies instead.
 	compareAgainAfter = 10 * time.Second
 	compareTimeout    = 5 * time.Second
 	// comparePause is the pause between two reads of the topics, which gives a new topic time to reach all brokers.
 	comparePause = 250 * time.Millisecond
 )
 
-// A comparison holds the progress and the result of a check for mixed clusters. The check is needed if two bootstrap
-// addresses return broker lists with no address in common. It finds out whether these bootstrap addresses really lead to
-// different clusters. [Cluster.mu] guards the fields.
+// A comparison finds out whether bootstrap addresses lead to different clusters. The pool suspects this when two of them
+// return broker lists with no address in common. [Cluster.mu] guards the fields.
 type comparison struct {
 	addresses []*broker // the addresses being compared, one for each suspected cluster
 	first     *check    // the first comparison of these addresses; callers do not wait for repeats
@@ -63,10 +61,9 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists starts a background check of whether the bootstrap addresses lead to different clusters. A check is
-// needed only if some addresses return broker lists that don't overlap. The same addresses are not checked again before
-// c.comparison.due. checkBrokerLists returns the first check of these addresses, or nil if there is none. Callers should
-// wait only for that check, and not for a repeat. The caller holds c.mu.
+// checkBrokerLists starts a background check for different clusters if some bootstrap addresses return broker lists that
+// don't overlap. It repeats the check only after c.comparison.due. Callers shouldn't wait for a repeat, so it returns the
+// first check of these addresses, or nil. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -285,9 +282,9 @@ func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether the two profiles use the node id p.node for different brokers. The evidence is that the
-// other profile lists that id at an address that p's broker doesn't advertise. This evidence counts only if p's own broker
-// list has an advertised address for p.node. Otherwise a proxy is probably rewriting addresses.
+// contradicts reports whether the other profile lists the node id p.node at an address that p's broker
+// doesn't advertise, which suggests a different broker. It is false if p's own list does that too, because a
+// proxy is then probably rewriting addresses.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
@@ -308,10 +305,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// The two broker lists have no address in common. That is a sign of two clusters, unless the lists come
-	// from different listeners of one cluster. The lists can't be from one cluster if they have no node id in
-	// common. A missing cluster id also rules out different listeners, because Kafka versions without cluster
-	// ids allow only one listener per security protocol.
+	// The broker lists share no address, which suggests two clusters. They could instead come from two listeners of one
+	// cluster, but then they would share a node id and both have a cluster id. (Kafka versions without cluster ids allow
+	// only one listener per security protocol.)
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -341,10 +341,9 @@ func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	return advice
 }
 
-// discoveryOffProblem checks whether the pool can't reach the given node because broker discovery is off. If
-// so, it returns a problem that advises turning discovery on, and otherwise nil. Three conditions must hold:
-// discovery is off, Metadata lists the node, and the pool is connected through a bootstrap address that no
-// broker advertises. The caller holds c.mu.
+// discoveryOffProblem returns a problem if the pool can't reach the given node because broker discovery is off, and
+// otherwise nil. That can happen when Metadata lists the node, but the pool is connected through a bootstrap address that
+// no broker advertises. The caller holds c.mu.
 func (c *Cluster) discoveryOffProblem(resp *kafkawire.MetadataResponse, node int32) *AddressProblem {
 	m := slices.IndexFunc(resp.Brokers, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node && dialable(&m) })
 	e := slices.IndexFunc(c.brokers, func(b *broker) bool { return b.isAlias() && b.node.Load() == kafkawire.NoNode && b.sharedBy == nil })

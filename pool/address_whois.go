@@ -33,10 +33,9 @@ const checkAgainAfter = 30 * time.Second
 // unexpectedID extracts a broker's own id from the error that Kafka and Redpanda return for another broker's configs.
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
-// identify returns the id of the broker on a lease's connection. If it cannot find out, it returns the id that another
-// open connection to the same address has found, or else NoNode. It normally remembers the result for the connection. Pass
-// the most likely id as expectedID, because identify first requests the configs of the broker with that id. Any other
-// broker rejects that request, and identify then looks for the real id in the error message.
+// identify returns the id of the broker on a lease's connection, or NoNode if the pool can't tell. It normally remembers
+// the result for the connection. Pass the most likely id as expectedID, because identify starts by requesting that
+// broker's configs. Any other broker rejects the request, and usually names its own id in the error.
 func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil
@@ -61,9 +60,8 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int
 	return c.noteID(l, node), nil
 }
 
-// noteID records the id of the broker that responds on the lease's connection. Pass NoNode if the id could not be
-// determined. In that case, noteID returns the id that an open connection to the same address has found, if the pool knows
-// one. Otherwise it returns the given id.
+// noteID records and returns the id of the broker on the lease's connection. If the given id is NoNode, noteID returns the
+// id that the pool has found on an open connection to the same address, if there is one.
 func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()
@@ -119,9 +117,8 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 	return nodes
 }
 
-// describeBroker reads the named configs of a broker. It sends nothing and returns nil if the broker doesn't offer
-// DescribeConfigs. It does the same while the pool has stopped asking for broker ids (see [Cluster.IDsPaused]), or if a
-// broker has recently denied access to its configs (see Cluster.noIDsUntil).
+// describeBroker reads the named configs of a broker. It may skip the request and return nil without an error, for example
+// if access was recently denied, or if the pool has stopped asking for ids (see [Cluster.IDsPaused]).
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {

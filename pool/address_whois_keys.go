@@ -26,11 +26,9 @@ const (
 
 // madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default.
 //
-// Kafka picks a group's partition by the name's Java hash code, modulo 50. Each name is one of two prefixes plus a letter
-// from 'a' to 'y'. The 25 names with the same prefix have consecutive hash codes, so they cover 25 partitions. The
-// prefixes differ only in their last character: 'a' and 'z', which are 25 apart. Java's hash multiplies a name's
-// second-to-last character by 31, so the second prefix adds 25 × 31 = 775 to each hash code. 775 modulo 50 is 25, so the
-// names with the second prefix cover the other 25 partitions.
+// Kafka picks a group's partition by the name's Java hash code, modulo 50. The last letters 'a' to 'y' give 25 consecutive
+// hash codes. Changing the letter before them from 'a' to 'z' adds 25 × 31 to each code, which is 25 modulo 50, and so
+// covers the other 25 partitions.
 var madeUpGroups = func() (keys []string) {
 	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
@@ -40,10 +38,10 @@ var madeUpGroups = func() (keys []string) {
 	return keys
 }()
 
-// Identify checks that the connection really leads to the broker [Lease.Node]. Pass a few groups or transactional ids that
-// the broker has listed. Identify asks the broker to name the coordinator of these keys, and expects the broker's own id.
-// If the response shows that the connection leads to another broker, the error wraps a *[AddressProblem]. If the response
-// is inconclusive, Identify returns nil. There is no need to call Identify if [Cluster.Identified] is true.
+// Identify checks that the connection really leads to the broker [Lease.Node], by asking who coordinates the keys. Pass a
+// few groups or transactional ids that the broker has listed. If the connection leads to another broker, the error wraps a
+// *[AddressProblem]. If the response is inconclusive, Identify returns nil. There is no need to call it if
+// [Cluster.Identified] is true.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
 	seen, err := l.identifyBy(ctx, l.node, t, keys)
 	if err != nil || seen.node == kafkawire.NoNode {
@@ -100,9 +98,9 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	return second, err
 }
 
-// probeKeys tries to find out the id of the broker at the other end of the connection. The keys are group ids or
-// transactional ids. probeKeys first asks the broker which of these keys it coordinates. Then probeKeys sends
-// FindCoordinator for those keys to the same broker. The response should name the broker itself, and so reveal its id.
+// probeKeys tries to find out the id of the broker at the other end of the connection. It asks which of the keys (group
+// ids or transactional ids) the broker coordinates, and then sends it FindCoordinator for those. The broker should name
+// itself in the response.
 //
 // probeKeys probes 1 key, then 2, then 4 and so on. It stops once FindCoordinator returns the expected id, or once a probe
 // returns an error code other than NOT_COORDINATOR. Starting small saves requests if the address is right. And if an ACL

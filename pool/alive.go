@@ -33,10 +33,8 @@ var errReplaced = errors.New("a new connection has replaced this one")
 // firewall has dropped. Without the ping, the request could get stuck, and hold up the requests queued behind it (see
 // [lane]).
 //
-// A request that the broker answers from memory, such as a lookup, skips the ping. The exceptions are Metadata requests,
-// and requests from low-priority callers (see [Yielding]). Every request skips the ping if the connection has already
-// responded during this lease, or within the last two round trips (at most a second). Skipping the ping saves much time on
-// a slow link.
+// A ping costs much time on a slow link. It is skipped if the connection has responded during this lease, or within the
+// last two round trips (at most a second). Ordinary lookups skip it too.
 func (l *Lease) needsPing(kind requestKind) bool {
 	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // unlike a lookup, this Metadata request may need a ping
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
@@ -50,10 +48,9 @@ func (l *Lease) needsPing(kind requestKind) bool {
 // broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
-// ping checks that the broker responds on the connection. In a small cluster, ping sends Metadata if the broker supports
-// it. The response lists all brokers, and cutoff.go compares such lists to find a broker that has lost contact with the
-// controllers. In a large cluster, ping sends ApiVersions where it can (see mayPingWithoutList), because the Metadata
-// traffic would grow with the square of the number of brokers. There, cutoff.go relies on the periodic Metadata refresh.
+// ping checks that the broker responds on the connection. It prefers Metadata, because cutoff.go compares the broker lists
+// to find a broker that has lost contact with the controllers. That traffic grows with the square of the cluster size, so
+// in a large cluster ping sends ApiVersions where it can (see mayPingWithoutList).
 func (l *Lease) ping(ctx context.Context) error {
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
@@ -133,10 +130,9 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew repeats a request on a new connection, because the old connection has not responded. If the new connection gets
-// a response, tryOnNew waits for oldConnGrace, to give the old connection a last chance. It then returns the new
-// connection. It returns nil if the dial or the request fails, or if ctx ends first. The caller cancels ctx when the
-// exchange on the old connection ends.
+// tryOnNew repeats an unanswered request on a new connection, and returns that connection if it gets a response, or else
+// nil. Before it returns a connection, it waits for oldConnGrace to give the old one a last chance. The caller cancels ctx
+// when the old exchange ends, and tryOnNew then gives up.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {
@@ -192,9 +188,8 @@ func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	return cn, err
 }
 
-// replace repairs the connection cn, which has gone silent, so that the lease on cn stays valid. It closes the socket of
-// cn, and gives cn the socket of fresh, a new connection that works. It also discards the pool's other connections to b
-// that may have gone silent too (see [Cluster.reset]).
+// replace gives the silent connection cn the socket of a fresh one, so that the lease on cn stays valid. It also discards
+// the pool's other connections to b that may have gone silent too (see [Cluster.reset]).
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()

@@ -159,9 +159,8 @@ func (c *Cluster) dialIfUnconnected(now int64) int64 {
 	return next
 }
 
-// keepsWarm reports whether the pool tries to keep a connection open to b at all times. The pool does so for every
-// discovered broker. If discovery is off or isn't working, it also does so for every bootstrap address. A bootstrap
-// address that seems cut off from the cluster is kept connected too, until a dial fails (see cutoff.go).
+// keepsWarm reports whether the pool tries to keep a connection open to b at all times. It does so for every discovered
+// broker, but for a bootstrap address only in special cases, such as when discovery is off or isn't working.
 func (c *Cluster) keepsWarm(b *broker) bool {
 	needsRecheck := b.cutOff && b.health.failedDials == 0
 	return b.discovered || needsRecheck || !c.cfg.DiscoverBrokers || c.onBootstrap()
@@ -258,9 +257,8 @@ func (c *Cluster) sweepBroker(b *broker) {
 	}
 }
 
-// renewalsDue reports whether a SASL session must be renewed now. If due is true, renewalsDue has cleared c.renewalAt. The
-// caller must then run [Cluster.sweep], which starts the renewals and sets c.renewalAt again. If due is false, next is the
-// time of the next renewal, or 0 if none is scheduled.
+// renewalsDue reports whether a SASL session must be renewed now. If so, it clears c.renewalAt, and the caller must run
+// [Cluster.sweep] to start the renewals and set it again. If not, it returns the time of the next renewal, or 0 for none.
 func (c *Cluster) renewalsDue(now int64) (due bool, next int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -117,9 +117,8 @@ func (c *Cluster) dialFailed(b *broker, err error, now int64) {
 	b.logCertificate(err, now)
 }
 
-// forLog returns a dial error as it should be logged. The error for a refused connection includes the advice to start
-// Kafka. If another broker is connected, forLog removes that advice. The advice would otherwise be misleading in every
-// rolling restart. The caller holds c.mu.
+// forLog returns a dial error as it should be logged. While another broker is connected, it removes the advice to start
+// Kafka, which would be misleading in every rolling restart. The caller holds c.mu.
 func (c *Cluster) forLog(b *broker, err error) error {
 	works := func(other *broker) bool { return other != b && other.health.connected && other.open() > 0 }
 	if !errors.Is(err, ErrNotListening) || !slices.ContainsFunc(c.brokers, works) {
@@ -130,8 +129,8 @@ func (c *Cluster) forLog(b *broker, err error) error {
 	return errors.New(cause)
 }
 
-// released is called when cn comes back to the pool. If the broker has accepted the connection, released records that in
-// the broker's health. A successful login counts as acceptance, for example. [kafkaconn.Conn.Accepted] lists all cases.
+// released updates the broker's health when cn comes back to the pool, if the broker has shown that it will serve the
+// connection (see [kafkaconn.Conn.Accepted]).
 func (b *broker) released(cn *conn) {
 	if cn.Accepted() {
 		b.health.accept()
@@ -183,9 +182,8 @@ func newBrokerError(err error, at time.Time) *BrokerError {
 	return &BrokerError{Kind: kind, Message: err.Error(), Cause: cause, Advice: advice, Time: at, err: err}
 }
 
-// whyUnconnected returns an error that says why the broker has no connection. While a dial is in progress, the error
-// describes that dial, and includes the previous dial's failure if there was one. The exception is a previous failure of
-// kind Unreachable or Timeout, which is returned unchanged.
+// whyUnconnected returns an error that says why the broker has no connection. It usually describes the dial in progress,
+// the last failure, or both.
 func (b *broker) whyUnconnected() error {
 	if slow := b.slowDNSError(); slow != nil {
 		return slow.err

@@ -11,10 +11,8 @@ import (
 // that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
 // [Cluster.rank]).
 //
-// A bootstrap address can look cut off by mistake. Suppose that the pool gets a broker list from that address, and then a
-// broker leaves the cluster. The pool's copy of that list is now out of date, although the broker at the address is fine.
-// So the pool keeps pinging the address until its list agrees with the other brokers' lists, or until a dial fails (see
-// [Cluster.keepsWarm]).
+// A bootstrap address can look cut off by mistake, if a broker has left the cluster since the pool got that address's
+// list. So the pool keeps pinging the address until the lists agree or a dial fails (see [Cluster.keepsWarm]).
 
 // A peerList is the broker list from one broker's Metadata response. For each broker B, the pool keeps a peerList that
 // came from a different broker. If that list omits B, then B may be cut off from the cluster.

@@ -34,11 +34,10 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// In the table, a "lookup" is any exchange on a caller's lease. A failure doesn't count as a failed lookup if the broker
-// is not to blame, for example if the caller gave up early (see [Cluster.exchangeFailed]). Two more kinds of failures
-// don't count. The first is a closed connection after a request whose API isn't needed to find coordinators, because a
-// proxy may be blocking that API. The second is the failure of a request that may be slow even on a healthy broker (see
-// kinds.go), unless the connection was lost.
+// In the table, a "lookup" is any exchange on a caller's lease. A failure doesn't count as a failed lookup in these cases:
+//   - The broker is not to blame, for example because the caller gave up early (see [Cluster.exchangeFailed]).
+//   - The connection was closed on an API that isn't needed to find coordinators, which a proxy may be blocking.
+//   - The request may be slow even on a healthy broker (see kinds.go), and the connection wasn't lost.
 //
 // A series of times in the table gives the backoff after the first, second and further consecutive failures, with up to
 // 20% jitter. The row "a response has been due for 0.5 s" uses half of the request timeout instead, if that is shorter.
@@ -57,9 +56,8 @@ const (
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunUnlessResolved protects a working broker from [Cluster.Shun], which makes the pool avoid a broker. Shun skips a
-	// broker that has returned a coordinator for any key within this time. If that broker failed to look up other keys,
-	// their coordinators probably weren't available yet.
+	// shunUnlessResolved is how long [Cluster.Shun] spares a broker after it has returned a coordinator. Such a broker
+	// works, so if it failed to look up other keys, their coordinators probably weren't available yet.
 	shunUnlessResolved = time.Second
 )
 

@@ -29,10 +29,9 @@ type identity struct {
 // the cluster. Generation takes no lock.
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
-// MaySwitch reports whether the pool may be about to switch to another cluster. A retried request could then reach that
-// other cluster. MaySwitch is true while the pool is starting over from the bootstrap addresses. The pool starts over
-// after 15 seconds without a response from any broker, or when a broker asks it to. If the pool knows the cluster id,
-// MaySwitch already becomes true after 7.5 seconds without a response. MaySwitch takes no lock.
+// MaySwitch reports whether the pool may be about to switch to another cluster, which a retried request could then reach.
+// The pool can switch when it starts over from the bootstrap addresses, at a broker's request or after 15 seconds without
+// any response. If the cluster id is known, MaySwitch is already true after half that time. It takes no lock.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2

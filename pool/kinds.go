@@ -69,9 +69,9 @@ var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyReadShareGroupStateSummary, waits: inQueue, slow: true},
 }
 
-// kindOf says how the pool must treat a group of requests. It looks up each request in requestKinds, and picks the row
-// with the highest value in the field waits. If no row matches a request, kindOf assumes that the request can block a
-// broker thread. Hints on the lease, such as [Lease.ExpectZooKeeper], override the row.
+// kindOf says how the pool must treat a group of requests, going by the one that can do the most harm to the broker. It
+// assumes that a request that isn't in requestKinds can block a broker thread. Hints on the lease, such as
+// [Lease.ExpectZooKeeper], take precedence.
 func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	for n, req := range reqs {
 		api := req.APIKey()

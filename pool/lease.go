@@ -143,9 +143,8 @@ func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l
 // lowers the estimate at once, but a slow response raises it only a little.
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
-// IsSlower reports whether the latency of the lease's broker is more than 20% above the latency of another connected
-// broker. The comparison skips brokers that have a worse rank than the lease's broker (see [Cluster.rank]). For example, a
-// hung broker has a bad rank, and its recorded latency is out of date.
+// IsSlower reports whether the lease's broker has a latency more than 20% above that of another connected broker. It
+// ignores those with a worse rank (see [Cluster.rank]), such as a hung one, whose recorded latency is out of date.
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 
@@ -256,10 +255,9 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	return &Lease{cluster: c, broker: g.b, res: g.res, conn: cn, node: g.b.node.Load()}, nil
 }
 
-// acquireTimeout returns how long a caller may wait for a connection. Most callers get AcquireTimeout, which
-// can be short because a lookup can retry at another broker. A low-priority caller (see [Yielding]) often
-// needs one specific broker. Such a caller gets AcquireTimeout or three times the duration of a dial,
-// whichever is longer. This matters on a slow link.
+// acquireTimeout returns how long a caller may wait for a connection. AcquireTimeout can be short, because a lookup can
+// retry at another broker. A low-priority caller (see [Yielding]) often needs one specific broker, so it gets at least the
+// time for three dials, which matters on a slow link.
 func (c *Cluster) acquireTimeout(want *Want) time.Duration {
 	const dials = 3
 	if want.yields {

@@ -21,11 +21,10 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns an unanswered FindCoordinator request that may be blocking a broker thread, or nil if there is
-// none. The thread may be waiting for ZooKeeper, so the pool may hold back all other requests that need ZooKeeper. Only a
-// request that was sent after [Lease.ExpectZooKeeper] counts. It counts only once its sender has given up or its
-// connection was lost. If slow requests keep losing their connections, the pool holds back requests for longer each time.
-// UnansweredLookup then no longer returns a request whose connection was lost.
+// UnansweredLookup returns a FindCoordinator request that may be blocking a broker thread, or nil if there is none. Such a
+// lookup was sent after [Lease.ExpectZooKeeper], and then was abandoned by its sender or lost its connection. It can make
+// the pool pause all other requests that need ZooKeeper. Once repeated connection losses have made that pause longer, only
+// an abandoned lookup is returned.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -56,9 +55,8 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the lane may be paused because a FindCoordinator request lost its connection. A paused
-// lane refuses requests. Only the first pause counts: once repeated losses have made the pause longer than firstPause, the
-// result is false. The caller holds ln.mu.
+// pausesForLookup reports whether the lane may be refusing requests because a FindCoordinator request lost its connection.
+// It is false once repeated losses have made the pause longer than firstPause. The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

@@ -28,10 +28,9 @@ const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker. A large
 	// request gets extra time (see [lane.isSlow]).
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter is how long a request may go unanswered before it counts as overdue. [lane.startTimer] adds time for the
-	// request's size and for the network. Once a request is overdue, the callers that wait behind it in its lane get an
-	// error. A request that needs ZooKeeper is overdue as soon as this time is up. Any other request may just be large, so
-	// it is overdue only after its own caller has given up too.
+	// overdueAfter is how long a request may go unanswered before the callers that wait behind it in its lane get an error.
+	// [lane.startTimer] adds time for its size and for the network. A request that doesn't need ZooKeeper may just be large,
+	// so it counts as overdue only after its own caller has given up too.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
 	// multiplies the pause by pauseFactor, until a response shows that the cause is gone. The pause grows this fast
@@ -41,10 +40,9 @@ const (
 	pauseFactor = 4
 )
 
-// An OverdueError means that a broker has left a request unanswered for too long, or that the request lost its connection.
-// The pool returns this error when it holds back a later, similar request. It also returns this error for the unanswered
-// request itself, if that request times out and ZooKeeper is the likely cause. An OverdueError is wrapped in an [Error]
-// whose Kind is [Timeout].
+// An OverdueError means that a request has gone unanswered for too long, or has lost its connection. The pool returns it
+// for later, similar requests that it holds back, and for the original one if that times out and ZooKeeper is the likely
+// cause. It is wrapped in an [Error] whose Kind is [Timeout].
 type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take.
@@ -92,10 +90,9 @@ func newLane(overdueText string) *lane {
 	return &lane{overdueText: overdueText, slot: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits until the lane is free, and then occupies the lane with req. It fails if the request that is already in the
-// lane becomes overdue. It may also fail for a while after an earlier request has lost its connection (see
-// [lane.refusal]). If oneHandler is true, enter keeps failing for as long as that earlier request may be blocking a broker
-// thread (see [Config.OneHandler]). If enter returns nil, the caller must call [lane.leave] or [Cluster.awaitResponse].
+// enter waits until the lane is free, and then occupies it with req. It fails if the request ahead becomes overdue, or
+// while the lane refuses requests after a lost connection (see [lane.refusal], which also explains oneHandler). If enter
+// returns nil, the caller must call [lane.leave] or [Cluster.awaitResponse].
 func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneHandler bool) error {
 	if err := l.awaitThrottle(ctx); err != nil { // wait here, or throttling would make the request look overdue
 		return err
@@ -163,10 +160,9 @@ func (ln *lane) markOverdue(b *broker) {
 	close(ln.overdue)
 }
 
-// refusal returns an error if the lane must refuse a new request, and nil otherwise. The lane may refuse requests after an
-// earlier request has lost its connection. The lost request may still be blocking a broker thread, and each new request
-// could block another thread. The argument oneHandler makes the refusal stricter (see [OneHandler]). If the broker that
-// got the lost request leaves the cluster, [lane.forget] ends the refusal. The caller holds ln.mu.
+// refusal returns an error if the lane is refusing requests because an earlier one lost its connection. That one may still
+// be blocking a broker thread, and each new one could block another. The argument oneHandler makes the refusal stricter
+// (see [OneHandler]). The caller holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
@@ -222,9 +218,8 @@ func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave removes the current request from the lane, and lets the next request in. Pass true if the response shows that the
-// lane's requests no longer block a thread in the broker. In that case, leave also ends any pause during which the lane
-// refuses requests after a lost connection.
+// leave frees the lane for the next request. Pass true if the response shows that the broker's thread is no longer
+// blocked. That also ends any pause after a lost connection (see [lane.refusal]).
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -263,10 +258,9 @@ func (ln *lane) clearLosses() {
 	ln.wasLate = false
 }
 
-// noteEnd records how a request ended after its caller had given up. It returns true if the request was slow (see isSlow)
-// and the broker has finally answered it. If a slow request has lost its connection, the lane pauses, which means that it
-// refuses requests for a while. If the request was not yet slow, the lane normally doesn't pause, because every broker
-// restart interrupts some requests. With [OneHandler], the lane may pause even then (see [lane.refusal]).
+// noteEnd records how a request ended after its caller had given up, and returns true if it was slow (see isSlow) but
+// finally got a response. If a slow request has lost its connection, the lane refuses new ones for a while (see
+// [lane.refusal]). Other losses normally cause no such pause, because every broker restart interrupts some requests.
 func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -284,9 +278,8 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	return false
 }
 
-// forget is called when the broker b has left the cluster. If the lane is refusing requests because b has not responded to
-// an earlier one, the lane lets requests through again. A blocked request handler thread on b no longer matters. It is
-// safe to resume even the requests that need ZooKeeper, because Kafka can remove a broker from the cluster only while
+// forget stops the lane from holding back requests because of b, which has left the cluster. A blocked thread on b no
+// longer matters. This is safe even for requests that need ZooKeeper, because Kafka can remove a broker only while
 // ZooKeeper is up.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()

@@ -43,10 +43,9 @@ type grant struct {
 	err  error
 }
 
-// take returns an idle connection, or else adds the caller to the queue and returns its waiter. It fails if the queue is
-// full or the pool is closed. Callers that use [Yielding] have low priority, and wait behind all others. isRetry means
-// that the caller's previous connection turned out to be unusable. Such a caller joins even a full queue, ahead of the
-// waiters of the same priority.
+// take returns an idle connection, or else queues the caller and returns its waiter. It fails if the queue is full or the
+// pool is closed. isRetry means that the caller's last connection was unusable, so it may join even a full queue, ahead of
+// others with the same priority (see [Yielding]).
 func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -140,9 +139,9 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	}
 }
 
-// giveUp ends a wait for a connection after the wait has timed out or ctx has ended. It returns the waiter's result and
-// true. The exception is a low-priority caller (see [Yielding]) that waits because such callers already hold their full
-// share of a broker's connections. That wait has no timeout, so giveUp returns false until ctx ends.
+// giveUp ends a wait for a connection after a timeout or the end of ctx, and returns the waiter's result. It returns false
+// if the wait must go on: low-priority callers (see [Yielding]) don't time out while they wait for their share of a
+// broker's connections.
 func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -327,10 +326,9 @@ func (c *Cluster) handOut(node int32) {
 	}
 }
 
-// dialForWaiters starts dials for the callers that are waiting for a connection. It stops when there is one running dial
-// per caller, or when no more dials may start. A dial that has taken longer than hedgeAfter doesn't count as running, so
-// that the pool tries another broker, which may be quicker. A connection that is re-authenticating counts as a running
-// dial, because that connection will soon be free.
+// dialForWaiters tries to keep one dial running for each caller that is waiting for a connection. A dial that has taken
+// longer than hedgeAfter doesn't count, because another broker may be quicker. A connection that is re-authenticating does
+// count, because it will soon be free.
 func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
 	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
@@ -350,9 +348,8 @@ func (c *Cluster) dialForWaiters(node int32) {
 	}
 }
 
-// dialForSpecificBrokers starts dials for the waiters that need one specific broker, because a dial to any other broker
-// doesn't help them. The argument node narrows the work to one broker: waiters that need a different node id are skipped.
-// Pass NoNode to skip none. The result is the number of waiters that don't need a specific broker.
+// dialForSpecificBrokers starts dials for the waiters that need one specific broker, and returns the number of waiters
+// that don't. Unless node is NoNode, it skips waiters that need a different node id.
 func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
@@ -403,10 +400,8 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// failUnservable returns an error to the waiting callers that cannot get a connection. A caller can get a
-// connection only if one of the brokers that it can use is connected, is being dialed, or may be dialed now.
-// If the parameter node is a broker id, failUnservable skips the callers that need a broker with a different
-// id. With NoNode, it checks all waiting callers.
+// failUnservable returns an error to each waiting caller for which no suitable broker is connected, is being dialed, or
+// may be dialed now. Unless node is NoNode, it skips the callers that are waiting for a different broker.
 func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
@@ -472,9 +467,8 @@ func (c *Cluster) noBrokerError(want *Want) error {
 // maySupport reports whether an unconnected broker might support version v of FindCoordinator. During a dial, the answer
 // is yes. Otherwise the broker's last connection decides. The caller holds c.mu.
 //
-// If the pool has never connected to b, maySupport returns true only if b may simply be down. That means an error of the
-// kind Unreachable or Timeout, and not, for example, a TLS or SASL error. If the pool has discovered any brokers, b must
-// also be one of them. An address that Metadata doesn't list is probably not a broker of the cluster.
+// If the pool has never connected to b, the answer is yes only if b may be a member of the cluster that is simply down. A
+// TLS or SASL error, for example, rules that out. So does being absent from the discovered brokers, if there are any.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true
@@ -511,13 +505,12 @@ func (c *Cluster) notListed(want *Want) error {
 	return &Error{Kind: Unreachable, Op: "acquire", Err: fmt.Errorf("%w: %s: %s", ErrUnknownBroker, want, why)}
 }
 
-// mayDial reports whether a new dial to b may start. Normally, a running dial prevents a new one in two cases: b has no
-// open connection, or the running dial is slow. The pool then waits for the result of that dial before it dials b again.
+// mayDial reports whether a new dial to b may start. Normally, dials overlap only if b has an open connection and no
+// running dial is slow.
 //
-// There is one exception, for an address that has no open connection but has responded recently. If all running dials to
-// that address are slow, up to three dials may run at once. The address may be a load balancer for several brokers, of
-// which only one hangs. The exception doesn't apply with SASL, to avoid sending the password again to a broker that is
-// just slow to check it.
+// There is one exception, because an address may be a load balancer for several brokers, of which only one hangs. If b has
+// no open connection but has responded recently, up to three slow dials may run at once. This doesn't apply with SASL, to
+// avoid sending the password again to a broker that is just slow to check it.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
 

@@ -90,9 +90,8 @@ type discovery struct {
 	// asked lists the addresses that recent refreshes have asked. The next refresh prefers another address, so that the
 	// brokers take turns.
 	asked []string
-	// omittedBy is the address of a broker whose Metadata response left out some brokers that still respond. The field
-	// omitted holds the addresses of the brokers that were left out. As long as such a broker responds, the pool drops it
-	// only if Metadata from a second broker leaves it out too.
+	// omittedBy is the address of a broker whose Metadata left out brokers that still respond, and the field omitted holds
+	// their addresses. While they respond, the pool keeps them until a second broker leaves them out too.
 	omittedBy string
 	omitted   []string
 }

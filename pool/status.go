@@ -101,10 +101,9 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers returns the status of each discovered broker. If several brokers advertise the same address, each gets an entry
-// with the state of that address. Only the first of these entries has the connection counts, so that each connection
-// counts once. The result also has an entry for each bootstrap address that no broker advertises. Such an address may be
-// another name for a discovered broker. The pool uses bootstrap addresses mainly when no discovered broker is reachable.
+// Brokers returns the status of each discovered broker, and of each bootstrap address that no broker advertises. Such an
+// address may be another name for a discovered broker, and is mainly a fallback for when none is reachable. Brokers that
+// share an address all show its state, but only the first has the connection counts, so that nothing counts twice.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -63,11 +63,8 @@ func (c *Cluster) visitBootstrap() {
 // A roundState is what one pass over the bootstrap addresses has found so far, see [Cluster.visitRound].
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
-// visitRound makes one pass over the bootstrap addresses in queue, and visits those that need it. It skips the addresses
-// of connected brokers (see isConnectedMember). It visits each address that has failed. Once the pool has discovered
-// brokers, it also visits each address that has not yet reported its cluster id. It visits the remaining addresses only
-// until one address is known to lead to our cluster, because one is enough. The pass stops early if a login is refused or
-// [Cluster.Ready] is false.
+// visitRound makes one pass over the bootstrap addresses in queue, and visits those that [Cluster.beginVisit] selects,
+// such as the ones that have failed. It stops early if a login is refused or [Cluster.Ready] is false.
 //
 // The result is the queue for the next pass. The visited addresses move to its end, so that every address gets a turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {

@@ -12,12 +12,10 @@ import (
 // file keeps visits from repeating a refused login, because repeated failures could lock the account. This file also
 // records the logins of the pool's ordinary dials, but never delays those dials. They have their own backoff in health.go.
 
-// These constants say how long visits (the regular checks of a bootstrap address) pause after the address has refused a
-// login. During a pause, no visit sends the same credentials to that address. If logins at the address have worked before,
-// the pool begins with the shortest pause, because a new password may not have reached Kafka yet. Each time a login is
-// refused after a pause has ended, the pool moves on to the next longer pause. The pool uses the longest pause at once if
-// logins at the address have never worked, or if the refusal came from the issuer of the credentials (a token endpoint, a
-// KDC or AWS).
+// These constants say how long visits (the regular checks of a bootstrap address) wait before they send refused
+// credentials to that address again. The pause starts short, because a new password may not have reached Kafka yet, and
+// grows if the next try is refused too. The longest one applies at once if logins there have never worked, or if the
+// refusal came from a token endpoint, a KDC or AWS.
 //
 // A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure.
 // With these pauses, even the visits of two coordsvc instances together stay below that limit.
@@ -55,9 +53,8 @@ func (l *logins) beginPause(now int64) {
 	l.refusedUntil = now + int64(l.pause)
 }
 
-// noteLogin records the result of the SASL login on a new connection to b. The connection comes from a dial, or from a
-// visit (a regular check of a bootstrap address). noteLogin returns true if the login was refused. A failure that may be
-// temporary, such as an outage of the token endpoint, is not a refusal. The caller holds c.mu.
+// noteLogin records the result of the SASL login on a new connection to b, and reports whether the login was refused. A
+// failure that may be temporary, such as an outage of the token endpoint, is not a refusal. The caller holds c.mu.
 func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (wasRefused bool) {
 	if c.cfg.SASL == nil {
 		return false
@@ -83,10 +80,8 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	return true
 }
 
-// loginSucceeded records a successful login at b. It may also resume visits (the regular checks of a
-// bootstrap address) that were paused after a refused login. If visits to b were paused, the credentials now
-// work again, so visits to all addresses resume. Otherwise visits resume only where the refusal came from a
-// token endpoint, a KDC or AWS. The caller holds c.mu.
+// loginSucceeded records a successful login at b. That shows that the credentials work, so it may also resume visits (the
+// regular checks of a bootstrap address) that a refused login has paused, at any address. The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}

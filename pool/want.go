@@ -67,10 +67,9 @@ func (w *Want) accepts(b *broker) bool {
 	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether to choose b over the other broker, when [Cluster.rank] rates both the same. If
-// exactly one of the two is in w.Avoid, prefers chooses the broker that is not in w.Avoid. A retry thus goes
-// to a different broker even if all brokers are unhealthy. In all other cases prefers returns lessBusy,
-// which says whether b is the less busy of the two.
+// prefers reports whether to choose b over another broker of the same rank (see [Cluster.rank]). Staying away from w.Avoid
+// comes first, so that a retry goes to a different broker even if all are unhealthy. After that, the less busy one wins,
+// and lessBusy says whether that is b.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried
