@@ -13,14 +13,12 @@ import (
 // A host name may resolve to several addresses, and some of them may drop packets or lead to a broker that hangs. So
 // the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
-// nextAddressAfter is the minimum time that the Dialer waits for a slow address before it tries the next address too. To
-// allow for a slow link, the Dialer adds twice the duration of its last successful dial and negotiation. The added time is
-// at most DialTimeout.
+// nextAddressAfter is the minimum wait for a slow address before the Dialer tries the next one too. To allow for a slow
+// link, the Dialer extends the wait by at most DialTimeout, based on how long its last successful dial took.
 const nextAddressAfter = 250 * time.Millisecond
 
-// resolve looks up the host to dial, and returns its IP addresses as host:port. The address in d.preferred comes first, if
-// DNS still returns that address. A successful connection sets d.preferred to the address that it dialed. If the login or
-// Config.Check fails at an address, d.preferred moves on to the next address.
+// resolve looks up the host to dial, and returns its IP addresses as host:port. It puts d.preferred first, so that a dial
+// starts with the address that worked last time, or moves on from one that failed the login or Config.Check.
 func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
 	addresses, err := dns.Resolve(ctx, d.cfg.LookupHost, d.target)
 	if err != nil {

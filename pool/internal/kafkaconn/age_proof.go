@@ -13,10 +13,9 @@ import (
 // a paused broker and a load balancer without a backend all look just like such an old broker, so only a response can
 // prove that a broker is old.
 
-// GuessedFor limits how long a guess that a server is older than Kafka 0.10 stays in use. The Dialer remembers the guess
-// for this long. A connection that was opened with the guess (see [Versions.Guessed]) may also be used for this long. So
-// one wrong guess has an effect for at most twice GuessedFor. The Dialer may remember a repeated guess for longer (see
-// [negotiation.guess]).
+// GuessedFor is how long the Dialer normally remembers a guess that a server is older than Kafka 0.10 (see
+// [negotiation.guess]). It also limits the lifetime of a connection that relies on the guess (see [Versions.Guessed]), so
+// a single mistake lasts for at most twice this time.
 const GuessedFor = 20 * time.Second
 
 var (
@@ -70,11 +69,9 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess returns what the Dialer should remember about a server that seems older than Kafka 0.10, because it responds only
-// to Metadata v0. The usual result is guessedNoAPIVersions, which makes the Dialer negotiate again after GuessedFor. But
-// some servers ignore an unknown request instead of closing the connection. Each negotiation with such a server takes
-// seconds, and delays lookups. So guess returns noAPIVersions, which the Dialer remembers for longer, if two things are
-// true: the server has ignored a request, and it also seemed old in the last successful negotiation.
+// guess returns what the Dialer should remember about a server that seems older than Kafka 0.10. Normally the guess
+// expires after GuessedFor. It lasts longer if the server seemed old last time too and has let a request time out, because
+// each negotiation with such a server delays lookups by seconds.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		return noAPIVersions
@@ -82,9 +79,8 @@ func (n *negotiation) guess() kafkawire.Version {
 	return guessedNoAPIVersions
 }
 
-// An ageProof is a Metadata response whose format shows whether the broker is older than Kafka 0.10, and therefore lacks
-// ApiVersions. Use it for a Metadata v1 request without topics. Metadata v1 is also new in Kafka 0.10. An older broker
-// ignores the request's version, and responds in the v0 format. If Decode finds that format, it sets isOld.
+// An ageProof is the response to a Metadata v1 request without topics. It shows whether the broker is older than Kafka
+// 0.10, and so lacks ApiVersions: such a broker doesn't know v1, and responds in the v0 format.
 type ageProof struct {
 	kafkawire.MetadataResponse
 

@@ -240,9 +240,8 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit helps to build the list of likely causes in an error message. It returns the given description of a connection
-// limit, followed by a comma. With TLS, it returns "" to leave that cause out. Kafka enforces its connection limits before
-// the TLS handshake, so a limit can't explain a failure after the handshake.
+// orLimit formats a connection limit as one of the likely causes in an error message. With TLS it returns "", because
+// Kafka enforces these limits before the handshake, so they can't explain a later failure.
 func (d *Dialer) orLimit(limit string) string {
 	if d.cfg.TLS != nil {
 		return ""

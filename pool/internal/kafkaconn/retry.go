@@ -9,11 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// If Connect fails, the pool concludes that the broker is down. A single refused or lost connection doesn't prove that, so
-// the Dialer retries (see takeRetry and mayRepeatCheck). The Dialer doesn't retry if its previous Connect also failed, and
-// it never repeats a SASL login. A broker that really is down must be reported without delay. So there is no pause before
-// a retry, and there is no retry after a timeout. These limits on retries don't apply to the fallbacks of a [negotiation],
-// which may open a new connection even after a timeout.
+// This file retries a refused or lost connection, because one such failure doesn't prove that the broker is down. A real
+// outage must still be reported quickly, so the Dialer retries without a pause, and not after a timeout or if its previous
+// Connect failed too. It never repeats a SASL login. The fallbacks of a [negotiation] are not bound by these limits.
 
 // open dials and does the TLS handshake. If the connection is refused or closed, it tries once more if takeRetry allows
 // that.
@@ -31,9 +29,9 @@ func isRefusal(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || strings.Contains(err.Error(), "connection refused")
 }
 
-// takeRetry reports whether the negotiation may retry a refused or closed connection, and uses up its only retry. A retry
-// is allowed only for the negotiation's first failure, and only if the Dialer's previous Connect did not fail. That way, a
-// broker that stays down gets no more dials than the pool's backoff allows.
+// takeRetry uses up the negotiation's only retry of a refused or closed connection, and reports whether it is allowed.
+// Only a first failure is retried, and not if the previous Connect failed too, so that a broker that stays down gets no
+// more dials than the pool's backoff allows.
 func (n *negotiation) takeRetry() bool {
 	isFirstFailure := !n.retried && len(n.earlierErrs) == 0 && !n.d.failing.Load()
 	n.retried = true
