@@ -99,9 +99,8 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// Record the error for a key that will be retried. If this batch is hedged (so slow that its keys were queued again),
-		// a newer attempt may already have recorded an error. So a hedged batch records only error codes from Kafka, and not,
-		// for example, connection errors.
+		// Record the error for a key that will be retried. A hedged batch (one so slow that its keys were queued again)
+		// records only Kafka's error codes, because a newer attempt may already have recorded an error.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
@@ -117,9 +116,8 @@ func (b *batch) decide(i, brokers int) decision {
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// A request failed before this key got a response. Blame the key only if it was the only key in that request, because
-		// otherwise another key may be the cause. With one request per key (b.single), blame only the first unanswered key.
-		// The broker never read the requests for the later keys.
+		// Blame the key only if it was alone in the failed request, because otherwise another key may be the cause. With one
+		// request per key (b.single), that is the first unanswered one, since the broker never read the rest.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

@@ -55,9 +55,8 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft looks at the calls that are waiting for the given lookups. It returns the shortest and the longest time that
-// any of these calls has left until its deadline. A call without a deadline counts as having requestTimeout left. The
-// shortest time is capped at requestTimeout.
+// timeLeft returns the shortest and the longest time until a deadline, among the calls that wait for the lookups.
+// requestTimeout stands in for a missing deadline, and also caps the shortest time.
 func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
 	shortest = requestTimeout
 	for _, l := range lookups {
@@ -81,9 +80,8 @@ func (b *batch) armHedge() {
 	}
 }
 
-// hedgeIfDue queues the batch's unanswered keys for another broker. A timer calls it when the batch's response is late. If
-// the broker is still answering other requests, the broker is slow but not frozen. hedgeIfDue then gives that broker until
-// b.times.hedge before it queues the keys.
+// hedgeIfDue queues the batch's unanswered keys for another broker. A timer calls it when the response is late. A broker
+// that still answers other requests is slow but not frozen, so it gets more time first.
 func (b *batch) hedgeIfDue() {
 	f := b.p.f
 	f.mu.Lock()
@@ -103,9 +101,8 @@ func (b *batch) hedgeIfDue() {
 	b.sendElsewhere()
 }
 
-// sendElsewhere queues the unanswered lookups again, for another broker. It queues copies, because a new call for the same
-// key can share a queued lookup. If the new call shared the original lookup, it could get the response to a request that
-// was sent before the call began. The caller holds Finder.mu.
+// sendElsewhere queues the unanswered lookups again, for another broker. It queues copies, because a new call can join a
+// queued lookup, and must not get the response to a request that was sent before it began. The caller holds Finder.mu.
 func (b *batch) sendElsewhere() {
 	p := b.p
 	brokers := p.f.cluster.Known()

@@ -62,19 +62,17 @@ type isolation struct {
 	lateTook time.Duration
 }
 
-// timeoutAfter returns the timeout for a batch of suspects, given how long a recent request took. Suspects are keys whose
-// requests keep getting no valid response. The timeout leaves ample time for a request that is as slow as the recent one,
-// but is at most maxSuspectTimeout.
+// timeoutAfter returns a timeout for suspects (keys whose requests keep getting no valid response). It leaves ample time
+// for a request that is as slow as a recent one, up to maxSuspectTimeout.
 func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
 
 // timeoutFor returns the timeout for a batch of suspects (keys whose requests keep getting no valid response).
 //
-// Requests may fail because a broker is slow, and not because a key is bad. A short timeout would then close a working
-// connection, and make the pool avoid a healthy broker. So timeoutFor looks at the last batch that was slow but didn't
-// time out. If that batch ended after one of the suspects began to fail, the timeout leaves room for a response that is
-// just as slow, up to maxSuspectTimeout.
+// Requests may fail because a broker is slow, and not because a key is bad. So after a recent slow response, the timeout
+// leaves room for another one, up to maxSuspectTimeout. A short timeout would close a working connection, and make the
+// pool avoid a healthy broker.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -103,9 +101,8 @@ func (p *pending) isolate(b *batch) {
 	}
 }
 
-// mergeHeldCalls adds the calls that were held back for l's key to the lookup l. A call is held back if it asks for a key
-// while that key is in flight as a suspect (a key that may be breaking its requests). Such calls wait on a placeholder
-// lookup (see [pending.isolate]). The caller holds Finder.mu.
+// mergeHeldCalls adds to l the calls that [pending.isolate] held back while l was in flight as a suspect (a key that may
+// be breaking its requests). The caller holds Finder.mu.
 func (p *pending) mergeHeldCalls(l *lookup) {
 	if !l.held {
 		return
@@ -117,10 +114,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding releases the calls that wait behind l. While l is in flight as a suspect (a key that may be breaking its
-// requests), [pending.isolate] makes new calls for the same key wait. stopHolding queues an ordinary lookup for those
-// calls. Call it if l won't be retried as a suspect, or else no batch would serve them. It does nothing if l was not sent
-// as a suspect. The caller holds Finder.mu.
+// stopHolding queues an ordinary lookup for any calls that [pending.isolate] held back while l was in flight as a suspect
+// (a key that may be breaking its requests). Call it if l won't be retried as a suspect, or else no batch would serve
+// those calls. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -128,9 +124,9 @@ func (p *pending) stopHolding(l *lookup) {
 	}
 }
 
-// clearSuspect turns a suspect back into an ordinary key, because a broker has answered for the key after all. The
-// response was so late that hedgeIfDue had already counted the request as lost. If the key stayed a suspect, new calls
-// for it would wait behind other suspects, and would get the short timeout for suspects. The caller holds Finder.mu.
+// clearSuspect turns a suspect back into an ordinary key, because a request that was counted as lost got a
+// late response. Otherwise new calls for the key would wait behind other suspects, and get their short
+// timeout. The caller holds Finder.mu.
 func (p *pending) clearSuspect(key string) {
 	suspect := p.suspects.keys[key]
 	if suspect == nil {
@@ -164,9 +160,9 @@ func (b *batch) updateSuspicions() {
 	b.p.isolation.adapt(b, loss, now)
 }
 
-// countLostRequest counts one lost request (a request without a valid response) against each unanswered lookup, and
-// returns the lookups that it has counted. If the batch sent one request per key, only the first unanswered lookup is
-// counted, because the broker never read the later requests.
+// countLostRequest counts a lost request (one without a valid response) against the lookups that it carried,
+// and returns them. If the batch sent one request per key, that is only the first unanswered lookup, because
+// the broker never read the rest.
 func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup {
 	if b.single {
 		unanswered = unanswered[:min(1, len(unanswered))]
@@ -177,10 +173,9 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame adds "this happens only for this key" to a lookup's error if the key is evidently the cause. The argument holds
-// the lookups of a request that got no valid response. blame changes the error only if three things are true. The key was
-// alone in that request. Several requests in a row for the key got no valid response. And brokers have answered other
-// lookups in the meantime.
+// blame adds "this happens only for this key" to a lookup's error if the key is evidently the cause: it
+// keeps getting no valid response, even when sent alone, while other lookups get answers. The argument holds
+// the lookups of the failed request.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)
@@ -191,9 +186,8 @@ func (b *batch) blame(lost []*lookup) {
 	}
 }
 
-// adapt updates the timeout and the delay for the next batch of suspects (keys that may be breaking their requests). b is
-// a batch that has just finished. If b failed with an error that one bad key could have caused (see breaksRequests), loss
-// is that error. Otherwise loss is nil.
+// adapt uses the outcome of b to adjust the timeout and the delay for the next batch of suspects (keys that may be
+// breaking their requests). loss is b's error if one bad key could have caused it (see breaksRequests), and nil otherwise.
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

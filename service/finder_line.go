@@ -98,10 +98,9 @@ func (n *line) first() *lookup {
 	return nil
 }
 
-// take removes and returns up to limit lookups for a batch that goes to the given broker. All of them come from one queue,
-// and the next batch tries the other queue first. take stops early once the keys add up to maxBatchBytes. A lookup stays
-// queued if lookup.tried lists this broker. A lookup whose requests keep getting lost must go in a small batch, of at most
-// suspicion.atMost keys. Such a lookup stays queued if the batch already has that many keys.
+// take removes and returns up to limit lookups for a batch that goes to the given broker, skipping those that have already
+// tried it. The two queues take turns to supply a batch. The batch is also limited by maxBatchBytes, and is kept small if
+// it includes a lookup whose requests keep getting lost (see suspicion.atMost).
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil

@@ -9,10 +9,9 @@ import (
 
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
-// A batch first waits for a connection, and only then takes its keys. Only one ordinary batch waits at a time. So while
-// all connections are busy, keys accumulate for one larger batch, and the pool's own queue stays short. A key whose
-// requests repeatedly get no valid response is called a suspect, because the key itself may be the cause. Suspects go into
-// separate batches, and one such batch may wait in addition to the ordinary batch.
+// A batch waits for a connection before it takes its keys, and only one ordinary batch waits at a time. So while all
+// connections are busy, keys accumulate for one larger batch, and the pool's own queue stays short. One batch of suspects
+// may wait as well. A suspect is a key that may be the reason why its requests keep getting no valid response.
 type pending struct {
 	f          *Finder
 	keyType    kafkawire.KeyType
@@ -115,9 +114,8 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues retries after a pause. If a new call asks for one of these keys during the pause, the call gets its own
-// lookup and doesn't wait. The exception is a suspect: a key that may be the reason why its requests get no valid
-// response. A new call for a suspect may have to wait for the retry (see [pending.isolate]).
+// addLater queues retries after a pause. A new call for one of these keys normally gets its own lookup, so the pause
+// doesn't delay it. [pending.isolate] makes an exception for keys that may be breaking their requests.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -130,9 +128,8 @@ func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	})
 }
 
-// dispatch starts up to two batches for the queued keys. One is for the ordinary keys, unless an earlier batch has started
-// and has yet to take its keys. The other is for the suspects (keys that may have broken a request), unless a batch of
-// suspects is already running. The caller holds Finder.mu.
+// dispatch starts batches for the queued keys. Only one ordinary batch at a time may be waiting to take its keys, and only
+// one batch of suspects (keys that may have broken a request) may be running. The caller holds Finder.mu.
 func (p *pending) dispatch() {
 	if p.f.closed {
 		return
@@ -155,10 +152,9 @@ func (p *pending) startBatch(from *line) {
 	p.f.work.Go(func() { p.send(from) })
 }
 
-// gather may delay a new batch before the batch asks for a connection. If the Finder is busy, an ordinary batch waits
-// briefly so that more keys can join. A batch of suspects (keys that may be breaking their requests) waits if several such
-// batches have failed in a row. gather returns the addresses of the brokers that the batch should avoid. These brokers
-// were already asked for the first key in the queue, and gave no final result.
+// gather may delay a new batch, either so that more keys can join, or to back off after repeated failures (see
+// [isolation.pause]). It returns the addresses of the brokers to avoid, because they gave no final result for the first
+// key in the queue.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
@@ -218,9 +214,9 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 
 // keysToSpread returns how many keys [pending.capacity] divides among the connections. The caller holds Finder.mu.
 //
-// The count includes both the queued keys and the keys in flight, which gives batches of equal size and few round trips.
-// But if the lease's broker is slower than the others, or if round trips are very fast, the count includes only the queued
-// keys. The batches then shrink as the queue drains, so a slow broker can't hold up many of the last keys.
+// Counting both the queued keys and those in flight gives batches of equal size and few round trips. If the broker is
+// slower than the others, or the link is very fast, only the queued keys count. The batches then shrink as the queue
+// drains, so a slow broker can't hold up many of the last keys.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 	if lease.Latency() < fastLink || lease.IsSlower() {

@@ -70,8 +70,8 @@ type Reserve func(bytes int64) (release func())
 
 type reserveKey struct{}
 
-// WithReserve returns a context that limits the memory of the key lists that ListKeys keeps for later pages: a list is
-// kept only if the function reserve grants the memory. Without a [Reserve], the service keeps up to 16 lists of any size.
+// WithReserve returns a context in which ListKeys keeps a key list for later pages only if the given function grants the
+// memory. Without a [Reserve], the service keeps up to 16 lists of any size.
 func WithReserve(ctx context.Context, reserve Reserve) context.Context {
 	return context.WithValue(ctx, reserveKey{}, reserve)
 }

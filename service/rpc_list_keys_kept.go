@@ -18,13 +18,12 @@ const (
 // keptListings keeps the key lists that ListKeys has read from Kafka, to serve their later pages
 // (docs/adr/0001-no-cache.md).
 //
-// Each list of keys (a listing) is stored in a slot with a random id. Callers that ask for the same key type, brokers and
-// partitions (the same selection) share a slot. The slot holds the newest of their listings. An incomplete listing never
-// shares a slot with a complete one.
+// Each list of keys (a listing) is stored in a slot with a random id. Callers with the same selection (key type, brokers
+// and partitions) share a slot, which holds their newest listing. Complete and incomplete listings are kept apart.
 //
-// A page token lists the ids of the slots from which the next page may be served. ListKeys adds a slot's id to a caller's
-// token only right after it has read the keys from Kafka for that caller. So a later page never comes from a listing that
-// is older than the listing of the caller's first page.
+// A later page never comes from an older listing than the first page did. To ensure that, a page token lists
+// the slots that may serve the next page. ListKeys adds a slot to the token only right after reading the
+// keys from Kafka for that caller.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first

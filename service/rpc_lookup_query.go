@@ -23,10 +23,8 @@ type query struct {
 	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
 	// broker's address. The response then gets a warning.
 	//
-	// An ordinary lookup first asks again to get fresh results (see replaceIfStale). The warning must not appear without
-	// that retry. If the code that builds the warning checked the brokers itself, it could find a broker that was cut off
-	// too late for the retry. So that code only reads staleSource. A lookup with explanations also sets staleSource, but
-	// doesn't retry.
+	// An ordinary lookup must retry before it warns (see replaceIfStale). So the warning relies on this field instead of
+	// checking the brokers again, which could find one that was cut off too late for the retry.
 	staleSource string
 }
 

@@ -22,9 +22,9 @@ func endOfOvertime(timeout time.Duration) time.Time {
 // withOvertime returns the context for the last check of the cluster before a verdict is returned (LookAgain). That check
 // may run after the RPC's timeout. Call withOvertime when the RPC begins.
 //
-// The context expires at the given end time, or shortly before the caller's deadline if that is earlier. The RPC's other
-// requests to Kafka keep a safety margin between their timeout and the caller's deadline (see withMargin). This context
-// keeps only half of that margin. So the last check still has time after the other requests have timed out.
+// The context expires at the given end time, or shortly before the caller's deadline if that is earlier. It keeps only
+// half of the usual safety margin (see withMargin), so that the last check still has time after the RPC's other requests
+// have timed out.
 func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
 	limit := time.Until(end)
 	if deadline, ok := caller.Deadline(); ok {
