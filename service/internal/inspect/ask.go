@@ -57,9 +57,8 @@ func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, as
 	return ask(ctx, lease)
 }
 
-// askShared is like askNode, but concurrent calls with the same id share one request and its response. Use it for large
-// responses. The argument began, usually the time when the call started, keeps the response fresh: the call shares only a
-// request that was sent after that time.
+// askShared is like askNode, but concurrent calls with the same id share one request. Use it for large responses. To keep
+// the response fresh, it joins only a request that was sent after the given time, usually the start of the call.
 func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
 	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
 	return value, cluster.NameQuota(err, pool.Want{Node: &node})
@@ -79,10 +78,9 @@ func each[E, R any](list []E, f func(E) R) []R {
 // askAny sends a request to one of the brokers in sources, or to any broker if sources is empty. Callers usually pass
 // [View.sources], the brokers whose metadata is up to date.
 //
-// If the request fails and a retry may help, askAny tries the next broker, because the first may be starting or stopping.
-// If the request is slow and there is a second broker, that broker gets the request too, and the first success wins. If
-// all attempts fail, askAny returns the error of a failed attempt together with that attempt's value, which may hold
-// details about the failure.
+// A broker may be starting or stopping, so askAny tries the next one if a retry may help. If a broker is slow, askAny also
+// asks a second one if it can, and the first success wins. Even with an error, the returned value may hold details about
+// the failure.
 func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, ask request[T]) (T, error) {
 	requests := 1
 	if cluster.Known() > 1 && len(sources) != 1 {
@@ -91,9 +89,8 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 	return askHedged(ctx, cluster, sources, requests, hedgeAfter, ask)
 }
 
-// askHedged is like askAny, but the caller chooses when a slow request also goes to other brokers. Each time the interval
-// passes, askHedged starts another copy of the request, unless a copy has already succeeded or failed. It starts at most
-// maxCopies, including the first.
+// askHedged is like askAny, but the caller chooses when a slow request also goes to other brokers. Until the first result
+// or error arrives, it starts another copy after each interval, up to maxCopies in total.
 func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, maxCopies int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T

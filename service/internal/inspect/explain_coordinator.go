@@ -30,10 +30,9 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators checks the keys whose [Explanation.Finding] is PartitionsChanged. The lookup of such
-// a key may have returned a different coordinator than coordsvc expected. If the lookup succeeded,
-// askOtherCoordinators asks the returned coordinator whether it serves the key. It stores the result in
-// [Explanation.AtCoordinator], and leaves Finding unchanged.
+// askOtherCoordinators asks the coordinator that a key's lookup returned whether it serves the key, and stores the answer
+// in [Explanation.AtCoordinator]. It does this for the finding PartitionsChanged, where that coordinator may not be the
+// one that coordsvc expected.
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
@@ -130,10 +129,9 @@ func withFinding(all []*Explanation, f Finding) []*Explanation {
 	return slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Finding != f })
 }
 
-// probeAll asks a coordinator whether it serves the keys, and records each result in Explanation.Finding. A coordinator
-// loads and serves whole partitions, so probeAll first asks about only one key per partition. If the response applies only
-// to that key, as an authorization error does, probeAll asks about the partition's other keys too. For share partitions
-// and old Kafka versions, probeAll only pings the broker.
+// probeAll asks a coordinator whether it serves the keys, and records each result in Explanation.Finding. It starts with
+// one key per partition, because a coordinator loads and serves whole partitions. For share partitions and old Kafka
+// versions, it only pings the broker.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
 	// For share partitions, the only key type that isn't Listable, just ping the broker. A request about a share partition
 	// can time out merely because a commit is pending, so a timeout wouldn't show that the broker is hung.

@@ -51,9 +51,8 @@ type Description struct {
 	// topic does not work.
 	ShareState *Explanation
 
-	// The next two fields are set only if the call has at most MaxDetailed keys. Description.consumed lists the topics that
-	// have a partition assigned to a member. It is nil if the group has too many topics to list. Description.subscription
-	// describes the topics that the group subscribes to. It is nil unless the group is stable.
+	// The next two fields hold the topics that are assigned to members (nil if there are too many), and the group's
+	// subscription (nil unless the group is stable). They are set only if the call has at most MaxDetailed keys.
 	consumed     []kafkawire.GroupTopic
 	subscription *subscription
 }
@@ -168,10 +167,9 @@ var groupAPIs = []groupAPI{
 	}},
 }
 
-// describeGroups describes the groups by trying the API of each group type in turn. If no API finds a group,
-// describeGroups reports that the group doesn't exist, except in two cases. The broker may be too old to show groups
-// without members, or it may have a group type that coordsvc doesn't support. In these cases the group might still exist,
-// so describeGroups sets the group's DescriptionNotSeen instead.
+// describeGroups describes the groups by trying the API of each group type in turn. A group that no API finds normally
+// doesn't exist. But the broker may be too old to show groups without members, or may have a group type that coordsvc
+// doesn't support. In these cases, describeGroups sets DescriptionNotSeen instead.
 func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, how detail) error {
 	if !speaks(lease, kafkawire.APIKeyDescribeGroups, 0) {
 		setNotSeen(all, tooOldForGroups)

@@ -78,11 +78,9 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
-// judgeMembers marks as Awaited the members that a rebalance is waiting for. A rebalance mainly waits for members to give
-// up partitions, but some Kafka versions don't report which partitions a member must give up. So judgeMembers looks for
-// members with an old member epoch instead. A member that only gains partitions also has an old epoch, until its next
-// heartbeat. So judgeMembers skips a member that has fewer partitions than its target assignment, unless that is true of
-// every member with an old epoch.
+// judgeMembers marks as Awaited the members that a rebalance is waiting for, mainly those that must give up partitions.
+// Some Kafka versions don't report these partitions, so it looks for an old member epoch instead. Members that are gaining
+// partitions also have an old epoch until their next heartbeat, so they are marked only if there is no other candidate.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"

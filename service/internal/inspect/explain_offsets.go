@@ -25,10 +25,9 @@ const (
 
 var tooManyGroups = Cause{Text: fmt.Sprintf("explain at most %d groups in one call", maxOffsetChecks)}
 
-// needsOffsetCheck reports whether to check a group for offsets that are pending in an open transaction. It returns false
-// if an in-sync follower of the group's partition of __consumer_offsets doesn't respond. Commits to that partition then
-// hang. From Kafka 4.0 on, the check's OffsetFetch request would wait for those commits, and would delay the requests of
-// other calls.
+// needsOffsetCheck reports whether to check a group for offsets that are pending in an open transaction. It skips a group
+// whose commits may be hanging on an unresponsive in-sync follower. From Kafka 4.0 on, OffsetFetch would wait for those
+// commits, and would delay the requests of other calls.
 func (e *Explanation) needsOffsetCheck(view *View) bool {
 	d := e.Description
 	if e.Finding != Serving || d == nil || d.State == "" {
@@ -81,10 +80,9 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch sends one OffsetFetch request per group, and passes each partition of the response to the callback "keep". The
-// callback returns an offset, and whether to keep the partition. If a group has any kept partitions, fetch replaces the
-// group's entry in h with these partitions and the callback's offsets. fetch returns the groups that have a kept
-// partition. After an error, the result also includes the groups that got no response.
+// fetch sends one OffsetFetch request per group, and returns the groups that are still suspect. The callback "keep" picks
+// the partitions that make a group suspect, and the offsets to store for them in h. After an error, the groups that got no
+// response stay suspect too.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {

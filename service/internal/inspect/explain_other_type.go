@@ -20,10 +20,9 @@ func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 	return kafkawire.KeyTypeGroup
 }
 
-// checkOtherType detects a mix-up of key types, such as a transactional id that was given as a group. For each key that
-// doesn't exist, it checks whether the key exists with the type that [OtherType] returns. If the key does, checkOtherType
-// sets Description.OtherType. The check asks all working brokers instead of looking up the coordinator, because a lookup
-// could create the internal topic for the other key type.
+// checkOtherType detects a mix-up of key types, such as a transactional id that was given as a group. It sets
+// Description.OtherType for each missing key that exists with the other type. It asks all working brokers, because looking
+// up the coordinator could create the other type's internal topic.
 //
 // It skips calls with more than MaxDetailed keys. It also skips callers who may see only some keys (q.MaySee), because
 // that filter doesn't cover keys of the other type.

@@ -26,9 +26,9 @@ func (i *Inspector) checkShareGroups(ctx context.Context, all []Explanation) {
 	}
 }
 
-// shareState checks the share state topic for three problems: Kafka can't create the topic, a partition has no leader, or
-// a partition can't accept commits. It returns the worst of these problems, or nil if it finds none. It checks all
-// partitions, because Kafka doesn't report which of them a group uses. The Gap is set if coordsvc could not read the topic.
+// shareState returns the worst problem of the share state topic, such as a partition without a leader, or nil if it finds
+// none. It checks all partitions, because Kafka doesn't report which of them a group uses. The Gap is set if coordsvc
+// could not read the topic.
 func (i *Inspector) shareState(ctx context.Context) (*Explanation, *Gap) {
 	view, err := i.View(ctx, kafkawire.KeyTypeShare)
 	if err != nil {

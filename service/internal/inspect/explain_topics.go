@@ -81,10 +81,9 @@ func readingGap(why Cause) *Gap {
 
 var tooManyTopics = readingGap(Cause{Text: "it has more than 100 topics, and explain checks only the first 100; coordsvc is-whole checks the leaders of all topics"})
 
-// checkTopics checks that the topics of the stable groups exist, and that each partition has a leader. For a classic
-// group, it also checks that each partition is assigned to a member. It reads the topics with one Metadata request. If
-// that request fails, for example for lack of time or memory, checkTopics records the cause in each group's
-// [Explanation.ReadingNotSeen]. It does nothing in a call with more than MaxDetailed keys.
+// checkTopics looks for missing topics and leaderless partitions in the subscriptions of stable groups, and for unassigned
+// partitions in classic groups. If it can't read the topics, it records why in [Explanation.ReadingNotSeen]. It does
+// nothing in a call with more than MaxDetailed keys.
 func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanation, how detail) {
 	var groups []*Explanation
 	var names []string

@@ -73,9 +73,8 @@ func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Exp
 	wait.Wait()
 }
 
-// repeatCheck repeats a [keyCheck] at one coordinator until no key seems stuck, or for about stuckAfter. It stops sooner
-// if a check fails or the deadline of ctx is near. It returns the keys that still seem stuck. It releases the connection
-// during the pauses between checks.
+// repeatCheck repeats a [keyCheck] at one coordinator, and returns the keys that still seem stuck at the end. It keeps
+// trying for up to about stuckAfter, or less if the deadline of ctx is near. It holds no connection during the pauses.
 func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Explanation, check keyCheck) ([]*Explanation, error) {
 	window := stuckAfter
 	if deadline, ok := ctx.Deadline(); ok {
@@ -101,10 +100,8 @@ func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Exp
 // coordinator has yet to write the transaction's markers. d may be nil.
 func (d *Description) isEnding() bool { return d != nil && strings.HasPrefix(d.State, "Prepare") }
 
-// stillEnding asks the coordinator again about transactional ids that seemed stuck, and returns the ids that still seem
-// stuck. It is a [keyCheck]. An id still seems stuck if its transaction is in PrepareCommit, PrepareAbort or
-// PrepareEpochFence, and the start time has not changed since the id was first described. A different start time means
-// that a new transaction has begun.
+// stillEnding is a [keyCheck] that asks the coordinator again about transactional ids that seemed stuck. It returns those
+// that are still in a state such as PrepareCommit with the same start time. A different time means a new transaction.
 func stillEnding(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	started := map[string]int64{}
 	for some := range slices.Chunk(distinctKeys(suspects), describedPerRequest) {

@@ -19,10 +19,9 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// internalDefault returns the highest default min.insync.replicas among the brokers. If a broker's own
-// config could not be read, the default must be read from a topic that inherits it (see readDefault).
-// internalDefault uses an internal topic for that, so it works before the user topics are known. It returns
-// the zero value if no internal topic inherits the default.
+// internalDefault returns the highest default min.insync.replicas among the brokers, or the zero value if no
+// internal topic inherits the default. readDefault needs such a topic, and an internal one is available
+// before the user topics are known.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -31,10 +30,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. It prefers the values that beginOwnDefaults
-// has read from the broker configs. If a broker's value is missing, readDefault asks that broker for the configs of the
-// given topic. The topic must therefore not override min.insync.replicas. This fallback is slower in a ZooKeeper cluster,
-// where coordsvc sends only one request for topic configs at a time.
+// readDefault returns the highest default min.insync.replicas of all brokers. Where beginOwnDefaults found no value, it
+// asks the broker for the configs of the given topic, which must not override the default. That fallback is slower with
+// ZooKeeper, where coordsvc sends only one such request at a time.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -109,12 +107,9 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 // configs of the given topic, which must inherit the default. The brokers' defaults differ while a rolling restart changes
 // the setting. Kafka applies the default of a partition's leader, and any of the brokers may become the leader.
 //
-// Each broker first gets a small Metadata request, which shows whether the broker responds at all. A failure is reported
-// in one of two places:
-//   - If the broker fails the Metadata request, it may simply be down. The failure goes to [Facts.Unread], and package
-//     verdict decides whether it matters.
-//   - If the request for the configs fails, notSeen says why. But if the broker also timed out earlier in the call, the
-//     failure goes to [Facts.Unread] instead, unless the error is a [pool.OverdueError].
+// Each broker first gets a small Metadata request, which shows whether it responds at all. A broker that may simply be
+// down is recorded in [Facts.Unread], and package verdict decides whether that matters. Other failures to read the configs
+// are reported in notSeen.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {

@@ -52,9 +52,8 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess estimates whether ACLs hide topics on a broker. It is the fallback for when coordsvc could not list the hidden
-// topics. The estimate rests on one check: is coordsvc authorized to describe a topic with a random name?
-// mayDescribeRandom is the answer, and err is the error if the check failed.
+// guess estimates whether ACLs hide topics on a broker, when coordsvc could not list the hidden topics. The arguments are
+// the result of checking whether coordsvc may describe a topic with a random name.
 func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic

@@ -70,9 +70,8 @@ func (i *Inspector) checkResize(ctx context.Context, view *View, topic *Topic, l
 	return r
 }
 
-// compareCoordinators looks up s.keys at one broker, and checks that each key's coordinator is the leader of the key's
-// partition. A mismatch suggests that the topic's partition count has changed, but the cause may just be a new leader. So
-// compareCoordinators sets s.changed only if a second lookup confirms the mismatch.
+// compareCoordinators looks up s.keys at one broker, and sets s.changed if a key's coordinator is not the leader of its
+// partition. A second lookup must confirm the mismatch, because a new leader can look like a changed partition count.
 func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, node int32) error {
 	found, err := askNode(ctx, i.cluster, node, s.lookUpAll(&i.learned().mayProbe[s.keyType]))
 	if err != nil {
@@ -107,9 +106,8 @@ type resizeCheck struct {
 	keys    []string
 	lookUp  LookUp
 
-	// turn is a lock that lets only one broker at a time confirm a mismatch between coordinators and partition leaders (see
-	// compareCoordinators). The first confirmation usually makes the others unnecessary. It either proves that the partition
-	// count has changed, or finds new leaders that explain the mismatch.
+	// turn is a lock that lets one broker at a time confirm a mismatch between coordinators and partition leaders (see
+	// compareCoordinators), because the first confirmation usually makes the others unnecessary.
 	turn    chan struct{} // guards the fields below
 	topic   *Topic
 	changed bool
@@ -131,9 +129,8 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a function that looks up all of s.keys at one broker. Kafka logs each key to which it denies access.
-// So the function first tries a single key, and stops if that key is denied. It skips this trial if the argument "allowed"
-// is true, which means that the ACLs seem to permit lookups of made-up keys. The lookup of all keys updates "allowed".
+// lookUpAll returns a function that looks up all of s.keys at one broker. Kafka logs every denial, so the function tries a
+// single key first, unless the ACLs already seem to permit these lookups. The given flag tracks whether they do.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -181,10 +178,9 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether a lookup result for one of s.keys contradicts the topic's leaders. There are two kinds of
-// contradiction: a coordinator that doesn't lead the key's partition, and COORDINATOR_NOT_AVAILABLE for a partition that
-// has a leader. The caller may pass several copies of the topic, read at different times. A result then counts only if it
-// contradicts every copy. If no key got a coordinator, the broker is probably just starting, so disagrees returns false.
+// disagrees reports whether a lookup result for one of s.keys contradicts the leaders in every given copy of the topic.
+// The key's coordinator should be the leader of its partition, or not available if there is no leader. If no key got a
+// coordinator, the broker is probably just starting, so disagrees returns false.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false
@@ -202,10 +198,9 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	return false
 }
 
-// confirm rechecks a lookup whose coordinators didn't match the partitions' leaders, because a leader may just have
-// changed. It reads Metadata and repeats the lookup, both on the same connection. If the coordinators still don't match
-// the leaders, confirm reads Metadata a second time. In the result, Changed is true only if the lookup contradicts both
-// Metadata responses. The result's Topic comes from the last Metadata response.
+// confirm repeats a lookup whose coordinators didn't match the partitions' leaders, because a leader may just have
+// changed. It reports Changed only if the new lookup contradicts the Metadata from both before and after it. All requests
+// use the same connection. The result has the topic as it was last read.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

@@ -115,10 +115,9 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic removes false alarms about a topic whose partition count has changed. There are two kinds. First, a broker
-// uses the old count until it restarts. Our probes use made-up keys that were chosen with the new count, so the broker may
-// reject these keys. discardTopic therefore clears topic.Responses. Second, a transaction coordinator may keep reporting
-// that it is loading a partition. So for __transaction_state, discardTopic also removes these reports from s.Loading.
+// discardTopic removes false alarms about a topic whose partition count has changed. It drops the results of our probes,
+// because a broker uses the old count until it restarts, and may reject keys that were made up for the new one. It also
+// drops reports that a transaction coordinator is loading, because these may persist after such a change.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {

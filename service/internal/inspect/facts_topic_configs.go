@@ -123,9 +123,8 @@ const (
 	// brokers if possible.
 	requestsInFlight = 6
 
-	// With ZooKeeper, firstFromZooKeeper is the number of topics in the first request. zooKeeperHold is how long each later
-	// request should occupy the broker's request handler thread. nextSize aims for that time, but keeps the size between
-	// firstFromZooKeeper and topicsPerRequest.
+	// With ZooKeeper, the first request names firstFromZooKeeper topics, which is also the minimum for nextSize. Later
+	// requests are sized to occupy the broker's request handler thread for about zooKeeperHold.
 	firstFromZooKeeper = 100
 	zooKeeperHold      = 300 * time.Millisecond
 )
@@ -216,10 +215,8 @@ func nextSize(size int, worked time.Duration) int {
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted rechecks the topics that the given map marks as deleted, and updates their entries. A topic gets that
-// mark when a broker reports it as unknown, but the topic may just be too new for that broker. So confirmDeleted asks the
-// broker at s.addr, whose Metadata listed the topic earlier. If this second broker no longer knows the topic, the topic
-// really was deleted.
+// confirmDeleted rechecks the topics that the given map marks as deleted, and updates their entries. A topic may just have
+// been too new for the broker that reported it as unknown, so confirmDeleted asks the one whose Metadata listed it.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

@@ -47,10 +47,9 @@ type Cause struct {
 	// Failed reports that the check failed, usually because a request failed. Trying again may help, unless
 	// the field Final is set.
 	Failed bool
-	// Overdue reports that the request failed with a [pool.OverdueError], which happens in two cases. Either the pool held
-	// the request back because a broker hasn't answered an earlier request, and a longer timeout won't help. Or the request
-	// itself timed out, probably because of ZooKeeper. The other two fields are set only together with Overdue. ZooKeeper is
-	// true if ZooKeeper is probably down. Final is true if retrying later won't help.
+	// Overdue reports that the request failed with a [pool.OverdueError]. If the pool held the request back, a longer
+	// timeout won't help. The other two fields are copied from that error: ZooKeeper means that ZooKeeper is probably down,
+	// and Final means that retrying later won't help.
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool

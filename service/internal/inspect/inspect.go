@@ -1,8 +1,7 @@
-// Package inspect reads the state of a Kafka cluster's partitions, controller quorum, groups and
-// transactional ids. It avoids requests that would create a topic. The only exception is
-// [Inspector.CheckCreation], which may create an internal topic. CheckCreation runs just before an ordinary
-// lookup, which would create that topic anyway. The package's results say what coordsvc could not check.
-// They don't report something as missing just because coordsvc lacks the permission to see it.
+// Package inspect reads the state of a Kafka cluster's partitions, controller quorum, groups and transactional ids. If
+// coordsvc isn't allowed to see something, the results report it as not checked, rather than as missing. The package
+// avoids creating topics, except in [Inspector.CheckCreation], which runs just before a lookup that would create the
+// internal topic anyway.
 //
 // # Terms
 //

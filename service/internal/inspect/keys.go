@@ -79,9 +79,9 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 // still loading its keys, or rejects requests for a partition although it is the partition's leader.
 const loadingPause = 250 * time.Millisecond
 
-// keysOf lists the keys (such as group ids) that one broker coordinates, and retries while the broker is loading. A broker
-// silently omits a key until it serves that key's partition of the internal topic. So a broker that has just started
-// returns an empty list. To detect that, keysOf also asks the broker whether it serves each partition that it leads.
+// keysOf lists the keys (such as group ids) that one broker coordinates, and retries while the broker is loading. It also
+// checks that the broker serves each partition that it leads, because Kafka silently omits the keys of a partition that
+// isn't served yet.
 func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node int32) Keys {
 	began := view.began
 	keys := Keys{Node: node}
@@ -125,10 +125,9 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing sets k.Incomplete if the broker's list of keys can't be trusted. The list may lack keys if the broker
-// doesn't serve all the partitions that it leads. Call askLeader first, which records the broker's responses in
-// topic.Responses. Pass the Cause from askLeader as the second argument. checkServing returns false if it has confirmed
-// that the list is complete, or if asking the broker again may help. Otherwise it returns true.
+// checkServing sets k.Incomplete if the broker's list may lack keys, for example because the broker doesn't serve all the
+// partitions that it leads. Call askLeader first, and pass its Cause as why. The result is false if the list is confirmed
+// to be complete, or if asking the broker again may help.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)

@@ -23,9 +23,8 @@ type Count struct {
 	// unknown, the reason is in the View's gaps instead.
 	Incomplete []int32
 	Gaps       []Gap
-	// Cut reports that a broker did not return its whole list, for example because the request failed or the broker is still
-	// loading. Cut stays false if ACLs merely hide keys, or if the broker doesn't support listing this type of key. It also
-	// stays false for an empty list from a broker that may still be starting.
+	// Cut reports that a failure, such as a timeout, kept a broker from returning its whole list (see [Keys.isCutShort]). It
+	// stays false if the broker merely doesn't support listing this type of key.
 	Cut bool
 
 	loading []int32
@@ -66,10 +65,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// Check whether ACLs hide keys. For transactional ids, coordsvc has already asked the leaders about an id
-	// that it made up. If a leader allowed that request, coordsvc is probably authorized to see all ids, so
-	// skip the check. Look only at the brokers that were passed to countTopic, because other goroutines may
-	// still be storing the other leaders' responses.
+	// Check whether ACLs hide keys. Skip that if a leader has already allowed a request about a made-up transactional id,
+	// because coordsvc can then probably see all ids. Look only at the given nodes, because other goroutines may still be
+	// storing the other leaders' responses.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
@@ -126,10 +124,9 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	return keys, gaps
 }
 
-// Leaderless returns a [Gap] for the keys that can't be listed because their partitions have no leader. It looks only at
-// the partitions that the callback selects, and returns nil if each of them has a leader. It also returns nil if Kafka has
-// no way to list keys of the topic's key type. A partition can be leaderless even if all brokers are up, because a broker
-// that has just started doesn't lead anything yet.
+// Leaderless returns a [Gap] for the keys that can't be listed because their partitions have no leader, or nil if there is
+// no such gap. The callback selects the partitions to look at. A partition can be leaderless even if all brokers are up,
+// because a broker that has just started doesn't lead anything yet.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {

@@ -62,10 +62,8 @@ func selects(list []int32, n int32) bool {
 	return found || len(list) == 0
 }
 
-// coordinators returns the brokers that ListKeys must ask: the leaders of the topic's partitions. If the
-// topic's partitions are unknown, every broker counts as a leader. The last two parameters are filters. The
-// first filter keeps only the given node ids, and the second keeps only the leaders of the given partitions.
-// An empty filter keeps every broker.
+// coordinators returns the brokers that ListKeys must ask: the leaders of the topic's partitions, or all brokers if the
+// partitions are unknown. The given node ids and partition indexes narrow the result. An empty list is no restriction.
 func (t *Topic) coordinators(view *View, brokers, indexes []int32) []int32 {
 	nodes := t.Leaders()
 	if t.Size() == 0 {

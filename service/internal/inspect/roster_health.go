@@ -9,10 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// BrokerStates finds out the state of each broker, such as up or down. It returns a view that has no topics, with the
-// states in [View.Evidence]. BrokerStates checks brokers by asking them for their broker lists. To stay quick in an
-// outage, it asks only brokers to which the pool has an open connection ([pool.BrokerUp] or [pool.BrokerSuspect]).
-// BrokerStates also tries briefly to connect to brokers that Metadata omits (see [Inspector.VisitMissing]).
+// BrokerStates returns a view without topics, whose [View.Evidence] has the state of each broker, such as up or down. To
+// stay quick in an outage, its roll call asks only brokers to which the pool has an open connection. It also tries briefly
+// to connect to brokers that Metadata omits (see [Inspector.VisitMissing]).
 func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, error) {
 	connections := map[int32]pool.BrokerState{}
 	unreachable := map[int32]error{}

@@ -104,9 +104,9 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 // broker learns that it is the leader.
 const refusalTimeout = 2 * time.Second
 
-// askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
-// the broker rejects the request for a partition, askLeader retries for up to refusalTimeout. The first result says why
-// askLeader got no usable answer, and is empty if it got one. The second result is true if askLeader retried.
+// askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. It
+// retries rejected partitions for up to refusalTimeout, and sets late if it had to retry. If it gets no usable answer, the
+// Cause says why.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -148,9 +148,9 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	}
 }
 
-// probeLeader gets a connection to the leader, and asks whether the leader serves the partitions in indexes. If the
-// response is late, probeLeader may ask once more (see askTwice). For partitions of the share coordinator, it doesn't ask
-// again after a timeout. There, a timeout usually comes from a pending commit, which would delay the second attempt too.
+// probeLeader asks a leader whether it serves the partitions in indexes, and may ask again if the response is late (see
+// askTwice). A late share coordinator is not asked again: it is usually waiting for a commit, which would delay the second
+// attempt too.
 func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	ask := func(ctx context.Context, lease *pool.Lease) (Cause, error) {
 		return i.askLeaderOn(ctx, lease, view, topic, node, indexes)
@@ -201,9 +201,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// A leader that serves the partitions responds only after its earlier writes are committed, and a failed follower
-		// delays those commits. So a missing response is expected if a follower has failed. Otherwise the missing response
-		// could hide a refusal to serve the partitions. In that case, record that coordsvc could not check them.
+		// A failed follower explains a missing response, because the leader answers only after its earlier writes are
+		// committed. Without such a follower, the silence could hide a refusal to serve the partitions, so record that
+		// coordsvc could not check them.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -244,11 +244,10 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation keeps new partitions of the share coordinator from being reported as broken. A broker can take seconds
-// to create these partitions, and doesn't serve them meanwhile. A partition counts as new during its first leader epoch.
-// Such a partition started out empty, so loading it can't have failed. allowForCreation checks the partitions that the
-// broker leads but doesn't serve. If there are some and all are new, it marks them as [partitions.CannotTell], and returns
-// a Cause that explains the mark. Otherwise it returns the zero Cause.
+// allowForCreation keeps new partitions of the share coordinator from being reported as broken, because a broker can take
+// seconds to create them. A partition is new during its first leader epoch: it started out empty, so loading it can't have
+// failed. If the broker's unserved partitions are all new, they are marked as [partitions.CannotTell], and the result says
+// why. Otherwise the result is the zero Cause.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
@@ -341,10 +340,9 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns one key for each partition number in indexes, which must be sorted. No real client uses these keys.
-// Each key normally hashes to its partition. If a limited search finds no such key, the partition gets probeKey, which may
-// hash to any partition. That can happen if Metadata left out partitions: a partition number can then be t.Size() or more,
-// and no key hashes to it.
+// madeUpKeys returns one key for each of the given partitions, which must be sorted. Each key hashes to its partition, and
+// no real client uses it. If a limited search finds no such key, probeKey stands in, although it may hash elsewhere. That
+// can happen if Metadata left out partitions, so that t.Size() is too small.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 	keys := fill(make([]string, len(indexes)), probeKey)

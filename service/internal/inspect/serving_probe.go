@@ -84,10 +84,9 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the Kafka error code that resp has for the partition, if that code is conclusive. The conclusive codes
-// are CLUSTER_AUTHORIZATION_FAILED and the codes that show whether the broker serves the partition. For any other code,
-// shareCode returns a Go error. For example, COORDINATOR_NOT_AVAILABLE is not conclusive, because it may just mean that a
-// write timed out.
+// shareCode returns the partition's error code in resp, if it shows whether the broker serves the partition, or that
+// access was denied. Other codes are inconclusive, and become a Go error. For example, COORDINATOR_NOT_AVAILABLE may just
+// mean that a write timed out.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {

@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// This file keeps lookups from blocking a broker while ZooKeeper is down. If an internal topic is missing, a lookup makes
-// the broker create it, and one of the broker's request handler threads then waits for ZooKeeper. coordsvc retries slow
-// lookups, so it would soon block all of these threads. Therefore, until the topic is known to exist, a call that may
-// create it first looks up just one of its keys, the "trial key". The pool sends only one such request at a time.
+// This file keeps lookups from blocking all of a broker's request handler threads while ZooKeeper is down. A lookup makes
+// the broker create a missing internal topic, so each retry would leave another thread waiting for ZooKeeper. A call that
+// may create the topic in ZooKeeper therefore first looks up just one key, the "trial key". The pool sends only one such
+// request at a time.
 
 // trialKeyTimeout is how long CheckCreation waits for the lookup of the trial key. If the lookup takes longer,
 // CheckCreation reads Metadata to see whether the internal topic exists. CheckCreation doesn't start with Metadata,
@@ -55,11 +55,9 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup tells the pool to stop waiting for an unanswered lookup, if that lookup can no longer be
-// blocking a broker thread. A lookup, such as the one from lookUpTrialKey, blocks a thread only while the
-// broker waits for ZooKeeper to create the internal topic. So if the broker already lists the topic in its
-// Metadata, the response must have been lost. The Metadata must come from the broker that received the
-// lookup, because brokers learn of a new topic at different times.
+// checkLostLookup tells the pool to stop waiting for an unanswered lookup whose response must have been lost. A lookup
+// blocks a broker thread only until ZooKeeper has created the internal topic, so the wait is pointless once the broker
+// lists that topic. We ask the broker that received the lookup, because brokers learn of a new topic at different times.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -78,13 +76,12 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey tests whether a lookup hangs because the broker needs ZooKeeper to create the internal topic. It looks up
-// only the first key. If Kafka denies access to that key, it looks up all keys. It sends no lookup if a lookup can't
-// create a topic in ZooKeeper (see [Inspector.MayCreateTopic]).
+// lookUpTrialKey tests whether a lookup hangs because the broker needs ZooKeeper to create the internal topic. It normally
+// looks up just the first key, and only if that could create the topic (see [Inspector.MayCreateTopic]).
 //
 // The result harmless reports whether the caller can look up the keys without the risk of blocking a broker thread. If
-// harmless is false, err says why. If the test failed for a reason unrelated to ZooKeeper, harmless may be true although
-// err is set. The test takes at most half of the time that is left in ctx.
+// not, err says why. An error that is unrelated to ZooKeeper may still count as harmless. The test takes at most half of
+// the time that is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

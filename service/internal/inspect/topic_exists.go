@@ -182,9 +182,8 @@ type keySearch struct {
 // probesPerRound is how many keys probeUntil sends to a broker before it checks whether it can stop early.
 const probesPerRound = 100
 
-// anyServes looks for signs that an internal topic exists. One sign is that a node serves or is loading one of the given
-// keys. The other sign is that a node returns a non-empty list of its own groups or transactional ids. anyServes asks
-// about all given keys rather than a sample, because ACLs and leaders differ by key.
+// anyServes looks for signs that an internal topic exists: a node serves or is loading one of the given keys, or lists any
+// key of its own. It asks about all the keys rather than a sample, because ACLs and leaders differ by key.
 //
 // anyServes calls onConclusive as soon as it knows enough, so that the caller can stop waiting for slow brokers. Any of
 // these is enough:
@@ -238,10 +237,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a function that asks one broker whether it serves the keys, probesPerRound keys at a time. The
-// function sets the flag *serves if the broker serves or is loading one of the keys. The functions for all brokers share
-// that flag. Once the flag is set, each function stops after its current round. The function's result holds the keys that
-// Kafka denied, with their error codes.
+// probeUntil returns a request that asks one broker about the keys, probesPerRound at a time, until some broker serves or
+// is loading one of them. The requests to all brokers share the flag *serves to signal that. The result holds the keys
+// that Kafka denied, with their error codes.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

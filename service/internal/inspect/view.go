@@ -250,10 +250,9 @@ func (view *View) resetEvidence() {
 	}
 }
 
-// checkAuthorizer finds out whether the broker has an authorizer. It sends a request only in two cases. The first is
-// Metadata before v8, which doesn't show coordsvc's permissions. The second is an internal topic in the state Hidden, with
-// Metadata before v10. With those versions, coordsvc can't tell a denied topic from a missing one. A broker without an
-// authorizer denies nothing, so for such a broker, checkAuthorizer changes Hidden to Missing.
+// checkAuthorizer asks whether the broker has an authorizer, if old Metadata leaves that in doubt. Metadata before v8
+// doesn't show coordsvc's permissions, and before v10 a denied topic can look like a missing one. A broker without an
+// authorizer denies nothing, so its Hidden topics become Missing.
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
@@ -285,10 +284,9 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	return nil
 }
 
-// findMissing checks whether the topics in the state Hidden exist, and changes the state to Missing for those that don't.
-// Old brokers make this check necessary, because their Metadata reports denied and missing topics in the same way. The
-// check uses DescribeConfigs, which never creates a topic. For that request, Kafka checks the permission before it looks
-// for the topic, so "unknown topic" really means that the topic is missing.
+// findMissing changes the state of Hidden topics to Missing if they don't exist. On old brokers, denied and missing topics
+// look the same in Metadata. DescribeConfigs can tell them apart, because Kafka checks the permission first. That request
+// never creates a topic.
 func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	if !view.needsExistenceCheck {
 		return nil
@@ -393,9 +391,9 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting fu
 	return nil
 }
 
-// reportHidden adds a gap (a fact that coordsvc could not check) for each internal topic that may or may not exist (state
-// Hidden). It skips a topic if [View.correctMissing] has made the topic Hidden, because that method reports the gap
-// itself. reportHidden also adds a gap for each visible internal topic whose min.insync.replicas is unknown.
+// reportHidden adds a gap (a fact that coordsvc could not check) for each Hidden topic, and for each Present
+// topic whose min.insync.replicas is unknown. It skips the topics that [View.correctMissing] marked as
+// Hidden, which already have a gap.
 func (view *View) reportHidden() {
 	for i := range view.Topics {
 		t := &view.Topics[i]

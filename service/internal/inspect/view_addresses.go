@@ -43,9 +43,8 @@ func (view *View) MayBeDown(p *AddressProblem) bool {
 	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
 }
 
-// askNodeOrAddress is like askNode, but makes a second attempt after an [AddressProblem]. If the problem is that the
-// node's advertised address is unreachable, the second attempt goes to any broker. For other address problems, the second
-// attempt goes to the advertised address, even if a different broker responds there.
+// askNodeOrAddress is like askNode, but after an [AddressProblem] it settles for a different broker. It then asks whoever
+// responds at the node's advertised address, or any broker if that address is known to be unreachable.
 func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
 	p, isAddressProblem := errors.AsType[*AddressProblem](err)
@@ -80,11 +79,9 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified discards responses that may have come from the wrong broker. The pool verifies an address by asking
-// the broker there for its id. If that request fails, the pool pauses verification for a short time, so a wrong address
-// could go unnoticed. distrustUnidentified acts only during that pause. For each broker with an unverified address, it
-// forgets any response that says that the broker doesn't serve a partition. If the broker counts as responding,
-// distrustUnidentified also marks it as not checked.
+// distrustUnidentified discards responses that may have come from the wrong broker. It acts only while the pool has paused
+// verifying addresses, after a request for a broker's id has failed. It then forgets which partitions the unverified
+// brokers refused to serve, and marks those brokers as not checked if they count as responding.
 //
 // Some Kafka-compatible servers never answer the request for a broker id. So if the pool has verified no broker at all,
 // only the brokers that refused a partition are marked.
@@ -123,10 +120,9 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// canCheckAddress reports whether coordsvc should check that a broker's address really leads to that broker. The check
-// uses the group ids or transactional ids that the broker lists. It is not needed if the pool has already verified the
-// address. It works only if the server assigns keys to partitions as Kafka does. Redpanda doesn't, and neither does a
-// server whose internal topic is [Unlisted]. The internal topic must be [Present] or [Hidden].
+// canCheckAddress reports whether coordsvc can and should use the keys that a broker lists to verify the broker's address.
+// That works only if the server assigns keys to partitions as Kafka does, which rules out Redpanda and [Unlisted] topics.
+// It isn't needed if the pool has already verified the address.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
@@ -186,10 +182,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists looks for two brokers that returned the same list of keys, which means that both addresses lead to
-// one broker. It empties one of the two lists, and marks that list as incomplete. A broker that is known to lead the first
-// key's partition keeps its list. This check is needed in addition to checkList, which can miss a wrong address if
-// coordsvc isn't authorized to describe the keys.
+// dropDuplicateLists empties a broker's list of keys and marks it incomplete if another broker returned the same list,
+// which means that both addresses lead to one broker. It spares the leader of the first key's partition. checkList alone
+// can miss such a wrong address, if coordsvc isn't authorized to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

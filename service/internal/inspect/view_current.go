@@ -47,12 +47,10 @@ const (
 // returns stale Metadata. currentView avoids such brokers in these steps:
 //
 //  1. It asks any broker for the list of brokers.
-//  2. It asks several brokers for their own broker lists (the roll call; view_witnesses.go chooses whom to ask). The
-//     brokers that respond and appear in all lists count as up to date. They are called sources.
-//  3. It reads the view from one source. If the broker in step 1 is a source, its response may already contain the view.
-//     In parallel, it usually reads the state of the quorum (see quorumFor), from another source if possible.
-//  4. If the quorum shows that a source is behind, it drops that source, and reads the view again from another source if
-//     there is one.
+//  2. It asks several brokers for their own lists (the roll call, see view_witnesses.go). Those that respond and appear
+//     in all lists count as up to date, and are called sources.
+//  3. It reads the view from one source, and usually the state of the quorum in parallel (see quorumFor).
+//  4. It drops any source that the quorum shows to be behind, and then reads the view again if a source is left.
 func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {
 	began := time.Now()
 	first, err := i.askFirst(ctx, plan.types)
@@ -95,9 +93,9 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned reads a view from a broker with up-to-date metadata, and then calls plan.complete to add more facts to the
-// view. It skips the read if the view from the call's first Metadata response is up to date (see rollCall.view). The read
-// may share another call's request, but only if that request was sent after the given time.
+// readPlanned gets a view from a broker with up-to-date metadata, and adds more facts to it with plan.complete. It reuses
+// the roll call's view if there is one. To save a request, it may use the response to a concurrent call's Metadata
+// request, if that was sent after the time began.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:

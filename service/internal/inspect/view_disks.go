@@ -9,10 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// This file keeps a restart from looking like a failed disk. If a broker that Metadata lists has offline replicas, that
-// normally means a failed disk. But in a ZooKeeper cluster, a broker also has offline replicas while it shuts down, and
-// for a moment when it starts. So if a broker has no working replica at all, coordsvc asks that broker for its own
-// Metadata, and reports a failed disk only if the replicas are offline there too.
+// This file keeps a restart from looking like a failed disk. In a ZooKeeper cluster, both can leave a listed
+// broker with only offline replicas. So coordsvc blames the disk of such a broker only if its own Metadata
+// shows an offline replica too.
 
 // confirmDisks removes false reports of failed disks from the view. If a broker seems to be merely restarting, it is
 // removed from each partition's OnFailedDisk list.
@@ -31,10 +30,9 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting distinguishes a failed disk from a restart. In a ZooKeeper cluster, both can leave a broker with only
-// offline replicas. So findRestarting requests Metadata from each such broker. If the broker itself reports an offline
-// replica of its own, it is added to view.lostDisks. Otherwise, or if the broker doesn't respond, it is added to
-// view.restarting. Brokers already in either list are skipped.
+// findRestarting tells a failed disk from a restart. With ZooKeeper, both can leave a broker with only offline replicas,
+// so it asks each such broker for Metadata. One that confirms an offline replica of its own is added to view.lostDisks,
+// and the others to view.restarting.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {

@@ -56,9 +56,8 @@ func (q *Quorum) Works() (works, known bool) {
 	return hasMajority, q.Silent || q.Voters != nil
 }
 
-// addQuorum stores q, the state of the controller quorum, in the view. q may be nil. addQuorum also copies the list of
-// voters to view.Evidence. If the quorum is down, it sets Evidence.Frozen. Otherwise it records which nodes keep up with
-// the quorum's leader, and which are behind.
+// addQuorum stores the state of the controller quorum in the view, and adds what it shows about the nodes to
+// view.Evidence. q may be nil.
 func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	view.Quorum = q
 	if q == nil {
@@ -107,9 +106,9 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 // quorumFor adds twice the duration of the call's first request.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the controller quorum, in at most half of the remaining time. The call's first Metadata
-// response (first.view) may show that Kafka would deny the request, or that the cluster is Redpanda. In both cases
-// quorumFor returns nil without asking, unless the caller passes quorumAlways.
+// quorumFor reads the state of the controller quorum, in at most half of the remaining time. Unless the
+// caller passes quorumAlways, it returns nil without asking if first.view shows that coordsvc lacks
+// permission or that the cluster is Redpanda.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	// DescribeQuorum needs DESCRIBE on CLUSTER. Listing all groups needs the same permission, so SeesAllGroups shows whether
 	// coordsvc has it.
@@ -132,9 +131,8 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
 	// would need another connection.
 	sources := rotate(roll.sources, 1)
-	// With ZooKeeper, ask the controller last. The cluster may be migrating to KRaft, and checkMigration then tests the
-	// quorum by sending a request that a broker forwards to the quorum. That test doesn't work at the broker that Metadata
-	// names as the controller.
+	// With ZooKeeper, ask the controller last. The cluster may be migrating to KRaft, and checkMigration can't test the
+	// quorum through the broker that Metadata names as the controller.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -148,10 +146,9 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		// A single unanswered request doesn't prove that the quorum is down. The broker may be cut off from the controllers,
-		// or a proxy may have lost the response. So send more copies of the request while there is no response. Use short
-		// intervals, so that even the last copy has time to complete. Limit the copies to two per broker, so that the pool
-		// still has a connection to each broker for other work.
+		// Send more copies of the request while there is no response. Silence doesn't prove that the quorum is down, because
+		// the broker may be cut off from the controllers, or a proxy may have lost the response. Short intervals give even the
+		// last copy time to complete. The limit of two per broker leaves a connection to each for other work.
 		const maxRequests, perBroker = 4, 2
 		requests := min(maxRequests, perBroker*max(1, len(sources)))
 		return askHedged(ctx, i.cluster, sources, requests, enough/maxRequests, i.quorumWait.timed(readQuorum))
@@ -179,10 +176,9 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum keeps a call from skipping the check of the controller quorum by mistake. If coordsvc asked only brokers
-// that don't support DescribeQuorum, the view says that the cluster uses ZooKeeper or lacks that API. If the pool now
-// knows a broker that supports DescribeQuorum, requireQuorum records a failed read of the quorum instead. Call
-// requireQuorum as late as possible, because the pool may still be connecting to such a broker.
+// requireQuorum keeps a call from skipping the check of the controller quorum by mistake. The call may have asked only
+// brokers that lack DescribeQuorum. If the pool now knows one that supports it, the skipped check becomes a failed read.
+// Call this as late as possible, because the pool may still be connecting to such a broker.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 	if wasSkipped && i.quorumDescribers() != nil {
@@ -201,9 +197,9 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
-// A quorumWait measures how long our requests for the state of the controller quorum have gone unanswered. Time spent
-// waiting for a connection doesn't count. Concurrent calls share these requests, so one call may wait through several
-// requests in a row. For that reason, the clock keeps running if a request times out and the next one follows soon.
+// A quorumWait measures how long our requests for the state of the controller quorum have gone unanswered, not counting
+// the wait for a connection. The clock keeps running if a request times out and the next follows soon, because concurrent
+// calls share the requests, and a call may wait through several in a row.
 type quorumWait struct {
 	mu           sync.Mutex
 	inFlight     int

@@ -25,14 +25,11 @@ type rollCall struct {
 	mayAsk  func(int32) bool    // which brokers may be asked; nil allows all
 	minWait time.Duration       // how long to wait for a reply on a fast link; see rollWait
 	latency latency
-	// sources are the brokers whose metadata is up to date. A source has replied, and no broker list in a
-	// reply omits it. dropBehind later removes the brokers that lag behind the controller quorum. The order is
-	// random, with one exception: the broker that sent the call's first Metadata response comes last, because
-	// it may still be busy with an earlier request.
+	// sources are the brokers whose metadata is up to date (see chooseSources and dropBehind), in random order. The one that
+	// sent the call's first Metadata response comes last, because it may still be busy with an earlier request.
 	sources []int32
-	// view is the View that was built from the call's first Metadata response. It is set only if that response seems to be
-	// up to date, which takes two things. The broker that sent the response must be in sources, and must have returned the
-	// same broker list again.
+	// view is the View that was built from the call's first Metadata response, or nil if it may be out of date. It counts as
+	// up to date if its broker is among the sources, and has returned the same broker list again.
 	view *View
 }
 
@@ -60,9 +57,8 @@ type firstResponse struct {
 	took time.Duration
 }
 
-// askFirst sends Metadata to any broker, to get the list of brokers. If the broker's Metadata version allows it, the same
-// request also asks for the internal topics of the given key types. If that broker turns out to be up to date, coordsvc
-// needs no second request for those topics.
+// askFirst gets the list of brokers by sending Metadata to any of them. If the version allows it, it also asks for the
+// internal topics of the given key types, which can save a second request.
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
@@ -93,10 +89,9 @@ func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstR
 	return r
 }
 
-// extendRollCall asks more brokers for their broker lists, and adds the replies to r. It first asks the given brokers.
-// Then it compares every reply in r with the broker list in the call's first Metadata response. If any reply differs or is
-// an error, extendRollCall asks the remaining brokers on that list too. It never asks a broker that is missing from that
-// list. It also skips the brokers that were already asked, and the brokers that the filter r.mayAsk excludes.
+// extendRollCall asks the given brokers for their broker lists, and adds the replies to r. If any reply in r is an error
+// or differs from the call's first Metadata response, it also asks the rest of the brokers in that response. See
+// askForLists for which ones are skipped.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
@@ -104,10 +99,9 @@ func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses p
 	}
 }
 
-// askForLists asks the given brokers for their broker lists, waits briefly, and records the replies in r. It
-// skips a broker that was already asked, that r.mayAsk rules out, or that the first Metadata response
-// doesn't list. If a broker is older than Kafka 0.10, askForLists connects but sends no request, because the
-// Metadata response would include all topics.
+// askForLists asks the given brokers for their broker lists, waits briefly, and records the replies in r. It skips a
+// broker that was already asked, that r.mayAsk rules out, or that the first Metadata response omits. Before Kafka 0.10 it
+// only connects, because the Metadata response would include all topics.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -189,9 +183,8 @@ func (r *rollCall) isUnanimous() bool {
 	return true
 }
 
-// chooseSources decides which brokers have up-to-date metadata, and stores them in r.sources. A broker qualifies if it has
-// replied, and the broker list of every reply includes it. chooseSources also decides whether the View from the call's
-// first Metadata response is still usable. It sets r.view to that View, or to nil if the View may be out of date.
+// chooseSources sets r.sources to the brokers whose metadata is up to date: those that have replied, and are listed in
+// every reply. It also sets r.view to the View from the call's first Metadata response, or to nil if that may be stale.
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 	r.view = nil

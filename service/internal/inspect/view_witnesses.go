@@ -31,9 +31,9 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
-// laterWitnesses returns the brokers to ask for their broker lists in a second round, after the view and the quorum have
-// been read. If the view or the quorum shows a fault, it returns all brokers in the view. Otherwise it returns only the
-// brokers that matter to this call, as chosen by the function plan.concerned.
+// laterWitnesses returns the brokers to ask for their broker lists in a second round. Normally these are
+// just the ones that matter to this call (see viewPlan.concerned). If the view or the quorum shows a fault,
+// it returns all brokers in the view.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
