@@ -85,9 +85,8 @@ func (p *Partition) SilentFollowers(e *Evidence) Nodes {
 }
 
 // Blocking returns the in-sync followers that hold up writes to the partition. A write with acks=all, such as an offset
-// commit, waits for every in-sync replica, so one dead follower is enough. A follower is blocking if it doesn't respond to
-// coordsvc (see SilentFollowers) and has also fallen behind in fetching the KRaft metadata log. While the controller
-// quorum or ZooKeeper is down, the first condition is enough.
+// commit, waits for every in-sync replica, so one dead follower is enough. A follower that doesn't respond to coordsvc
+// counts as dead if it is also behind on the KRaft metadata log, or if the controller quorum or ZooKeeper is down.
 func (p *Partition) Blocking(e *Evidence) Nodes {
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }

@@ -68,9 +68,8 @@ type Outage struct {
 	evidence    *Evidence
 }
 
-// Outage returns the nodes that are failing. It leaves out the ignored nodes, because the operator knows that they are
-// lost, and should not be told to start them. However, it includes an ignored broker that Kafka still lists and that
-// doesn't respond (BrokerSilent).
+// Outage returns the nodes that are failing. It leaves out the ignored nodes, which the operator knows to be lost and
+// should not be told to start. An ignored broker in the state BrokerSilent is still included.
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 	return Outage{
@@ -107,10 +106,9 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether the text from [Outage.Advice] also has steps for controllers that are down, and for brokers
-// that are cut off from the controllers. The text has these steps if a broker is unresponsive (o.Silent) and the cluster
-// can elect leaders. In that case, the text may suggest restarting the unresponsive broker, which is safe only after all
-// other nodes are back.
+// CoversAll reports whether [Outage.Advice] also covers controllers that are down, and brokers that are cut
+// off from the controllers. The advice needs those steps because restarting an unresponsive broker is safe
+// only after all other nodes are back.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to

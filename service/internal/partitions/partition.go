@@ -84,9 +84,9 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
-		// LISTENER_NOT_FOUND means that the leader lacks the listener that coordsvc uses. But Kafka 2.0 to 2.6 also returns
-		// this error for a dead leader. Those Kafka versions don't support Metadata v10. So below v10, assume that the leader
-		// is alive only if an in-sync replica is online.
+		// LISTENER_NOT_FOUND means that the leader lacks the listener that coordsvc uses, but Kafka 2.0 to 2.6 also returns it
+		// for a dead leader. Metadata v10 rules out those releases. Below v10, assume that the leader is alive only if an
+		// in-sync replica is online.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
