@@ -113,9 +113,8 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// Choose the Need to report. If no other call holds memory, report the refused request's bytes plus the bytes that this
-	// call already holds. Otherwise report only the refused request's bytes. The sum would then mislead, because the memory
-	// that a call holds at once depends on the order of its reads, and concurrent calls change that order.
+	// Add what this call already holds to Need only if no other call holds memory. Concurrent calls change the order of this
+	// call's reads, and thus how much it holds at once, so the sum would mislead.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

@@ -15,10 +15,9 @@ import (
 // second read (see the field bypass). A call never gets the result of a read that started before the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared, which keeps list calls (see [ForList]) from delaying urgent calls, such as ok-to-stop.
-	// While a list call holds a large result for an ID, urgent calls read that ID through bypass. Otherwise they might have
-	// to wait, because only maxLargeResults large results may be in use for each ID. A list call can hold a result for a
-	// long time: it keeps the results from the other brokers while it waits for a hung broker.
+	// bypass is a second Shared that urgent calls, such as ok-to-stop, use while a list call (see [ForList]) holds a large
+	// result for the same ID. Only maxLargeResults such results may be in use per ID, and a list call can hold one for a
+	// long time while it waits for a hung broker.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -67,15 +66,13 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time for which the result of a finished read stays available. The result is kept for calls that
-	// began before the read started, but had to read something else first. Calls that began later may not use the result.
+	// keepFor is the longest time that the result of a finished read stays available. It is kept only for calls that began
+	// before the read started, but had to read something else first.
 	keepFor = 5 * time.Second
 
-	// maxLargeResults is how many large results (see largeResult) may be in use at once. The limit applies separately to
-	// each ID of a [Shared], for example to each broker. Shared.bypass keeps its own count. If memory is tight, the limit is
-	// one. The limit is needed because calls that begin at different times need separate results, which would pile up while
-	// the calls wait for a hung broker. When the limit is reached, the next read waits, and all calls that arrive meanwhile
-	// share that read.
+	// maxLargeResults is how many large results may be in use at once for each ID of a [Shared]. Without a limit, they would
+	// pile up while calls that began at different times wait for a hung broker. At the limit, the next read waits, and new
+	// calls share it. Shared.bypass keeps its own count, and the limit drops to one if memory is tight.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
@@ -149,9 +146,8 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	waits.Of(ctx).Add(w)
 }
 
-// leave drops one reference to a result. When the last reference is gone, leave frees the memory that is charged to the
-// result, and no further call can get the result. If no memory is charged to the result, as with a small response, the
-// result stays available until [Shared.forget] drops it.
+// leave drops one reference to a result. The last call to leave frees the result's memory and stops sharing it. A result
+// too small to be charged any memory stays available until [Shared.forget] drops it.
 func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -191,9 +187,8 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
-// join chooses the read that a call should use, adds the call to that read's users, and returns the read. If the latest
-// read started after the call began, join chooses the latest read. Otherwise it chooses the pending read (one that hasn't
-// started yet), and creates that read if necessary.
+// join adds a call to the users of a read, and returns that read. So that the result is fresh, the call shares the latest
+// read only if it started after the call began. Otherwise the call gets the next one, which hasn't started yet.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
