@@ -40,9 +40,9 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the steps of r's advice, for a report that combines the advice of all the given reasons. Reasons with
-// the same remedy get the same text, so that the report can drop the duplicates. The text offers the --ignore flags of all
-// reasons with that remedy. It offers no flags if any of the given reasons advises stopping fewer nodes.
+// stepsAmong returns the steps of r's advice, for a report that combines the given reasons. Those with the same remedy get
+// the same text, with all their --ignore flags, so that the report can drop duplicates. No flags are offered if any of the
+// advice is to stop fewer nodes.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps

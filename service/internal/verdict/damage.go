@@ -87,8 +87,8 @@ func (s *Stop) noteStuck(topic string, p *placement) bool {
 	return true
 }
 
-// noteDamage counts a partition that is already under-replicated or failing. s.damage has one tally for each symptom that
-// clients can see, such as a missing leader or refused writes. noteDamage adds the partition to the matching tally.
+// noteDamage counts a partition that is already under-replicated or failing. It adds the partition to the tally in
+// s.damage for its symptom, such as a missing leader or refused writes.
 func (s *Stop) noteDamage(topic string, p *placement) {
 	inSync := 0
 	for _, node := range p.InSync {

@@ -35,10 +35,8 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether the verdict needs topic configs that coordsvc could not read. The argument says why the
-// read failed. The command ok-to-stop needs the configs whenever a broker is to stop. The command is-whole needs them only
-// on some clusters (see [inspect.Facts.HealthNeedsConfigs]), and only if a request failed. A missing permission, a timeout
-// and a ZooKeeper outage don't count as a failed request here.
+// needsConfigs reports whether the verdict needs the topic configs that coordsvc could not read for the given cause.
+// Stopping a broker requires them, but the command is-whole can often do without (see [inspect.Facts.HealthNeedsConfigs]).
 func (s *Stop) needsConfigs(cause inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil
@@ -67,10 +65,8 @@ func (s *Stop) unreadDoubts() (doubts []doubt) {
 	return doubts
 }
 
-// needsFact reports whether the verdict depends on information that one broker failed to return. If so, the verdict must
-// be Unknown. The argument is an element of [inspect.Facts.Unread], and names the broker and the missing information.
-// needsFact returns false if the broker doesn't respond at all, because the rule brokerSilent handles that case. It also
-// returns false if the request only ran out of time, unless the broker is stopping or the verdict relies on the broker.
+// needsFact reports whether the verdict depends on a fact that one broker failed to return, and so must be Unknown. The
+// gap comes from [inspect.Facts.Unread]. A broker that doesn't respond at all is left to the rule brokerSilent.
 func (s *Stop) needsFact(gap inspect.Gap) bool {
 	node := gap.Brokers[0]
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)
@@ -282,10 +278,9 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	return gaps
 }
 
-// topicsWithGap returns the names of the internal topics that have a gap of the given kind. A gap is a fact that coordsvc
-// could not check. The second result says what to do, and the third reports whether a retry may close all of these gaps.
-// topicsWithGap skips the topics that the caller asked to ignore, and returns no topics if only dedicated controllers
-// stop. It also skips gaps that a ZooKeeper outage caused, because the rule zooKeeperSilent reports that outage.
+// topicsWithGap returns the internal topics that matter to this stop and have a gap (a fact that coordsvc could not check)
+// of the given kind. It also returns what to do, and whether a retry may close all of these gaps. It skips those that a
+// ZooKeeper outage caused, because the rule zooKeeperSilent reports the outage.
 func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string, waitingHelps bool) {
 	var causes []string
 	waitingHelps = true

@@ -92,10 +92,9 @@ func (s *Stop) removesInSync(p *placement) bool {
 	return slices.ContainsFunc(p.InSync, func(node int32) bool { return s.stops(node) && !slices.Contains(p.OnFailedDisk, node) })
 }
 
-// inSync reports whether a node counts as an in-sync replica of the partition. With ZooKeeper, a dead broker stays in the
-// ISR for a moment, so the node must also be in Metadata's broker list. With KRaft, the ISR alone decides, because an
-// unlisted broker may be alive and only lack the listener that coordsvc uses. So with KRaft, inSync is also true for a
-// dead broker that remains in the ISR of a leaderless partition.
+// inSync reports whether a node counts as an in-sync replica of the partition. With ZooKeeper, Metadata must also list the
+// broker, because a dead one stays in the ISR for a moment. With KRaft, the ISR alone decides, because an unlisted broker
+// may just lack the listener that coordsvc uses. So with KRaft, a dead broker can count as in sync.
 func (s *Stop) inSync(p *placement, node int32) bool {
 	justDied := s.facts.Quorum.ZooKeeper && !s.runs(node)
 	return slices.Contains(p.InSync, node) && !justDied
@@ -119,16 +118,13 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether a reassignment is stuck because it is adding a replica on a broker that is not running. The
-// caller must pass a node to which the reassignment is adding a replica. The result is false if the node is in
-// --ignore-broker, or if coordsvc could not check the node's state. The result is always false for ok-to-stop, because
-// only is-whole reports this problem.
+// blocksMove reports whether a reassignment is stuck because node is not running. The caller must pass a node to which the
+// reassignment is adding a replica. Only is-whole reports this problem, and not for brokers in --ignore-broker.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
 
-// isGone reports whether two things are true: --ignore-broker lists the node, and the node's replica of the partition
-// doesn't work. A replica doesn't work if its broker is down, or if the replica is out of sync or on a failed disk.
+// isGone reports whether the node is in --ignore-broker and its replica of p is down, out of sync or on a failed disk.
 func (s *Stop) isGone(p *placement, node int32) bool {
 	serves := s.runs(node) && s.inSync(p, node) && !slices.Contains(p.OnFailedDisk, node)
 	return slices.Contains(s.IgnoreBrokers, node) && !serves

@@ -40,9 +40,9 @@ func (s *Stop) repairDisks(message string) *Reason {
 	}
 }
 
-// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It leaves out
-// the brokers in --ignore-broker. It also leaves out the brokers that are about to stop, because a disk repair requires a
-// stop anyway. But if is-whole must report the partition as leaderless, no broker is left out.
+// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It
+// normally leaves out those in --ignore-broker. It also skips those that are about to stop, because a repair
+// requires a stop anyway.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk

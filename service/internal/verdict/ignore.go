@@ -8,9 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ignorableBrokers returns the stopped brokers for which the advice can suggest --ignore-broker. It returns nil unless the
-// report's verdict is Wait. To test whether the flag would help, ignorableBrokers pretends that the flag is set, and
-// reruns each rule that blamed a broker for being down. If one of those rules still finds a problem, the result is nil.
+// ignorableBrokers returns the stopped brokers for which a Wait verdict can suggest --ignore-broker, or nil if the flag
+// wouldn't help. To find out, it pretends that the flag is set, and reruns the rules that blamed a broker for being down.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	var stopped partitions.Nodes
 	var caused []string
@@ -56,25 +55,22 @@ func (r *Report) goOnWithout(brokerText string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), brokerText, state)
 }
 
-// awaitsLeader reports whether is-whole must report the partition as leaderless. It must do so if the partition has no
-// leader and at least one of its replicas is not gone. A replica is gone if it doesn't work and --ignore-broker lists its
-// broker (see [Stop.isGone]). For ok-to-stop, the result is always false.
+// awaitsLeader reports whether is-whole must report the partition as leaderless: it has no leader, and --ignore-broker
+// doesn't excuse all of its replicas (see [Stop.isGone]). For ok-to-stop, the result is always false.
 func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
 
-// noteIndispensable records the brokers that must come back although --ignore-broker lists them. It does something only if
-// is-whole must report the partition p as leaderless (see [Stop.awaitsLeader]). If --ignore-broker lists every broker that
-// could give p a leader again, noteIndispensable adds these brokers to s.indispensable.
+// noteIndispensable adds to s.indispensable the brokers that must come back although --ignore-broker lists them. That is
+// the case if p awaits a leader (see [Stop.awaitsLeader]), and only ignored brokers could give it one.
 func (s *Stop) noteIndispensable(p *placement) {
 	if s.awaitsLeader(p) && partitions.NodesOf(p.ToStart()).Without(s.IgnoreBrokers) == nil {
 		s.indispensable = partitions.NodesOf(s.indispensable, p.ToStart())
 	}
 }
 
-// abandoned returns the brokers that the advice must not tell the operator to start. These are the brokers in
-// --ignore-broker. The exception is an ignored broker that must come back so that a partition can get a leader
-// (s.indispensable).
+// abandoned returns the brokers that the advice must not tell the operator to start. These are the ones in
+// --ignore-broker, unless a partition needs them to get a leader.
 func (s *Stop) abandoned() partitions.Nodes {
 	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
 }

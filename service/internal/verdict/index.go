@@ -103,9 +103,8 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, clusterSize int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addResilientTopics adds the stopping broker's resilient topics to the counts in s.Topics. A topic is resilient if it can
-// safely lose any single broker, so its partitions need no further check. The counts come from [Judge.IndexByBroker].
-// addResilientTopics does nothing unless that method has run and exactly one broker stops.
+// addResilientTopics counts the stopping broker's resilient topics as checked. A topic is resilient if it can safely lose
+// any single broker. This shortcut applies only if exactly one broker stops, and [Judge.IndexByBroker] has run.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return
@@ -121,10 +120,9 @@ func (s *Stop) addResilientTopics() {
 	}
 }
 
-// concernedTopics yields each user topic to check, together with the partitions to check in that topic. For is-whole, it
-// yields all user topics. For ok-to-stop, it yields the topics that have a replica on a stopping broker, but skips the
-// topics that addResilientTopics has already counted as safe. The partitions may include some that have no replica on a
-// stopping broker. The slice of partitions is valid only until the next iteration.
+// concernedTopics yields each user topic that the verdict must check, with the partitions to check in it. Some of these
+// partitions may have no replica on a stopping broker. Topics that addResilientTopics has counted as safe are skipped. The
+// slice is valid only until the next iteration.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

@@ -116,10 +116,9 @@ func stretch(matching []nameSet) {
 	}
 }
 
-// narrow applies one pattern character, other than a star, to the names that still match. It reports whether any name
-// remains. In both slices, the index n is the number of characters that the pattern's stars have consumed so far.
-// matching[n] holds the names that match up to this point, and having[n] holds the names whose next character fits. narrow
-// removes from matching[n] the names that are not in having[n].
+// narrow applies one pattern character other than a star, and reports whether any name still matches. It keeps in
+// matching[n] only the names whose next character fits, which are those in having[n]. The index n is the number of
+// characters that the pattern's stars have consumed so far.
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 	for n, names := range having[:len(matching)] {

@@ -34,10 +34,9 @@ func (s *Stop) votersLeft() int {
 	return len(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.Nodes).Without(s.LaggingVoters()))
 }
 
-// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag lets the operator proceed if
-// the stop would break the controller quorum, or if coordsvc can't read the quorum. While the quorum is
-// known to be down, Kafka can't move any leader. The flag then takes effect only if all nodes to stop are
-// dedicated controllers, which host no partitions.
+// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag lets the operator proceed although the
+// stop would break the controller quorum, or coordsvc can't read it. If the quorum is already known to be down, Kafka
+// can't move leaders, so the flag works only for dedicated controllers, which host no partitions.
 func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
 
 func (s *Stop) maySkipQuorum() bool {
@@ -46,10 +45,9 @@ func (s *Stop) maySkipQuorum() bool {
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority is the quorum check that still applies with --ignore-quorum. Call it only if that flag is set. It returns a
-// Reason if the quorum's leader still responds, but the up-to-date voters are no longer a majority. Kafka then can't move
-// any partition leader. The result is nil if only dedicated controllers are to stop, because they host no partitions (see
-// [Stop.skipsQuorum]).
+// lostMajority is the quorum check that still applies with --ignore-quorum. Call it only if that flag is set. It objects
+// if the quorum's leader still responds but has lost its majority, because Kafka then can't move any partition leader.
+// Dedicated controllers may still stop, because they host no partitions (see [Stop.skipsQuorum]).
 func (s *Stop) lostMajority() *Reason {
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil

@@ -8,10 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// resizes returns, for each internal topic, whether its partition count has changed. It returns nil if the
-// verdict doesn't depend on partition counts. The flag --ignore-topic doesn't remove a topic from the
-// result. With that flag, the operator agrees only to a temporary outage. But restarting a broker after the
-// count has changed loses offsets or transaction state.
+// resizes returns, for each internal topic, whether its partition count has changed, or nil if the verdict doesn't depend
+// on that. It includes topics named in --ignore-topic, because that flag accepts only a temporary outage, and a restart
+// after such a change loses offsets or transaction state.
 func (s *Stop) resizes() []inspect.Resize {
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil

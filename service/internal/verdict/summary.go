@@ -119,9 +119,8 @@ func (s *Summary) addNotChecked(gaps []inspect.Gap) {
 	}
 }
 
-// headline starts a Summary. It builds the headline by joining the sentence from [Report.answer], the separator and the
-// cause. If that can't be made to fit in maxHeadline bytes, the headline leaves out the cause. The cause then goes into
-// Summary.Effects instead of Summary.Cause.
+// headline starts a Summary whose headline joins [Report.answer], the separator and the cause. If that doesn't fit in
+// maxHeadline bytes, the cause goes into Summary.Effects instead.
 func (r *Report) headline(separator, cause string) Summary {
 	answer := r.answer(r.clusterName())
 	if cause == "" {
@@ -214,9 +213,8 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the operator's next step, which normally comes from lead, the reason in the headline. If waiting would
-// resolve lead, action prefers the first reason that waiting won't resolve. But it always uses lead if lead blames brokers
-// that are down, or advises stopping fewer nodes.
+// action returns the operator's next step. It normally comes from the reason in the headline. If that problem will pass by
+// itself, the step may come from one that won't.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {

@@ -6,9 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// markGapsInSummary sets InSummary on a gap (a fact that coordsvc could not check) if the summary already says what to do
-// about that gap. The summary recommends only one action, so reasons with a different action are skipped. Reason.covers
-// says which gaps a reason's action deals with.
+// markGapsInSummary sets InSummary on each gap (a fact that coordsvc could not check) that the summary's recommended
+// action already deals with. The summary recommends only one action, so reasons with another action don't count.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
 		if reason.covers == nil || reason.action != r.Summary().Action {

@@ -76,9 +76,8 @@ func (s *Stop) addTo(t *tally, topic string) {
 	}
 }
 
-// count adds a partition to the tally t, and records why the partition is at risk. The cause may be lagging replicas, a
-// failed disk, or an [obstacle]. An obstacle is a problem that waiting can't fix, such as a replication factor of 1. count
-// reports whether waiting would help the partition.
+// count adds a partition to the tally t, and records why it is at risk: lagging replicas, a failed disk or an [obstacle]
+// (a problem that waiting can't fix). It reports whether waiting would help the partition.
 func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
 	s.addTo(t, topic)
 	t.awaited = union(t.awaited, s.awaited(p))

@@ -88,10 +88,8 @@ type Reason struct {
 	steps       []string // the rule's own advice, split into steps so that the report can drop duplicates
 	explained   []int32  // brokers that could not be checked, for a cause that is already in Reason.effects
 
-	// The remaining fields are used to build the [Summary]. The field cause is a short clause for the headline. The field
-	// action is the operator's next step. The field effects holds clauses that describe the harm. If a rule leaves one of
-	// these three fields empty, [Reason.complete] supplies the default. But cause gets no default if the advice is to stop
-	// fewer nodes.
+	// The remaining fields are used to build the [Summary]: a short cause for the headline, the operator's next action, and
+	// the harmful effects as clauses. A rule may leave these three empty (see [Reason.complete] for the defaults).
 	cause, action string
 	effects       []string
 	toStart       []int32 // the brokers that are down, if this reason blames them
@@ -227,9 +225,9 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons that the report's message gives as the cause of the verdict. Faults (real problems in Kafka)
-// tell the operator more than facts that coordsvc could not check. So if any reason is a fault, leading returns only
-// faults, and only those with the worst verdict among the faults. If no reason is a fault, it returns all reasons.
+// leading returns the reasons that the report's message gives as the cause of the verdict. It picks the worst faults (real
+// problems in Kafka), because they tell the operator more than facts that coordsvc could not check. If there is no fault,
+// it returns all reasons.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {
