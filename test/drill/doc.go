@@ -35,12 +35,12 @@
 //   - In two, Kafka is healthy, but coordsvc has a slow link, a lost or late response, or connections that are reset or
 //     silently dropped. In some of these states, topics are being created and reassigned instead.
 //
-// Six out of sixty seeds get a transient fault instead. These six would otherwise get one of the first two states in the
-// list above. For each Kafka version, one seed kills a broker and restarts it at once, and another seed pauses a broker
-// until its session expires. When the broker is back, the drill keeps one of the broker's replicas out of sync for a
-// while. The drill polls ok-to-stop and is-whole throughout, on the command line and over REST. coordsvc reaches Kafka
-// through proxies that accept every connection. The drill also starts four calls to coordsvc before the fault. To keep
-// these calls running, the drill holds back Kafka's ListGroups responses until the broker is back.
+// Six out of sixty seeds get a transient fault instead of one of the first two states above. For each Kafka version, one
+// seed kills a broker and restarts it at once, and another pauses a broker until its session expires. When the broker is
+// back, the drill keeps one of its replicas out of sync for a while. The drill polls ok-to-stop and is-whole throughout,
+// on the command line and over REST, and coordsvc reaches Kafka through proxies that accept every connection. Four more
+// calls start before the fault, and the drill keeps them running by holding back Kafka's ListGroups responses until the
+// broker is back.
 //
 // After the drill has repaired the faults, coordsvc must recover within two minutes. The limit is one minute if the faults
 // left Kafka healthy, as a slow link does.
