@@ -74,8 +74,8 @@ func (p *page) Clusters() []clusterLink {
 	return links
 }
 
-// otherClusters returns links that open the current page for each of the other reachable clusters. A link's text is the
-// cluster's name with the given prefix, as in "try prod-eu".
+// otherClusters returns a link to each of the other reachable clusters (see clusterLink). A link's text is the cluster's
+// name with the given prefix, as in "try prod-eu".
 func (p *page) otherClusters(before string) (links []link) {
 	for _, c := range p.Clusters() {
 		if !c.Current && c.Reachable {
