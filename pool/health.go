@@ -112,7 +112,7 @@ func (h *health) dialSucceeded(wasAccepted bool) {
 	}
 }
 
-// accept records that the broker has authenticated us, or answered a request other than ApiVersions.
+// accept records that the broker has shown that it will serve us, for example by accepting our login.
 func (h *health) accept() {
 	if !h.accepted {
 		h.accepted = true
