@@ -244,10 +244,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation keeps new partitions of the share coordinator from being reported as broken, because a broker can take
-// seconds to create them. A partition is new during its first leader epoch: it started out empty, so loading it can't have
-// failed. If the broker's unserved partitions are all new, they are marked as [partitions.CannotTell], and the result says
-// why. Otherwise the result is the zero Cause.
+// allowForCreation gives a broker time to create the share coordinator's partitions, which can take seconds. If the broker
+// refuses or is loading only new partitions, it marks them as [partitions.CannotTell], and returns a Cause that says so. A
+// partition is new during its first leader epoch. Such a partition started out empty, so loading it can't have failed.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
