@@ -105,9 +105,9 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	return found
 }
 
-// stretch updates matcher.matching for a star in the pattern. matching[n] holds the names that still match if the stars so
-// far have consumed n characters. The new star can consume any number of additional characters, so stretch adds the names
-// in each element to all later elements.
+// stretch applies a star in the pattern. matching[n] holds the names that still match if the stars so far have consumed n
+// characters. A star can consume any number of characters, so matching[n] becomes the union of matching[0] through
+// matching[n].
 func stretch(matching []nameSet) {
 	var earlier nameSet
 	for n, names := range matching {
