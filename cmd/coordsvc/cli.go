@@ -142,8 +142,8 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 	return exitOK
 }
 
-// newCLI returns the command definitions for kong. Each setting has a flag, such as --kafka-brokers, and kong is slow to
-// process that many. So if the first word names a command that reads settings, the other commands don't get these flags.
+// newCLI returns the command definitions for kong. If it can tell the command from the first word, it adds the flags for
+// settings, such as --kafka-brokers, only to that command. There are many such flags, and kong is slow to process them.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){

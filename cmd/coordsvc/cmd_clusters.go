@@ -108,8 +108,8 @@ func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.Li
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// listFromSettings lists the clusters that the local settings define, or those that the flags select from them. It also
-// returns how many it tried to list, because it omits any that fail with an error, such as invalid settings.
+// listFromSettings lists the clusters that the local settings define, or those that the flags select from them. A cluster
+// that fails with an error, such as invalid settings, is left out of the list, but still counts toward the second result.
 func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
 	if err := t.requireServiceOrBrokers(); err != nil {
 		return nil, 0, err

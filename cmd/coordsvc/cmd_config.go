@@ -68,8 +68,8 @@ func (c *configCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// showTerminal implements --terminal, which shows the settings of client commands such as lookup, instead of
-// those of serve. It omits "lookup" and "kafka" settings that come from defaults, and all "kafka" settings
+// showTerminal implements --terminal, which shows the settings that client commands such as lookup use, instead of those
+// of serve. From the sections "lookup" and "kafka", it shows only values that were set explicitly. It leaves out "kafka"
 // if the commands call a service.
 func (c *configCmd) showTerminal(inv *invocation) error {
 	c.terminal, c.listens = true, false

@@ -20,8 +20,8 @@ type bulkLookup struct {
 	readOnly bool
 	keyType  coordsvcv1.KeyType
 	timeout  time.Duration
-	// strictTimeout is true if the user gave --timeout. If strictTimeout is false, a large batch may take longer than the
-	// timeout. [bulkLookup.ask] then retries the batch's failed keys for as long as each retry makes progress.
+	// strictTimeout is true if the user gave --timeout. It keeps [bulkLookup.ask] from retrying the failed keys of a large
+	// batch, which could take longer than the timeout.
 	strictTimeout bool
 	maxKeys       int
 	printer       printer
@@ -115,9 +115,9 @@ func failedCallText(done, part, keys, failedCalls int, err error) string {
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is the minimum number of keys in a large batch. [bulkLookup.ask] may retry the failed keys of a large batch,
-// and each retry gets a new timeout. A large batch can need that extra time: brokers older than Kafka 3.0 take one key per
-// request, and a new cluster must first create its internal topic.
+// manyKeys is the minimum batch size for which [bulkLookup.ask] may retry failed keys, each time with a new timeout. A
+// large batch can need the extra time, because brokers older than Kafka 3.0 take one key per request, and a new cluster
+// must first create its internal topic.
 const manyKeys = 100
 
 // ask looks up one batch of keys. In a large batch (see manyKeys), it retries the keys that failed with a retriable error,

@@ -151,9 +151,8 @@ func (w *watcher) run(ctx context.Context, stableFor time.Duration) error {
 	}
 }
 
-// outOfTime decides how the command ends when the time of --wait is up, or after Ctrl-C. It returns nil if the last call
-// found a coordinator for every key and --until-stable was not given. Otherwise it returns an error that says what was
-// wrong.
+// outOfTime returns the command's result when --wait expires, or after Ctrl-C. The command succeeds only if the last call
+// found a coordinator for every key, and --until-stable was not given.
 func (w *watcher) outOfTime(stableFor time.Duration) error {
 	switch {
 	case !w.called:
@@ -169,9 +168,8 @@ func (w *watcher) outOfTime(stableFor time.Duration) error {
 	}
 }
 
-// show prints a key's result if it differs from the last one, or if it is the first one after a failed call.
-// It reports whether the coordinator or the error has changed. A warning that comes or goes is printed, but
-// doesn't count as a change.
+// show prints a key's result if it has changed, or if the previous call failed. It reports whether the coordinator or the
+// error has changed, so a change in the warning alone doesn't count.
 //
 // A timeout, or an error that says that coordsvc could not check the key, doesn't show that anything has changed in Kafka.
 // So show prints such an error only if it is the key's first result.

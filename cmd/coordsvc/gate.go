@@ -35,8 +35,8 @@ const (
 	// at most maxPause. The pause is cut short when --wait or --stable-for runs out.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
-	// confirmFor is how long the responses must keep saying that waiting won't help before --wait ends early. It applies
-	// only to problems that may be false alarms (see mayBeMomentary).
+	// confirmFor is how long a possible false alarm (see mayBeMomentary) must last before --wait believes that waiting won't
+	// help, and ends early.
 	confirmFor = 10 * time.Second
 )
 
@@ -116,9 +116,9 @@ func (g *gate) run(inv *invocation, settings *clientFlags, call gateCall) (gateA
 	return last, err
 }
 
-// poll calls ask until the check has kept passing for g.stableFor, g.limit has elapsed, or it is clear that waiting won't
-// help (see confirmFor). It returns the last response. It keeps going after a retriable error, because calls may fail
-// while brokers restart.
+// poll calls ask repeatedly until the check has kept passing for g.stableFor, and returns the last response. It gives up
+// after g.limit, or once it is clear that waiting won't help (see confirmFor). A retriable error doesn't end the polling,
+// because calls may fail while brokers restart.
 func (g *gate) poll(ctx context.Context, ask func() (gateAnswer, error)) (gateAnswer, error) {
 	if g.limit == 0 {
 		return ask()

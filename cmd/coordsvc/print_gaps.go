@@ -113,9 +113,9 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 	printByCause(w, rest)
 }
 
-// mayLockOut reports whether the gap's Command would grant an ACL on the resource "*". With
-// allow.everyone.if.no.acl.found=true, such an ACL locks out other clients. The gap's Cause warns about that, so a caller
-// that prints the Command without the Cause must print its own warning.
+// mayLockOut reports whether the gap's Command would grant an ACL on the resource "*". Such an ACL locks out other clients
+// if the brokers have allow.everyone.if.no.acl.found=true. Print the Command only with a warning about that, such as the
+// one in the gap's Cause.
 func mayLockOut(gap *coordsvcv1.Gap) bool {
 	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
 }
