@@ -120,8 +120,8 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// seen waits until the watch has recorded a moment with no more than the given number of ready Pods. Only moments after
-// all Pods were first ready count. The wait is needed because events arrive with a delay.
+// seen waits until the watch has seen the number of ready Pods at or below "few", counting from when all Pods were first
+// ready. The wait is needed because events arrive with a delay.
 func (w *watch) seen(ctx context.Context, few int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
