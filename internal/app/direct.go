@@ -56,8 +56,8 @@ func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZo
 const dialsWithinTimeout = 4
 
 // FitTimeouts adjusts the other timeouts to a CLI command's timeout, which is lookup.default-timeout. Call it before
-// Connect. It raises the limits that protect a service's clients from each other, because a command doesn't need them. It
-// also caps the default kafka.dial-timeout at a quarter of the command's timeout.
+// Connect. It raises lookup.max-timeout and pool.acquire-timeout to at least that value, because they only protect a
+// service's clients from each other. It caps the default kafka.dial-timeout at a quarter of that value.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
 	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)

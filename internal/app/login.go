@@ -16,10 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// newLogin returns a description of how coordsvc logs in to Kafka. Except for AWS_MSK_IAM, the description
-// includes the principal that a broker with default configs would assign to coordsvc. For OAUTHBEARER and
-// GSSAPI, newLogin modifies sasl to learn the principal from each login, so call newLogin before passing
-// sasl to the pool. Both arguments may be nil.
+// newLogin describes how coordsvc logs in to Kafka. Except with AWS_MSK_IAM, that includes the principal that a broker
+// with default configs would assign. Both arguments may be nil. newLogin modifies sasl to learn the principal from
+// OAUTHBEARER and GSSAPI logins, so call it before passing sasl to the pool.
 func newLogin(secure func() *tls.Config, sasl *pool.SASL) service.Login {
 	login := service.Login{Secured: secure != nil || sasl != nil}
 	switch {
