@@ -64,9 +64,8 @@ func looksLikeJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
 // subject verifies a token, and returns its sub claim.
 //
-// The claims are checked before the signature, so that an expired token costs neither a signature check nor a fetch of
-// keys. For a token in the cache v.verified, the signature check is skipped, but the claims are checked again, because
-// the token may have expired.
+// It checks the claims first, so that an expired token costs neither a signature check nor a fetch of keys. A cached token
+// still has its claims checked, because it may have expired since it was verified.
 func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalError) {
 	if claims, ok := v.verified.get(token, v.keys.current.Load()); ok {
 		return claims.Subject, v.check(claims)
