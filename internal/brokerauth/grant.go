@@ -35,9 +35,8 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Register g in refreshTokens now, instead of at its first request. Another cluster's grant may share g's refresh token,
-	// and get a replacement for it in the meantime. If g weren't registered, that replacement would be lost as soon as the
-	// other grant's token file changed.
+	// Register g in refreshTokens now, because another cluster's grant may get a replacement for their shared refresh token
+	// before g's first request. Otherwise g would lose that replacement if the other grant's token file changed.
 	g.sharedRefreshToken()
 	return g, nil
 }

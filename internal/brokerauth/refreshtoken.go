@@ -12,18 +12,17 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens maps each [grant] (a set of OAuth credentials) to the [refreshToken] that it used last. The variable is
-// global because several grants, even of different clusters, may start from the same token. When the endpoint replaces
-// that token, they must all use the replacement.
+// refreshTokens maps each [grant] (a set of OAuth credentials) to the [refreshToken] that it used last. It
+// is global so that grants that start from the same token, even in different clusters, all get the new one
+// when the endpoint replaces it.
 var refreshTokens = struct {
 	sync.Mutex
 
 	byGrant map[*grant]*refreshToken
 }{byGrant: map[*grant]*refreshToken{}}
 
-// sharedRefreshToken returns the [refreshToken] for g's refresh token file, or nil if g has no such file. Grants get the
-// same pointer if they use the same token endpoint and their files currently hold the same token. So when the endpoint
-// replaces the refresh token, all of these grants use the new token.
+// sharedRefreshToken returns g's [refreshToken], or nil if g has no refresh token file. Grants get the same pointer if
+// they have the same endpoint and their files hold the same token.
 func (g *grant) sharedRefreshToken() *refreshToken {
 	fromFile := g.refreshToken()
 	if fromFile == "" {

@@ -177,8 +177,8 @@ const invalidClient = "invalid_client"
 var errorsAfterClientAuth = []string{"invalid_grant", "invalid_scope", "invalid_target", "unsupported_grant_type", "server_error", "temporarily_unavailable"}
 
 // mayDependOnStyle reports whether a token request may have failed because the client's id and secret were in the wrong
-// place (header or body). Many endpoints don't report this mistake with the right error code. So mayDependOnStyle returns
-// true for every error response that has no other clear cause.
+// place (header or body). Any error response without another clear cause counts, because many endpoints report this
+// mistake with the wrong error code.
 func mayDependOnStyle(err error) bool {
 	var refused *oauth2.RetrieveError
 	if !errors.As(err, &refused) || refused.Response == nil || slices.Contains(errorsAfterClientAuth, refused.ErrorCode) {
