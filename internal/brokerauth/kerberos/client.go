@@ -26,9 +26,8 @@ type Client struct {
 	tickets  tickets
 	backoff  outage.Backoff
 	dns      resolver
-	// resolving records the time that ticket fetches spend waiting for DNS, so that this time doesn't count against the
-	// timeout of a [Client.Begin] call. All fetches share this one Watch, because several fetches may be waiting for the DNS
-	// queries of the same login.
+	// resolving records how long ticket fetches wait for DNS, so that [Client.Begin] can leave that time out of its timeout.
+	// All fetches share it, because several of them may be waiting for the same login, and so for the same DNS queries.
 	resolving dns.Watch
 }
 

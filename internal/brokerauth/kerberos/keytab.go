@@ -160,8 +160,8 @@ var typeNames = map[int32]string{
 	etypeID.AES128_CTS_HMAC_SHA256_128: "aes128-cts-hmac-sha256-128",
 }
 
-// keyForKDC returns the keytab's key for the first of the KDC's encryption types that has one. keyTypes must not be empty.
-// An error doesn't make coordsvc pause its logins (see refusalPause), because the KDC has not counted a failed login.
+// keyForKDC returns a key from the keytab, trying the KDC's encryption types in order. keyTypes must not be empty. A
+// missing key doesn't pause coordsvc's logins (see refusalPause), because the KDC has not counted a failed login.
 func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 	key, found := k.firstOf(keyTypes)
 	if found {
