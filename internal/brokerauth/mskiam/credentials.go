@@ -51,9 +51,9 @@ type inputs struct {
 	files  [2]fileVersion
 }
 
-// config returns the AWS SDK's configuration, which all connections share. The first call with a non-empty region sets the
-// SDK's default region. The SDK's credential cache renews only credentials that expire, so it would keep access keys from
-// a file forever. To pick up new keys, this method reloads the configuration when the AWS config files change.
+// config returns the AWS SDK's configuration, which all connections share. It reloads the configuration when the AWS
+// config files change, because the SDK would cache the access keys from a file forever. The first non-empty region that a
+// caller passes becomes the SDK's default region.
 func (s *source) config(ctx context.Context, region string) (*aws.Config, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
