@@ -43,8 +43,8 @@ func (b *Backoff) InOutage() bool {
 	return b.err != nil
 }
 
-// Fail records a failed attempt, and starts a pause. The pause lasts at least retryAfter, which is the wait that the
-// service asked for (see [RetryAfter]), or 0. Fail returns err, with a note added if that wait is longer than usual.
+// Fail records a failed attempt, and starts a pause of at least retryAfter. Pass the wait that the service asked for (see
+// [RetryAfter]), or 0 if it asked for none. Fail returns err, with a note added if retryAfter exceeds the usual pause.
 func (b *Backoff) Fail(err error, retryAfter time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
