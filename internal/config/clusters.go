@@ -121,8 +121,8 @@ func renamePaths(text string, rename func(path string) string) string {
 	return named.String() + text[done:]
 }
 
-// restOfAddress matches the text after an apparent setting path, if that path is really the start of a host name or an
-// address. For example, in kafka.proxy.example:9092, the text ".example" shows that kafka.proxy is not the setting.
+// restOfAddress recognizes a host name or an address that merely begins like a setting's path. It matches the text that
+// follows the path, such as the ".example" in kafka.proxy.example:9092.
 var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
 
 // OwnNames rewrites the setting paths in text for this cluster: kafka.tls.ca-file becomes clusters.NAME.tls.ca-file.

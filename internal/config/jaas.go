@@ -45,8 +45,8 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// If the properties file has security.protocol, that decides whether to use SASL, so the JAAS file must not turn on
-	// GSSAPI. Package clientfile sets kafka.tls.enabled for every valid protocol, so test for that setting.
+	// The JAAS file must not turn on GSSAPI if the properties file has security.protocol, which already decides whether to
+	// use SASL. We test kafka.tls.enabled because package clientfile sets it for every valid protocol.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

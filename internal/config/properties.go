@@ -16,9 +16,9 @@ const propertiesFile = "kafka.properties-file"
 // maxProperties limits the size of a properties or JAAS file, in bytes. It leaves room for inline certificates.
 const maxProperties = 1 << 20
 
-// relatedSettings lists groups of settings that must come from the same source, because a user name from one source
-// doesn't fit the password from another. If the properties file has a group's first setting, a stronger source overrides
-// the whole group by setting any part of it.
+// relatedSettings lists groups of settings that must come from the same source, such as a user name and its password. If a
+// stronger source, such as a flag, sets any part of a group, the properties file's values for that group are ignored. This
+// applies only if the file has the group's first setting.
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
@@ -96,9 +96,9 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 	return mistakes
 }
 
-// overriddenIn returns the paths of the settings whose values in a Kafka client file must be ignored. A value is ignored
-// if a source with higher precedence, such as a flag, sets a related setting. For example, a user name from a flag doesn't
-// fit the file's password. valuesByPath holds the values from the sources with higher precedence.
+// overriddenIn returns the paths of the settings to ignore in a Kafka client file, because a stronger source, such as a
+// flag, sets a related setting. For example, a user name from a flag doesn't fit the file's password. valuesByPath holds
+// the values from the stronger sources.
 func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
@@ -108,8 +108,8 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 			}
 		}
 	}
-	// If a stronger source, such as a flag, sets a keytab or a ticket cache, ignore the conflicting Kerberos settings in the
-	// file. Setting only the principal must not override the file's keytab, or the login would use the default ticket cache.
+	// A keytab or ticket cache from a stronger source, such as a flag, overrides the file's conflicting Kerberos settings. A
+	// principal alone must not override the file's keytab, or the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -119,8 +119,8 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 }
 
 // variablesFor returns the environment variables of Strimzi's OAuth client that should replace options in the properties
-// file. A variable must not change a login that already works. So if the OAuth settings are complete without them,
-// variablesFor returns nil and warns about each one.
+// file. If the OAuth settings are already complete, it only warns about the variables and returns nil, so that they can't
+// change a login that works.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {

@@ -70,9 +70,8 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 
 const keyNotShown = "the line has a key that is not a setting; it is not shown, because it may be a secret: write name: value, and put a secret in single quotes"
 
-// shownVariable returns the name of an unknown environment variable, for an error message. If the user forgot the "=",
-// the name includes the value, which may be a secret. So shownVariable shortens a suspicious name to the longest known
-// variable that it begins with, or else to EnvPrefix.
+// shownVariable returns the name of an unknown environment variable in a form that is safe to show in an error. It cuts a
+// suspicious name down to a known prefix, because a forgotten "=" can make a secret part of the name.
 func shownVariable(table []*Setting, name string) string {
 	if redact.IsName(name) && !strings.Contains(name, " ") {
 		return name
@@ -98,8 +97,8 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // hideSecret keeps a misplaced secret out of the output. It is called after the raw value v has been assigned to the
 // setting s, and handles two cases.
 //
-// If s is a setting for a file path, hideSecret stores the result of redact.Path, because the user may have given a secret
-// instead of a path. Errors then don't show the secret. This breaks nothing, because a path that exists stays unchanged.
+// If s is a file path, the user may have given a secret instead, so hideSecret redacts the value before an error can show
+// it. That is safe, because redact.Path doesn't change a path that exists.
 //
 // If s is a text setting and v is unquoted YAML that spans several lines, hideSecret makes [Loaded.Entries] show only the
 // first line, because the later lines may be a wrongly indented secret.

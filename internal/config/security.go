@@ -1,7 +1,7 @@
 package config
 
-// A need is a rule that one setting requires another. The rule is broken if the setting is in use (need.given), but the
-// required setting is not (need.missing). reason is the error message.
+// A need is a rule that one setting requires another. It is broken if need.given (the setting is in use) and need.missing
+// (its requirement isn't met) are both true. The error message is then need.reason.
 type need struct {
 	setting string
 	given   bool
