@@ -26,8 +26,8 @@ func option(name string) string { return optionPrefix + name }
 // find takes alternative names for one config, and returns the entry for the first name that has a value. It resolves
 // placeholders such as ${env:NAME} in the value, and records any mistake or warning about it.
 //
-// find marks the entry as used, which prevents the warning about an unused config. If the file sets the same value under
-// another of the given names, find marks that entry too.
+// find marks the entry as used, so that it gets no warning about an unused config. It also marks the entries for the other
+// names if they have the same value.
 func (t *translator) find(names ...string) (entry, bool) {
 	i := slices.IndexFunc(names, t.has)
 	if i < 0 {
@@ -112,9 +112,8 @@ func (t *translator) setLocation(path string, names ...string) bool {
 	return ok
 }
 
-// absolute makes a path absolute, so that errors show where the file was expected. Users sometimes give a secret where a
-// path is expected. So if the file doesn't exist and the path looks like it could be a secret, absolute returns the path
-// unchanged. Errors can then still redact it (see redact.Join).
+// absolute makes a path absolute, so that errors show where the file was expected. If the path may be a secret that the
+// user gave by mistake, it stays unchanged, so that errors can still redact it (see redact.Join).
 func absolute(path string) string {
 	if dir, err := os.Getwd(); err == nil && !filepath.IsAbs(path) {
 		return redact.Join(dir, path)

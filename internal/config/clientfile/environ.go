@@ -44,10 +44,10 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Keep a variable only if it changes the login. Skip it in two cases:
-		//   - The variable has the same value as the option in the file. An unset option counts as empty.
-		//   - The file doesn't set the option, and the value matches coordsvc's own behavior (see equivalentValues).
-		// The first case doesn't apply to an empty endpoint identification algorithm, which turns off the host name check.
+		// Keep a variable only if it changes the login:
+		//   - If the file sets the option, the variable must have a different value.
+		//   - Otherwise it must differ from what coordsvc does anyway (see equivalentValues), and normally must not be empty.
+		// An empty endpoint identification algorithm always counts, because it turns off the host name check.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})
@@ -56,8 +56,8 @@ func (f *File) Variables(environ []string) []Variable {
 	return found
 }
 
-// useVariables overrides options of the login module with t.variables, if the file uses Strimzi's callback handler. It
-// first saves the original values, so that [File.Variables] can tell which environment variables would change an option.
+// useVariables lets environment variables override the login module's options, if the file uses Strimzi's callback
+// handler. It saves the file's own values first, so that [File.Variables] can compare them with the environment.
 func (t *translator) useVariables() {
 	if !t.isStrimzi() {
 		return

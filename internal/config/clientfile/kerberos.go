@@ -111,9 +111,8 @@ func (t *translator) kinitCommand() {
 	}
 }
 
-// kerberosFile sets the setting at path to the location of a keytab or a ticket cache, and reports whether it found an
-// entry with one of the given names. Unlike setLocation, it handles a location that begins with a type, such as FILE: (see
-// [KerberosPath]).
+// kerberosFile copies the location of a keytab or a ticket cache from an entry to the setting at path. Unlike setLocation,
+// it understands prefixes such as "FILE:" (see [KerberosPath]). It returns false if no entry has one of the given names.
 func (t *translator) kerberosFile(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if !ok {

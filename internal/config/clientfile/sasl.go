@@ -71,9 +71,9 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the config names to look up for one credential: its Java name, and also its librdkafka name if both have
-// the same value. That avoids a warning about an unused duplicate. It never falls back on the librdkafka config, because
-// that could combine one client's user name with the other's password.
+// orSame returns the config names to read for one credential: the Java name (first), plus the librdkafka name (second) if
+// it has the same value. Reading the duplicate avoids a warning that it is unused. The librdkafka name is not a fallback,
+// because that could combine one client's user name with the other's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
 		return []string{first, second}

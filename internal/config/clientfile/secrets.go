@@ -57,9 +57,8 @@ func shownName(name string) string {
 	return redact.Mark
 }
 
-// shownVariable returns the name of an environment variable for use in a message, or redact.Mark if the name may be a
-// secret. It is stricter than shownName: it also hides a name that has lower-case letters but no underscore or dot. Such a
-// word is more likely a password than the name of a variable.
+// shownVariable is a stricter shownName for environment variables. It also hides a word that has lower-case letters but no
+// underscore or dot, because that is more likely a password than a variable.
 func shownVariable(name string) string {
 	if name != strings.ToUpper(name) && !strings.ContainsAny(name, "_.") {
 		return redact.Mark
