@@ -26,8 +26,8 @@ func commonPrefix(keys []string) string {
 }
 
 // grantFor returns the advice and the kafka-acls.sh commands for keys that Kafka doesn't let coordsvc describe
-// (NOT_ALLOWED). The commands come from the keys' explanations, and grantFor returns at most maxNamedKeys of them. If
-// there are more, grantFor tries to replace them with one command for the keys' common prefix.
+// (NOT_ALLOWED). It returns at most maxNamedKeys commands. If more would be needed, it tries to cover all keys with one
+// command for their common prefix.
 func (p *page) grantFor(kind *keyKind, results []*result) (advice, command string) {
 	var keys, commands []string
 	for _, r := range results {

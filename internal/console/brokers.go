@@ -76,9 +76,9 @@ func (t *brokerTable) EvenShares() string {
 	return english.And(counts)
 }
 
-// An evenShare marks the average on the bar chart of keys per broker. Keys is the average number of keys per running
-// broker, and X is the marker's position in percent. If Keys is 0, there is no marker. That is the case if the average is
-// unknown or below minEvenShare, or if the cluster is unhealthy.
+// An evenShare marks the average on the bar chart of keys per broker. Keys is the average per running broker, and X is the
+// marker's position in percent. Keys is 0, which hides the marker, if the cluster is unhealthy or the average is unknown
+// or below minEvenShare.
 type evenShare struct {
 	Keys int
 	X    float64

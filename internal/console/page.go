@@ -119,9 +119,8 @@ func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
 // also the timeout of calls that must not hold up the page.
 const slowAfter = 300 * time.Millisecond
 
-// askOrSendTop runs the screen's API calls, and returns the result. If the calls take longer than slowAfter, it normally
-// sends the page's top bar and form in the meantime, and sets topSent. The HTTP status is then 200, even if the calls
-// fail. It sends nothing early if the cluster was unreachable and the user has set no timeout.
+// askOrSendTop runs the screen's API calls, and returns the result. If they take longer than slowAfter, it normally sends
+// the page's top bar and form ahead of the result, and sets topSent. The HTTP status is then 200, even if the calls fail.
 func (p *page) askOrSendTop(s screen) (a *answer, topSent bool) {
 	// If the cluster was unreachable, use a short timeout, unless the user has set one. The cluster may be back, but if
 	// not, the user should learn that quickly.

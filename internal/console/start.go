@@ -60,9 +60,9 @@ func (s *startScreen) answer(ctx context.Context, original *page) (*answer, erro
 	return a, nil
 }
 
-// withBrokers returns a copy of the page with an up-to-date broker list. If ListBrokers fails or takes longer than
-// slowAfter, the copy keeps whatever list p has. Other pages list the brokers before they send any HTML. The start page
-// calls withBrokers later instead, so that a slow ListBrokers call can't delay its form.
+// withBrokers returns a copy of the page with an up-to-date broker list, or with the old list if ListBrokers fails or
+// takes longer than slowAfter. Unlike other pages, the start page doesn't list the brokers up front, so that a slow call
+// can't hold up its form.
 func (p *page) withBrokers() *page {
 	ctx, cancel := context.WithTimeout(p.r.Context(), slowAfter)
 	defer cancel()

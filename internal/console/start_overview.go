@@ -38,8 +38,8 @@ type brokerTile struct {
 // These limits keep the overview cheap for Kafka, because every visit to the start page builds it.
 const (
 	overviewTimeout = 2 * time.Second
-	// The overview doesn't look for rebalancing groups in a cluster with more than maxListedTwice groups. The brokers have
-	// already listed them all for the count, and would have to do so again.
+	// The overview doesn't look for rebalancing groups in a cluster with more than maxListedTwice groups, because the
+	// brokers would have to go through all their groups a second time, after counting them.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
 	// The overview shows no example groups in a cluster with more than maxSampled groups, because the brokers must list

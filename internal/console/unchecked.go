@@ -23,9 +23,8 @@ const maxNamedFacts = 2
 // NeedsGrant reports whether any of u.Reasons has a command that grants a missing permission.
 func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 
-// unchecked builds the "Could not check" line from gaps, which are the facts that coordsvc could not check. It returns nil
-// if there is nothing to show. Gaps with the same cause share one entry. All gaps caused by missing topic ACLs also share
-// one entry, if kafka-acls.sh can grant those ACLs.
+// unchecked builds the "Could not check" line, or returns nil if there is nothing to show. Each gap is a fact that
+// coordsvc could not check. Gaps with the same cause or the same remedy share one entry.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap *coordsvcv1.Gap) bool {
 		// Drop a gap that the response's summary already mentions, because the page shows that summary. Keep the gap if an

@@ -14,9 +14,9 @@ import (
 
 var errUnreachable = status.Error(codes.Unavailable, "no broker has responded recently")
 
-// isUnreachable reports whether coordsvc already knew that the cluster was unreachable when this HTTP request began. The
-// cluster's last error alone doesn't prove that, because right after startup it may come from one dead address while
-// coordsvc is still connecting to the others. So isUnreachable also checks each broker's state.
+// isUnreachable reports whether coordsvc already knew that the cluster was unreachable when this HTTP request began. It
+// looks at each broker's state as well as the cluster's last error. Right after startup, that error may come from one dead
+// address while coordsvc is still connecting to the others.
 func (p *page) isUnreachable() bool {
 	hasFailed := !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil && !slices.ContainsFunc(p.brokers.GetBrokers(), mayRespond)
 	return hasFailed || p.brokers != nil && allDown(p.brokers)
