@@ -34,9 +34,8 @@ func watchOf(ctx context.Context) *Watch {
 	return new(Watch)
 }
 
-// ShareWith makes w report its DNS queries to the Watch in ctx too, until stop is called. Use it when several callers wait
-// for the same work, such as a token fetch. Each caller calls ShareWith on the fetch's Watch, so that the caller's timeout
-// pauses while the fetch waits for DNS. The Watch in ctx must not be w itself.
+// ShareWith makes w report its DNS queries to the Watch in ctx too, until stop is called. That lets a caller's timeout
+// pause while shared work, such as a token fetch, waits for DNS. The Watch in ctx must not be w itself.
 func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	follower := watchOf(ctx)
 
