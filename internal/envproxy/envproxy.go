@@ -169,9 +169,9 @@ func Fault(err error) *Error {
 	return p.fault(untrusted, "cannot be used (%s); check the proxy, or correct %s", connect.Err, p.variable)
 }
 
-// Doubt returns advice to add to an error about an unexpected HTTP status. target is the URL that was requested, and code
-// is the status. The advice points to the proxy, which may have sent the status instead of the server. Doubt returns "" if
-// target has no proxy. It also returns "" unless target is an http:// URL, because a proxy can't alter a TLS connection.
+// Doubt returns advice for an error about an unexpected HTTP status code from the URL target. The advice says that a proxy
+// may have sent the response instead of the server. Doubt returns "" unless target is an http:// URL with a proxy, because
+// a proxy can't alter a TLS connection.
 func Doubt(target string, code int) string {
 	p := chooseFor(target)
 	switch {
