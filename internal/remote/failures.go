@@ -56,8 +56,8 @@ func temporaryFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, true, format, args...)
 }
 
-// settingsFailure returns the error for a failure that suggests a wrong setting, such as the URL. It is
-// retriable only if the service has responded before. Then the settings are right, and a proxy is probably
+// settingsFailure returns the error for a failure that suggests a wrong setting, such as the URL. If the
+// service has responded before, the settings must be right, so the error is retriable: a proxy is probably
 // answering while the service is down.
 func (c *Client) settingsFailure(format string, args ...any) error {
 	return failure(codes.Unavailable, ReasonUnreachable, c.answered.Load(), format, args...)
