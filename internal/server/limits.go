@@ -197,8 +197,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// A console page makes several API calls with one permit. The permit may therefore still count the page's previous
-			// call against the limits per cluster and per kind of call (shares.go). Release that share first.
+			// A console page makes several API calls with one permit. So first release what the previous call has taken from the
+			// limits per cluster and per kind of call (shares.go).
 			permit.endShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit

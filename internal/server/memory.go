@@ -52,8 +52,8 @@ const smallCall = 256 << 10
 // no memory limit of its own.
 const defaultMemory = 1 << 30
 
-// Memory returns the memory limit for all calls together, in bytes. If MaxMemory is set, Memory returns that value. If
-// MaxMemory is 0, Memory derives a limit from the Go runtime's memory limit, or uses a default if the runtime has none.
+// Memory returns the memory limit for all calls together, in bytes. That is MaxMemory, if it is set. Otherwise the value
+// is derived from the Go runtime's limit, or from a default if the runtime has none.
 func (c Config) Memory() int64 {
 	if c.MaxMemory != 0 {
 		return c.MaxMemory
@@ -83,8 +83,8 @@ func (c Config) largestCall() int64 {
 // memory tracks and limits the total memory of all gRPC and REST calls, in bytes.
 type memory struct{ quota }
 
-// limitFor returns the limit on total memory that applies to a call of the given size, in bytes. A small call may fill the
-// memory completely. A call larger than smallCall is refused if it would fill the memory beyond three quarters.
+// limitFor returns how high the total memory may go when a call of the given size is counted, in bytes. The last quarter
+// of the limit is reserved for small calls (see smallCall).
 func (m *memory) limitFor(call int64) int64 {
 	if call > smallCall {
 		return m.max - m.max/4
@@ -108,9 +108,8 @@ func (r *reservation) take(n int64) error {
 	return nil
 }
 
-// full returns the OVERLOADED error for a call that doesn't fit into the memory limit, or into a share of that limit.
-// cause is a code such as CALL_MEMORY for the error's details. problem is the start of the error message, and says which
-// memory is used up.
+// full returns the OVERLOADED error for a call that doesn't fit into the memory limit, or into a share of it. The error's
+// details get the cause, such as CALL_MEMORY, and its message begins with the text in problem.
 func (r *reservation) full(cause, problem string) error {
 	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
 		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", problem, r.of.max, LimitMemory, r.orFewerKeys()))

@@ -183,9 +183,9 @@ type Server struct {
 	grpcListener, restListener, adminListener net.Listener
 }
 
-// drain holds the signals for the two stages of a shutdown. In the first stage, drain.stopping is set. The server then
-// reports that it is not ready, but still serves. The second stage begins after DrainDelay, when the server calls
-// drain.endStreams. That call cancels the context drain.streams, which ends the gRPC health and reflection streams.
+// drain holds the signals for the two stages of a shutdown. First, the flag drain.stopping makes the server report that it
+// is not ready, although it still serves. After DrainDelay, drain.endStreams cancels the context drain.streams, which ends
+// the gRPC health and reflection streams.
 type drain struct {
 	stopping   atomic.Bool
 	streams    context.Context
