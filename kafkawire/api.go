@@ -64,9 +64,8 @@ type api struct {
 
 // apis lists every API that the package supports, with its versions. Some ranges differ from Kafka's on purpose.
 //
-// Metadata stops at v12, although Apache Kafka 4.4 has v13. The only change in v13 is a top-level error code in the
-// response, which lets a broker return REBOOTSTRAP_REQUIRED. Kafka will never give SaslHandshake a version above v1
-// (KAFKA-9577).
+// Metadata stops at v12. Apache Kafka 4.4 has v13, but that only adds a top-level error code for REBOOTSTRAP_REQUIRED.
+// SaslHandshake stops at v1, because Kafka will never add a later version (KAFKA-9577).
 //
 // OffsetFetch starts at v2, which added an error code for the whole group. With that error code, even a request without
 // topics shows whether the broker coordinates the group. OffsetFetch, ListTransactions and DescribeConfigs stop below

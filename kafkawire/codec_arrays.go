@@ -142,8 +142,8 @@ func (c *codec) nullArray(field string) {
 	}
 }
 
-// isNull encodes or decodes the null case of a nullable array. *p says whether the array is null, and is also the result.
-// If it is false, the caller must encode or decode the array itself.
+// isNull reports whether a nullable array is null, and if so, encodes or decodes the null. Otherwise the caller must
+// handle the array itself. An encoder takes the answer from *p, and a decoder stores it there.
 func (c *codec) isNull(field string, size int, p *bool) bool {
 	if c.decoding {
 		*p = c.r.peekArray(field, size) == null

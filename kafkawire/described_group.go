@@ -37,9 +37,8 @@ const (
 	minGroupMember    = 1 + 1 + 1 + 1 + 1 + 1 + 1
 )
 
-// groups encodes or decodes the array Groups in the response of DescribeGroups, ConsumerGroupDescribe,
-// ShareGroupDescribe or StreamsGroupDescribe. It runs the callback once for each group, and s holds that group's
-// assignment during the call.
+// groups encodes or decodes the array Groups in the response of DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe
+// or StreamsGroupDescribe. It runs the callback for each group, with that group's assignment in s.
 func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
 	// By default, decoded strings point into one copy of the whole message. Copy each string separately here, so that
 	// the members' metadata and assignments, which can be large, don't stay in memory.

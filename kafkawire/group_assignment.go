@@ -27,10 +27,9 @@ type GroupAssignment struct {
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
 	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
 	Stray *StrayAssignment
-	// Owned maps a topic's name to its assigned partitions, for a classic group. A topic has an entry if it is listed in the
-	// field Topics and at least one member subscribes to it. A partition is left out if the member that owns it doesn't
-	// subscribe to the topic. Each list is sorted and has no duplicates. Encode ignores Owned, and assigns consecutive
-	// partitions instead.
+	// Owned holds the assigned partitions of a classic group by topic name, sorted and without duplicates. It has an entry
+	// for each topic in the Topics field that a member subscribes to. A partition counts only if its owner subscribes to the
+	// topic. Encode ignores Owned, and assigns consecutive partitions instead.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
 	// that the group has more than that.
