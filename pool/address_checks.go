@@ -15,8 +15,8 @@ import (
 // This file runs the checks that find out which cluster and which broker each address leads to. address_problems.go
 // reports what is wrong in their results, as [AddressProblem] values.
 
-// checkTimeout is how long callers wait for an address check if some addresses don't respond. [Cluster.forEach] allows
-// extra time for a slow link, and if an ACL keeps the pool from reading node ids from the brokers' configs.
+// checkTimeout is how long callers wait for an address check if some addresses don't respond. [Cluster.forEach] extends
+// the wait if the link is slow, or if an ACL hides the brokers' node ids.
 const checkTimeout = 500 * time.Millisecond
 
 // A check is a background task that callers can wait for. Fields of type *check are guarded by [Cluster.mu].
@@ -36,13 +36,12 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach runs f concurrently for each of the brokers, as part of the background check k, and returns when
-// all have finished. If that takes too long (see checkTimeout), it releases the goroutines that wait for k,
-// but lets f keep running.
+// forEach runs f concurrently for each of the brokers, as part of the background check k, and returns when all have
+// finished. If that takes too long (see checkTimeout), the callers that wait for k stop waiting, while f keeps running.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
-		// Wait longer if an ACL keeps the pool from reading a broker's id from its configs. The pool may then infer the id
-		// from the keys that the broker coordinates (see identifyBy). That can take two probes, with settlePause in between.
+		// Wait longer if an ACL hides the brokers' ids. The pool may then have to infer an id from the keys that the broker
+		// coordinates (see identifyBy), which can take two probes with settlePause in between.
 		if c.IDsDenied() {
 			time.AfterFunc(settlePause+checkTimeout, k.end)
 		} else {
@@ -128,9 +127,8 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
 // cluster id. [identity.verify] calls it.
 //
-// sawCluster ignores a response from another cluster, unless addr is a bootstrap address that is still unchecked. If an
-// address changes clusters after its check, [identity.verify] rejects its connections, and the regular visits (visits.go)
-// report the change.
+// A response from another cluster is recorded only as the first check of a bootstrap address. If the address changes
+// clusters later, [identity.verify] rejects its connections, and the regular visits (visits.go) report the change.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -166,8 +164,8 @@ func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 }
 
 // recheckBootstrap makes the pool ask the bootstrap addresses for their cluster ids again, because the cluster may have
-// been recreated. If the stored ids differ, it keeps them, so that the pool still reports the mixed clusters after
-// switching to another of them. The caller holds c.mu.
+// been recreated. If the addresses are known to lead to different clusters, their old ids are kept, so that the pool still
+// reports that problem after it switches clusters. The caller holds c.mu.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {

@@ -50,10 +50,9 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists checks whether the bootstrap addresses lead to different clusters, and waits for the check to end.
-// [Cluster.AddressProblems] then shows the result. CheckBrokerLists returns immediately unless two bootstrap addresses
-// have returned broker lists that don't overlap. The pool may repeat the check for the same addresses later, but
-// CheckBrokerLists doesn't wait for a repeat. [Cluster.CheckBootstrap] calls CheckBrokerLists as its last step.
+// CheckBrokerLists checks whether bootstrap addresses whose broker lists don't overlap lead to different clusters.
+// [Cluster.AddressProblems] then shows the result. If there are no such addresses, it returns immediately. Otherwise it
+// waits for their first comparison, but not for later repeats. It is the last step of [Cluster.CheckBootstrap].
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -61,9 +60,9 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists starts a background check for different clusters if some bootstrap addresses return broker lists that
-// don't overlap. It repeats the check only after c.comparison.due. Callers shouldn't wait for a repeat, so it returns the
-// first check of these addresses, or nil. The caller holds c.mu.
+// checkBrokerLists starts a background check of whether the bootstrap addresses lead to different clusters, if their
+// broker lists suggest so. Callers shouldn't wait for the periodic repeats, so it returns the first check of these
+// addresses, or nil if there is none. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -244,8 +243,8 @@ func (p *profile) readTopics(ctx context.Context, l *Lease) error {
 	return l.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &topicsInto{profile: p})
 }
 
-// topicsInto is a Metadata response that is decoded one topic at a time, so that the topics don't stay in memory. Decode
-// records only each topic's id and a hash of the topic. Both go into the field profile, which is used to compare clusters.
+// topicsInto is a Metadata response that adds each topic's id and hash to a profile, which is used to compare clusters. It
+// decodes the topics one at a time, so that they don't stay in memory.
 type topicsInto struct {
 	kafkawire.MetadataResponse
 	profile *profile
@@ -276,15 +275,15 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether the given broker list has the broker p.node at an address that this broker really advertises,
-// on any of its listeners. If so, the list may come from another listener of the same cluster.
+// advertises reports whether the list's address for p.node is one of that broker's own listeners. If so, the list may come
+// from the same cluster, through another listener.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether the other profile lists the node id p.node at an address that p's broker
-// doesn't advertise, which suggests a different broker. It is false if p's own list does that too, because a
-// proxy is then probably rewriting addresses.
+// contradicts reports whether the other profile seems to know a different broker under p's node id: it lists that id at an
+// address that p's broker doesn't advertise. This counts only if p's own list has an advertised address for the id.
+// Otherwise a proxy is probably rewriting addresses.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
@@ -305,9 +304,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// The broker lists share no address, which suggests two clusters. They could instead come from two listeners of one
-	// cluster, but then they would share a node id and both have a cluster id. (Kafka versions without cluster ids allow
-	// only one listener per security protocol.)
+	// The broker lists share no address, which suggests two clusters, or two listeners of one cluster. Two listeners would
+	// have a node id in common. They would also report a cluster id, because Kafka versions without one allow only one
+	// listener per security protocol.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

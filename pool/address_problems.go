@@ -166,8 +166,9 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// With discovery off, skip addresses that have no open connection. Their stored cluster ids may be from before the
-		// cluster was recreated, because without discovery the pool clears the ids only if a broker asks it to rebootstrap.
+		// With discovery off, count only addresses that have an open connection. In that mode the pool clears
+		// its stored cluster ids only if a broker asks it to rebootstrap, so the other ids may date from before
+		// the cluster was recreated.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}

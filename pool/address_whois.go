@@ -22,9 +22,9 @@ import (
 //  3. A broker serves only the groups that it coordinates. So the pool finds a group that the broker serves, and gets the
 //     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
-// askAgainAfter is how long the pool waits before it asks for a broker's id again, after Kafka has refused such a request.
-// It is long because Kafka logs each denial. The pool also uses this interval after a comparison has shown that the
-// bootstrap addresses lead to one cluster (see compareAgainAfter).
+// askAgainAfter is how long the pool waits to ask for a broker's id in the same way again, after Kafka has refused the
+// request. It is long because Kafka logs each denial. It is also the usual pause after a [comparison] has found just one
+// cluster (see compareAgainAfter).
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool stops asking for broker ids after a failure that may be temporary.
@@ -34,8 +34,7 @@ const checkAgainAfter = 30 * time.Second
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
 // identify returns the id of the broker on a lease's connection, or NoNode if the pool can't tell. It normally remembers
-// the result for the connection. Pass the most likely id as expectedID, because identify starts by requesting that
-// broker's configs. Any other broker rejects the request, and usually names its own id in the error.
+// the result for the connection. expectedID is the caller's best guess, which identify tests first (see askByConfigs).
 func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil
@@ -60,8 +59,8 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int
 	return c.noteID(l, node), nil
 }
 
-// noteID records and returns the id of the broker on the lease's connection. If the given id is NoNode, noteID returns the
-// id that the pool has found on an open connection to the same address, if there is one.
+// noteID records and returns the id of the broker on the lease's connection. If node is NoNode, it returns any id that the
+// pool already knows from an open connection to the same address.
 func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()
@@ -207,8 +206,8 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 
 // acquireIdentified acquires a connection, and also returns the id of the broker at its other end, or NoNode.
 //
-// Some servers close the connection when they are asked for their id. So after two failed attempts, the pool stops asking
-// for a while (see [Cluster.IDsPaused]). The third attempt then acquires a connection without asking for the id.
+// Some servers close the connection when they are asked for their id. So after two failures, the pool stops asking for a
+// while (see [Cluster.IDsPaused]), and acquireIdentified tries once more without asking.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {
 	for attempt := 1; ; attempt++ {
 		lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)

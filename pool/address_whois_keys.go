@@ -18,9 +18,8 @@ const (
 	// a partition has moved, the old leader may still serve the partition, but already name the new leader as the
 	// coordinator. identifyBy would then mistake the old leader for the new one. The pause gives the move time to finish.
 	settlePause = 500 * time.Millisecond
-	// inferredFor limits the remaining lifetime of a connection that seems to lead to the wrong broker. The pool infers the
-	// broker's id from the keys that the broker serves, and that inference can be mistaken. On a new connection, the pool
-	// checks the id again.
+	// inferredFor is how much longer the pool may keep a connection that seems to lead to the wrong broker. The broker's id
+	// was only inferred from the keys that it serves, so the pool soon checks it again on a new connection.
 	inferredFor = time.Minute
 )
 
@@ -76,9 +75,8 @@ type keyEvidence struct {
 	denied  bool  // an ACL denied a probe
 }
 
-// identifyBy finds out a broker's id from the keys that the broker coordinates. If a partition has just moved, this can
-// give the wrong id. So if the id differs from the expected one, identifyBy waits for settlePause and checks again. It
-// returns an unexpected id only if both checks find that same id.
+// identifyBy finds out a broker's id from the keys that the broker coordinates. A partition that has just moved can make
+// the result wrong, so identifyBy returns an unexpected id only if a second check, after settlePause, confirms it.
 func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	first, err := l.probeKeys(ctx, expected, t, keys)
 	if err != nil || first.node == expected || first.node == kafkawire.NoNode {
@@ -102,9 +100,9 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 // ids or transactional ids) the broker coordinates, and then sends it FindCoordinator for those. The broker should name
 // itself in the response.
 //
-// probeKeys probes 1 key, then 2, then 4 and so on. It stops once FindCoordinator returns the expected id, or once a probe
-// returns an error code other than NOT_COORDINATOR. Starting small saves requests if the address is right. And if an ACL
-// denies all keys, the broker logs only one line.
+// probeKeys probes 1 key, then 2, then 4 and so on, and stops early if it finds the expected id. Starting small saves
+// requests if the address is right. It also means that the broker logs only one line if an ACL denies all keys, because
+// any error code other than NOT_COORDINATOR ends the search.
 func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32

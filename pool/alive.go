@@ -22,9 +22,8 @@ import (
 //     other connections to that broker. The pool also pings the other brokers immediately, because they are probably
 //     behind the same firewall.
 
-// oldConnGrace is how much longer the pool waits for a response on a silent connection, once the same request has
-// succeeded on a new connection. A broker that was only paused responds on both at about the same time, and then the old
-// connection is kept.
+// oldConnGrace is how much longer the pool waits on a silent connection after the same request has succeeded on a new one.
+// A broker that was only paused responds on both at about the same time, so its connection is kept.
 const oldConnGrace = 50 * time.Millisecond
 
 var errReplaced = errors.New("a new connection has replaced this one")
@@ -48,9 +47,9 @@ func (l *Lease) needsPing(kind requestKind) bool {
 // broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
-// ping checks that the broker responds on the connection. It prefers Metadata, because cutoff.go compares the broker lists
-// to find a broker that has lost contact with the controllers. That traffic grows with the square of the cluster size, so
-// in a large cluster ping sends ApiVersions where it can (see mayPingWithoutList).
+// ping checks that the broker responds on the connection. It normally sends Metadata, because cutoff.go needs the broker
+// lists to find a broker that has lost contact with the controllers. In a large cluster it sends ApiVersions where it can
+// (see mayPingWithoutList), because the traffic for these lists grows with the square of the cluster size.
 func (l *Lease) ping(ctx context.Context) error {
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
@@ -130,9 +129,9 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew repeats an unanswered request on a new connection, and returns that connection if it gets a response, or else
-// nil. Before it returns a connection, it waits for oldConnGrace to give the old one a last chance. The caller cancels ctx
-// when the old exchange ends, and tryOnNew then gives up.
+// tryOnNew repeats an unanswered request on a new connection. If it gets a response, and the old connection stays silent
+// for another oldConnGrace, it returns the new connection. Otherwise it returns nil. The caller cancels ctx when the old
+// exchange ends.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {
@@ -188,8 +187,8 @@ func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	return cn, err
 }
 
-// replace gives the silent connection cn the socket of a fresh one, so that the lease on cn stays valid. It also discards
-// the pool's other connections to b that may have gone silent too (see [Cluster.reset]).
+// replace moves the socket of a fresh connection into cn, which has gone silent, so that the lease on cn stays valid. It
+// also discards the pool's other connections to b, because they may be dead too (see [Cluster.reset]).
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()

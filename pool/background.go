@@ -175,9 +175,9 @@ func (c *Cluster) onBootstrap() bool {
 	return !slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.discovered && (b.health.connected || b.health.failedDials == 0) })
 }
 
-// wantsPings reports whether the pool should ping b. A ping needs an idle connection, and if all connections are in use,
-// their traffic already shows b's health. A healthy bootstrap address that the pool no longer needs gets no pings, so
-// that its connections can expire.
+// wantsPings reports whether the pool should ping b. A broker whose connections are all in use needs no ping, because
+// their traffic already shows its health. A healthy bootstrap address that the pool no longer needs isn't pinged either,
+// so that its connections can expire.
 func (c *Cluster) wantsPings(b *broker, now int64) bool {
 	if b.idle == 0 || b.pinging {
 		return false
@@ -257,8 +257,8 @@ func (c *Cluster) sweepBroker(b *broker) {
 	}
 }
 
-// renewalsDue reports whether a SASL session must be renewed now. If so, it clears c.renewalAt, and the caller must run
-// [Cluster.sweep] to start the renewals and set it again. If not, it returns the time of the next renewal, or 0 for none.
+// renewalsDue reports whether a SASL session must be renewed now. If so, the caller must run [Cluster.sweep], which starts
+// the renewals and schedules the next one. Otherwise next is the time of the next renewal, or 0 if none is scheduled.
 func (c *Cluster) renewalsDue(now int64) (due bool, next int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -138,8 +138,8 @@ func (b *broker) released(cn *conn) {
 	}
 }
 
-// logConnectFailure logs a connection failure, normally at debug level. It logs a warning instead if the broker has no
-// working connection and the cause is new, but at most once per warnEvery.
+// logConnectFailure logs a failed connection at debug level, or as a warning if the cause is new and the broker has no
+// working connection. It warns at most once per warnEvery.
 func (b *broker) logConnectFailure(message string, err error, now int64) {
 	level := slog.LevelDebug
 	works := b.health.connected && b.open() > 0
@@ -196,9 +196,8 @@ func (b *broker) whyUnconnected() error {
 	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)):
-		// The last dial failed, for example with a TLS or SASL error, but the dial that is running now might succeed. So the
-		// message says that the error is from the previous attempt. Unreachable and Timeout errors need no such note: they say
-		// that the broker isn't responding, which is still the case while the pool dials.
+		// The dial that is running now might succeed, so say that the error, such as a TLS or SASL failure, is from the
+		// previous attempt. Unreachable and Timeout errors need no such note, because the broker still isn't responding.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
 		return b.lastError.err

@@ -21,10 +21,9 @@ type handshake struct {
 	err error // guarded by Cluster.mu
 }
 
-// CheckCertificates rechecks doubtful broker certificates. A certificate is doubtful if it failed verification in the last
-// handshake, or has expired since then. CheckCertificates makes one new connection to each connected broker with such a
-// certificate, and returns the verification errors by node id. It leaves out dials that fail in another way or don't
-// finish in time, because they say nothing about the certificate.
+// CheckCertificates rechecks the broker certificates that failed verification in the last handshake, or have expired since
+// then. It makes one new connection to each connected broker with such a certificate, and returns the verification errors
+// by node id. Other dial errors and timeouts are left out, because they say nothing about the certificate.
 func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
 	handshakes := c.beginHandshakes()
 	for _, h := range handshakes {

@@ -21,10 +21,9 @@ import (
 // request. Each step may take DialTimeout, and the whole dial may take connectSteps * DialTimeout.
 const connectSteps = 20
 
-// hedgeAfter is how long a dial may take before the pool also dials another broker for the waiting callers. Without the
-// second dial, a host that drops packets would delay the callers for a whole dial timeout. The second dial starts sooner
-// if DNS is slow for a bootstrap address (see hedgeSlowDNSAfter). The pool also repeats a ping on a new connection if the
-// ping takes longer than hedgeAfter plus twice the broker's average latency (see alive.go).
+// hedgeAfter is how long a dial may take before the pool also dials another broker, so that a host that drops packets
+// doesn't delay the waiting callers for a whole dial timeout. Slow DNS has a shorter limit, hedgeSlowDNSAfter. The pool
+// also uses hedgeAfter to decide when a ping is late (see alive.go).
 const hedgeAfter = 250 * time.Millisecond
 
 // dial starts connecting to b in the background. The new connection goes to the first waiter that can use it. The caller
@@ -270,9 +269,8 @@ func (c *Cluster) whyRemoved() closeReason {
 	return closedRemoved
 }
 
-// lookupFailed updates b's health after a caller's request has failed. Despite its name, it is not only for
-// FindCoordinator requests. It calls exchangeFailed, and also counts the failure if the broker is to blame. After several
-// such failures in a row, the pool avoids the broker for a while.
+// lookupFailed updates b's health after a caller's request has failed, whether or not it was a FindCoordinator request. If
+// the broker is to blame for several failures in a row, the pool avoids it for a while.
 func (c *Cluster) lookupFailed(b *broker, cn *conn, err error) {
 	if !c.exchangeFailed(b, cn, err) {
 		return

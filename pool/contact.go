@@ -22,18 +22,17 @@ type Contact struct {
 	// Connecting is how long the pool has been trying to connect to the broker. It goes back to 0 when a dial succeeds,
 	// or when the broker responds on an established connection.
 	Connecting time.Duration
-	// Stalled is how long the broker has been stalled, or 0. A stalled broker accepts new connections, but doesn't respond
-	// to requests on an established connection. Unanswered requests count only if some broker has responded recently (see
-	// [Cluster.Ready]).
+	// Stalled is how long the broker has been accepting new connections without answering requests on them, or 0. A stall is
+	// counted only while the pool is getting responses from some broker (see [Cluster.Ready]).
 	Stalled time.Duration
 	// LastServed is when the broker last answered a request after the login. It is zero if it never has.
 	LastServed time.Time
 	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
 	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].
 	LastRefused time.Time
-	// DialError is the broker's latest error, but is set only if the last dial failed. The error usually comes from that
-	// dial, but may come from a later request. While Worked is false, a dial also counts as failed if the broker closes the
-	// connection instead of responding.
+	// DialError is set only if the last dial failed. It holds the broker's latest error, which may come from a
+	// request after that dial. If the field Worked is false, a connection that the broker closes without
+	// responding counts as a failed dial.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
@@ -77,8 +76,8 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 // DialTime returns how long the last successful dial took, including TLS and the login.
 func (c *Cluster) DialTime() time.Duration { return time.Duration(c.dialTook.Load()) }
 
-// lostAfter is how long a dial may stay pending without a response before [Cluster.Lost] reports the broker. Lost adds
-// twice [Cluster.DialTime], to allow for a slow link. Once a dial has failed without a response, Lost doesn't wait at all.
+// lostAfter is how long a dial that is still in progress may go unanswered before [Cluster.Lost] reports the broker. To
+// allow for a slow link, twice [Cluster.DialTime] is added. The wait doesn't apply to a dial that has already failed.
 const lostAfter = 2 * time.Second
 
 // A LostBroker is a broker that the pool has reached before, and cannot reach now.
@@ -89,9 +88,9 @@ type LostBroker struct {
 	Cause string
 }
 
-// Lost returns the brokers that worked before, but now don't respond even to a new connection attempt. It returns nil if
-// no broker responds at all. It leaves out brokers that have left the cluster. It also leaves out a broker that responds
-// but rejects our login, because that broker may still work for other clients. Lost sends no request.
+// Lost returns the brokers that worked before and are still in the cluster, but now don't respond even to a new connection
+// attempt. A broker that rejects our login is not lost, because it may still work for other clients. Lost returns nil if
+// no broker responds at all. It sends no request.
 func (c *Cluster) Lost() (lost []LostBroker) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

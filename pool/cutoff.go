@@ -11,8 +11,8 @@ import (
 // that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
 // [Cluster.rank]).
 //
-// A bootstrap address can look cut off by mistake, if a broker has left the cluster since the pool got that address's
-// list. So the pool keeps pinging the address until the lists agree or a dial fails (see [Cluster.keepsWarm]).
+// A bootstrap address that looks cut off is pinged until the lists agree or a dial fails (see [Cluster.keepsWarm]). The
+// reason is that our copy of its list may just be old, and still include a broker that has since left the cluster.
 
 // A peerList is the broker list from one broker's Metadata response. For each broker B, the pool keeps a peerList that
 // came from a different broker. If that list omits B, then B may be cut off from the cluster.
@@ -71,9 +71,8 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	c.publishCutOff()
 }
 
-// isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned. The result
-// is false if otherList has nothing in common with the list that b returned (b.listed). The two lists then describe
-// different listeners or clusters.
+// isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned. A list that
+// has nothing in common with b's own (b.listed) doesn't count, because it describes another listener or cluster.
 //
 // If b is a bootstrap address that no broker advertises, b could lead to any broker in b.listed. So b counts as missing if
 // otherList lacks even one of those brokers.

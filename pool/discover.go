@@ -239,9 +239,9 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr str
 	c.noteProblems()
 }
 
-// keepOmitted keeps the pool from dropping a healthy broker just because one Metadata response omits it. The response may
-// be stale, so such a broker is dropped only once a second broker omits it too. sender is the address of the broker that
-// sent the response. listed is the set of brokers that the pool will keep, and keepOmitted adds to it.
+// keepOmitted keeps the healthy brokers that a Metadata response omits, because one response may be stale. They are
+// dropped once a response from a second address omits them too. keepOmitted adds them to listed, the set that the pool
+// will keep. The argument sender is the address that this response came from.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted

@@ -6,10 +6,9 @@ import (
 	"time"
 )
 
-// This file decides when the pool avoids a broker, and for how long. A caller gets an avoided broker only if
-// the pool has no connection to a better broker that the caller can use. In the table, "it" is the broker.
-// "No dial" means that the pool opens no new connection to the broker, but keeps using the open ones. An
-// indented row is a special case of the row above.
+// This file decides when the pool avoids a broker, and for how long. An avoided broker is a last resort, used only if no
+// better one that suits the caller is connected. In the table, "it" is the broker, and an indented row is a special case
+// of the row above. "No dial" means that the pool opens no new connection, but keeps using the open ones.
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
@@ -56,8 +55,8 @@ const (
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunUnlessResolved is how long [Cluster.Shun] spares a broker after it has returned a coordinator. Such a broker
-	// works, so if it failed to look up other keys, their coordinators probably weren't available yet.
+	// shunUnlessResolved is how long [Cluster.Shun] has no effect on a broker that has just returned a coordinator. Such a
+	// broker works, and probably failed on other keys only because their coordinators weren't available yet.
 	shunUnlessResolved = time.Second
 )
 

@@ -30,8 +30,8 @@ type identity struct {
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster, which a retried request could then reach.
-// The pool can switch when it starts over from the bootstrap addresses, at a broker's request or after 15 seconds without
-// any response. If the cluster id is known, MaySwitch is already true after half that time. It takes no lock.
+// A switch can happen when the pool starts over from the bootstrap addresses, which it does at a broker's request or after
+// 15 seconds of silence. If the cluster id is known, MaySwitch is true after half that silence. It takes no lock.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2

@@ -69,9 +69,8 @@ var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyReadShareGroupStateSummary, waits: inQueue, slow: true},
 }
 
-// kindOf says how the pool must treat a group of requests, going by the one that can do the most harm to the broker. It
-// assumes that a request that isn't in requestKinds can block a broker thread. Hints on the lease, such as
-// [Lease.ExpectZooKeeper], take precedence.
+// kindOf returns the kind of the request in reqs that can do the most harm to the broker. A request that isn't in
+// requestKinds is assumed to block a broker thread. Hints on the lease, such as [Lease.ExpectZooKeeper], take precedence.
 func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	for n, req := range reqs {
 		api := req.APIKey()
@@ -137,8 +136,7 @@ func (l *Lease) UsesZooKeeper() bool {
 }
 
 // ExpectZooKeeper tells the pool that any request on this lease may block on ZooKeeper, until the lease is released. Call
-// ExpectZooKeeper before a FindCoordinator request that may make Kafka create an internal topic. That is necessary only if
-// [Lease.UsesZooKeeper] is true.
+// it before a FindCoordinator request that may make Kafka create an internal topic, if [Lease.UsesZooKeeper] is true.
 func (l *Lease) ExpectZooKeeper() {
 	l.mustBeHeld("ExpectZooKeeper")
 	l.expectsZooKeeper = true

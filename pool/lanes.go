@@ -73,11 +73,10 @@ type oneHandlerKey struct{}
 // OneHandler returns a context whose requests block at most one of the brokers' request handler threads while ZooKeeper is
 // down. It is for background work. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. After such
-// a loss, the pool refuses this context's requests that need ZooKeeper, no matter who sent the lost request.
-// The refusal lasts for firstPause, or has no time limit if the lost request was already slow (see
-// slowAfter). In both cases, the refusal ends when another caller's request shows that ZooKeeper works, or
-// when the broker that got the lost request leaves the cluster.
+// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. So after any such loss,
+// the pool refuses this context's requests that need ZooKeeper. It does so for firstPause, or indefinitely if the lost
+// request was already slow (see slowAfter). It stops early if another caller finds that ZooKeeper works, or if the
+// affected broker leaves the cluster.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

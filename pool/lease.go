@@ -101,10 +101,9 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // that kind has gone unanswered for too long, Exchange returns an error that wraps an [OverdueError]. If the broker is
 // throttling coordsvc, a timeout wraps a [QuotaError].
 //
-// The first exchange on a lease may check whether a firewall has silently dropped the connection. If the connection was
-// dropped, the lease switches to a new one. The check may be skipped if the connection has just had a response. For
-// FindCoordinator, DescribeAcls and DescribeCluster, the check runs only if the caller uses [Yielding] or
-// [Lease.ExpectZooKeeper].
+// The first exchange on a lease may test the connection, and replace it if a firewall has silently dropped it. A
+// connection that has just had a response may go untested. FindCoordinator, DescribeAcls and DescribeCluster skip the
+// test, unless the caller uses [Yielding] or [Lease.ExpectZooKeeper].
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)
@@ -144,7 +143,8 @@ func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
 // IsSlower reports whether the lease's broker has a latency more than 20% above that of another connected broker. It
-// ignores those with a worse rank (see [Cluster.rank]), such as a hung one, whose recorded latency is out of date.
+// ignores brokers with a worse rank (see [Cluster.rank]), because the recorded latency of a hung broker, for example, is
+// out of date.
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 

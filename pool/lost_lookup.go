@@ -22,9 +22,9 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 }
 
 // UnansweredLookup returns a FindCoordinator request that may be blocking a broker thread, or nil if there is none. Such a
-// lookup was sent after [Lease.ExpectZooKeeper], and then was abandoned by its sender or lost its connection. It can make
-// the pool pause all other requests that need ZooKeeper. Once repeated connection losses have made that pause longer, only
-// an abandoned lookup is returned.
+// lookup can make the pool pause all other requests that need ZooKeeper. The lookup must have been sent after
+// [Lease.ExpectZooKeeper]. It counts as unanswered if its sender has abandoned it. It also counts if it has lost its
+// connection, unless repeated losses have already lengthened the pause.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -55,8 +55,8 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the lane may be refusing requests because a FindCoordinator request lost its connection.
-// It is false once repeated losses have made the pause longer than firstPause. The caller holds ln.mu.
+// pausesForLookup reports whether the lane may be paused because a FindCoordinator request lost its connection. A pause
+// that repeated losses have extended beyond firstPause doesn't count. The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

@@ -28,9 +28,9 @@ const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker. A large
 	// request gets extra time (see [lane.isSlow]).
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter is how long a request may go unanswered before the callers that wait behind it in its lane get an error.
-	// [lane.startTimer] adds time for its size and for the network. A request that doesn't need ZooKeeper may just be large,
-	// so it counts as overdue only after its own caller has given up too.
+	// overdueAfter is how long a request may go unanswered before the callers behind it in its lane get an error. Large
+	// requests and slow links get extra time (see [lane.startTimer]). If a request doesn't need ZooKeeper, it may just be
+	// large, so it is never overdue while its own caller is still waiting.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
 	// multiplies the pause by pauseFactor, until a response shows that the cause is gone. The pause grows this fast
@@ -40,9 +40,9 @@ const (
 	pauseFactor = 4
 )
 
-// An OverdueError means that a request has gone unanswered for too long, or has lost its connection. The pool returns it
-// for later, similar requests that it holds back, and for the original one if that times out and ZooKeeper is the likely
-// cause. It is wrapped in an [Error] whose Kind is [Timeout].
+// An OverdueError means that the pool is holding back a request, because a similar one has gone unanswered for too long or
+// has lost its connection. The unanswered request gets this error too, if it times out and ZooKeeper is the likely cause.
+// The error is wrapped in an [Error] whose Kind is [Timeout].
 type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take.
@@ -160,9 +160,9 @@ func (ln *lane) markOverdue(b *broker) {
 	close(ln.overdue)
 }
 
-// refusal returns an error if the lane is refusing requests because an earlier one lost its connection. That one may still
-// be blocking a broker thread, and each new one could block another. The argument oneHandler makes the refusal stricter
-// (see [OneHandler]). The caller holds ln.mu.
+// refusal returns an error while the lane holds back requests after a lost connection. The lost request may still be
+// blocking a broker thread, and each new request could block another. If oneHandler is true, the lane is stricter (see
+// [OneHandler]). The caller holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
@@ -183,9 +183,8 @@ func (ln *lane) refusal(oneHandler bool) error {
 	return &Error{Kind: Timeout, Err: e}
 }
 
-// stuckError returns an error that says why the request in the lane has no response. If the request needs ZooKeeper and
-// the broker responds to nothing at all, the error names two possible causes: the broker is hung, or ZooKeeper is down.
-// The caller holds ln.mu.
+// stuckError returns an error that names the likely reason why the lane's request has no response, such as a hung broker
+// or a ZooKeeper outage. The caller holds ln.mu.
 func (ln *lane) stuckError() error {
 	if b := ln.broker; ln.zooKeeper && b != nil && b.activity.silentFor(b.activity.clock.now()) > lateAfter {
 		return ln.overdueError("the broker at " + b.addr + " does not respond at all, so either it is hung, or ZooKeeper is probably down")
@@ -258,9 +257,9 @@ func (ln *lane) clearLosses() {
 	ln.wasLate = false
 }
 
-// noteEnd records how a request ended after its caller had given up, and returns true if it was slow (see isSlow) but
-// finally got a response. If a slow request has lost its connection, the lane refuses new ones for a while (see
-// [lane.refusal]). Other losses normally cause no such pause, because every broker restart interrupts some requests.
+// noteEnd records how a request ended after its caller had given up. It returns true if a slow request (see isSlow)
+// finally got its response. If a slow request lost its connection instead, noteEnd pauses the lane (see [lane.refusal]).
+// Other losses normally cause no pause, because every broker restart interrupts some requests.
 func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -278,9 +277,9 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	return false
 }
 
-// forget stops the lane from holding back requests because of b, which has left the cluster. A blocked thread on b no
-// longer matters. This is safe even for requests that need ZooKeeper, because Kafka can remove a broker only while
-// ZooKeeper is up.
+// forget stops the lane from holding back requests because of b, which has left the cluster. A blocked
+// thread on b no longer matters. Requests that need ZooKeeper can safely resume too, because Kafka could not
+// have removed b if ZooKeeper were down.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

@@ -44,8 +44,8 @@ type grant struct {
 }
 
 // take returns an idle connection, or else queues the caller and returns its waiter. It fails if the queue is full or the
-// pool is closed. isRetry means that the caller's last connection was unusable, so it may join even a full queue, ahead of
-// others with the same priority (see [Yielding]).
+// pool is closed. Set isRetry if the caller's last connection was unusable. The caller then goes ahead of others with the
+// same priority (see [Yielding]), even if the queue is full.
 func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -140,8 +140,8 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 }
 
 // giveUp ends a wait for a connection after a timeout or the end of ctx, and returns the waiter's result. It returns false
-// if the wait must go on: low-priority callers (see [Yielding]) don't time out while they wait for their share of a
-// broker's connections.
+// if the wait must go on: while low-priority callers are at their shared connection limit, they wait until ctx ends (see
+// [Yielding]).
 func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -349,7 +349,7 @@ func (c *Cluster) dialForWaiters(node int32) {
 }
 
 // dialForSpecificBrokers starts dials for the waiters that need one specific broker, and returns the number of waiters
-// that don't. Unless node is NoNode, it skips waiters that need a different node id.
+// that don't. If a node id is given instead of NoNode, it ignores waiters for other nodes.
 func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
@@ -400,8 +400,8 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// failUnservable returns an error to each waiting caller for which no suitable broker is connected, is being dialed, or
-// may be dialed now. Unless node is NoNode, it skips the callers that are waiting for a different broker.
+// failUnservable fails the waiting callers that no broker can serve (see canBeServed). If node is not NoNode, it leaves
+// alone the callers that are waiting for a different node.
 func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
@@ -467,8 +467,9 @@ func (c *Cluster) noBrokerError(want *Want) error {
 // maySupport reports whether an unconnected broker might support version v of FindCoordinator. During a dial, the answer
 // is yes. Otherwise the broker's last connection decides. The caller holds c.mu.
 //
-// If the pool has never connected to b, the answer is yes only if b may be a member of the cluster that is simply down. A
-// TLS or SASL error, for example, rules that out. So does being absent from the discovered brokers, if there are any.
+// If the pool has never connected to b, the answer is yes only if b looks like a member of the cluster that
+// is simply down. It doesn't look like one after a TLS or SASL error, for example, or if discovery has found
+// other brokers but not b.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true

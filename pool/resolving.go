@@ -56,9 +56,8 @@ func (b *broker) dnsError() *BrokerError {
 	return b.slowDNSError()
 }
 
-// addDNSCause explains why a wait for a connection failed. err is the error of the waiter's context. If DNS has kept the
-// pool from connecting, addDNSCause adds the DNS errors to err, and otherwise it returns err unchanged. The caller holds
-// c.mu.
+// addDNSCause adds the DNS errors to err if DNS has kept the pool from connecting to the wanted brokers. err is the error
+// of the waiter's context. The caller holds c.mu.
 func (c *Cluster) addDNSCause(err error, want *Want) error {
 	var causes kafkaconn.Causes
 	for _, b := range c.candidates(want) {

@@ -90,8 +90,8 @@ type discovery struct {
 	// asked lists the addresses that recent refreshes have asked. The next refresh prefers another address, so that the
 	// brokers take turns.
 	asked []string
-	// omittedBy is the address of a broker whose Metadata left out brokers that still respond, and the field omitted holds
-	// their addresses. While they respond, the pool keeps them until a second broker leaves them out too.
+	// omittedBy is the address of a broker whose Metadata left out working brokers. The field omitted holds their addresses.
+	// The pool keeps them until they stop responding, or until a second broker leaves them out too.
 	omittedBy string
 	omitted   []string
 }
@@ -100,9 +100,8 @@ type discovery struct {
 // [discovery.refreshSoon]). The retry of a failed refresh has its own backoff, and may come sooner.
 const refreshPause = time.Second
 
-// refreshSoon schedules an early Metadata refresh after a failure, because brokers may have joined or left. The early
-// refresh starts at least refreshPause after the start of the previous refresh. Otherwise a burst of failures would cause
-// a burst of refreshes, each of which may need a new connection.
+// refreshSoon schedules an early Metadata refresh after a failure, because brokers may have joined or left. Each refresh
+// may need a new connection, so early refreshes start at least refreshPause apart, even in a burst of failures.
 func (d *discovery) refreshSoon(now int64) { d.due = min(d.due, max(now, d.begun+int64(refreshPause))) }
 
 // departure is what the pool last knew about a broker that Metadata no longer lists.

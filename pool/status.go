@@ -102,8 +102,8 @@ func (c *Cluster) Status() ClusterStatus {
 }
 
 // Brokers returns the status of each discovered broker, and of each bootstrap address that no broker advertises. Such an
-// address may be another name for a discovered broker, and is mainly a fallback for when none is reachable. Brokers that
-// share an address all show its state, but only the first has the connection counts, so that nothing counts twice.
+// address is mainly a fallback for when no discovered broker is reachable, and may be another name for one of them. If
+// brokers share an address, they all show its state, but its connections are counted only for the first broker.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -193,9 +193,8 @@ func (c *Cluster) OffersNoACLs() bool {
 	return connected
 }
 
-// Known returns how many brokers the pool knows. Normally that is the number of discovered brokers. If the pool has
-// discovered no broker, or cannot connect to any discovered broker, Known counts all of the pool's addresses instead,
-// including the bootstrap addresses.
+// Known returns how many brokers the pool has discovered. If it has discovered none, or cannot connect to any of them,
+// Known counts all of the pool's addresses instead, including the bootstrap addresses.
 func (c *Cluster) Known() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()

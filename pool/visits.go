@@ -123,9 +123,8 @@ func (c *Cluster) beginVisit(b *broker, round *roundState) bool {
 	return b.visiting
 }
 
-// isConnectedMember reports whether b is a bootstrap address that has open connections, and that a broker also advertises.
-// The pool needn't check separately whether such an address leads to our cluster, because it verifies the cluster id on
-// each new connection.
+// isConnectedMember reports whether b is both a bootstrap address and a discovered broker, and has an open connection.
+// Such an address is known to lead to our cluster, because the pool verifies the cluster id on each new connection.
 func (b *broker) isConnectedMember() bool { return b.bootstrap && b.discovered && b.open() > 0 }
 
 // hasError reports whether the address has failed, and hasn't worked since.
@@ -159,10 +158,9 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited requests Metadata and checks the cluster id, on a connection that [Cluster.visit] has opened
-// to a bootstrap address. If the pool doesn't know yet which cluster that address leads to, checkVisited
-// also records the broker list from the response. Otherwise it ignores the list, because a load balancer may
-// lead to a broker whose list is out of date.
+// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened to a bootstrap address. It records
+// the broker list only if the address's cluster was not known yet, because a load balancer may lead to a broker whose list
+// is out of date.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata

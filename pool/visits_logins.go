@@ -12,10 +12,9 @@ import (
 // file keeps visits from repeating a refused login, because repeated failures could lock the account. This file also
 // records the logins of the pool's ordinary dials, but never delays those dials. They have their own backoff in health.go.
 
-// These constants say how long visits (the regular checks of a bootstrap address) wait before they send refused
-// credentials to that address again. The pause starts short, because a new password may not have reached Kafka yet, and
-// grows if the next try is refused too. The longest one applies at once if logins there have never worked, or if the
-// refusal came from a token endpoint, a KDC or AWS.
+// These constants say how long visits pause before they retry refused credentials at an address. The first pause is short,
+// because a new password may not have reached Kafka yet. It grows if the next try is refused too. Visits go straight to
+// the longest pause if no login at the address has ever worked, or if a token endpoint, a KDC or AWS refused the login.
 //
 // A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure.
 // With these pauses, even the visits of two coordsvc instances together stay below that limit.
@@ -80,8 +79,8 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	return true
 }
 
-// loginSucceeded records a successful login at b. That shows that the credentials work, so it may also resume visits (the
-// regular checks of a bootstrap address) that a refused login has paused, at any address. The caller holds c.mu.
+// loginSucceeded records a successful login at b. Since the credentials evidently work, it may also resume the paused
+// visits to other addresses. A visit is a regular check of a bootstrap address. The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}

@@ -67,9 +67,8 @@ func (w *Want) accepts(b *broker) bool {
 	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether to choose b over another broker of the same rank (see [Cluster.rank]). Staying away from w.Avoid
-// comes first, so that a retry goes to a different broker even if all are unhealthy. After that, the less busy one wins,
-// and lessBusy says whether that is b.
+// prefers reports whether to choose b over another broker of the same rank (see [Cluster.rank]). A broker that is not in
+// w.Avoid wins, so that a retry goes elsewhere even if all brokers are unhealthy. In a tie, b wins if it is less busy.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried

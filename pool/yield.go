@@ -68,9 +68,8 @@ func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether want has to wait because of the connection limit for low-priority callers (see
-// [Yielding]). It returns true if want has low priority, and accepts at least one broker that has reached this limit. The
-// caller holds c.mu.
+// waitsForShare reports whether want is held up by the connection limit for low-priority callers (see [Yielding]), at any
+// of the brokers that it could use. The caller holds c.mu.
 func (c *Cluster) waitsForShare(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isShareUsedUp(want, b) })
 }
@@ -93,8 +92,8 @@ func (c *Cluster) yieldingWaiters() (first *list.Element, count int) {
 
 var errPreempted = kafkaconn.Advise(errors.New("the connection was taken over for lookups, which have priority"), "raise pool.max-connections-per-broker")
 
-// preemptFor frees a connection for w by aborting the exchange of a low-priority caller (see [Yielding]). It does so
-// only at a broker whose connections are all held by such callers or by the pool itself. The caller holds c.mu.
+// preemptFor tries to free a connection for w by aborting the exchange of a low-priority caller (see [Yielding]). It picks
+// a broker where all connections are in use, but none by a caller of normal priority. The caller holds c.mu.
 func (c *Cluster) preemptFor(w *waiter) {
 	if !w.want.mayPreempt || w.want.yields || w.served {
 		return
