@@ -13,12 +13,12 @@ import (
 // A host name may resolve to several addresses, and some of them may drop packets or lead to a broker that hangs. So
 // the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
-// nextAddressAfter is the minimum wait for a slow address before the Dialer tries the next one too. To allow for a slow
-// link, the Dialer extends the wait by at most DialTimeout, based on how long its last successful dial took.
+// nextAddressAfter is how long the Dialer waits for a slow address before it tries the next one too. To allow for a slow
+// link, it adds twice the duration of its last successful dial, but no more than DialTimeout.
 const nextAddressAfter = 250 * time.Millisecond
 
-// resolve looks up the host to dial, and returns its IP addresses as host:port. It puts d.preferred first, so that a dial
-// starts with the address that worked last time, or moves on from one that failed the login or Config.Check.
+// resolve looks up the host, and returns its IP addresses as host:port, in the order in which to dial them. The address in
+// d.preferred comes first. That is the one that worked last time, or the next one if the login or Config.Check failed.
 func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
 	addresses, err := dns.Resolve(ctx, d.cfg.LookupHost, d.target)
 	if err != nil {
@@ -96,8 +96,8 @@ func (d *Dialer) try(ctx context.Context, addresses []string, index int) (a atte
 }
 
 // allFailed returns the error for a host whose addresses have all failed. The error normally lists each address with its
-// cause. If an address accepted the connection, the kind and advice normally come from that address's error, because it is
-// more informative than a failed dial.
+// cause. For its kind and advice, allFailed prefers an address that accepted the connection, because that failure says
+// more than a failed dial.
 func (d *Dialer) allFailed(addresses []string, errs []error) error {
 	if len(errs) == 1 {
 		return errs[0]

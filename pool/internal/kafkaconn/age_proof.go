@@ -27,13 +27,12 @@ var (
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge finds out whether a server that has not responded to ApiVersions is really older than Kafka 0.10. For such an
-// old server, proveAge returns noAPIVersions. For a newer server, it tries again with ApiVersions v0, and returns version
-// 0 if that request succeeds.
+// proveAge finds out whether a server that has not responded to ApiVersions is really older than Kafka 0.10, and if so,
+// returns noAPIVersions. A newer server gets a second chance with ApiVersions v0, and if that works, the result is 0.
 //
-// proveAge sends Metadata, because FindCoordinator could create a topic. It first sends v0, to show that the server is up.
-// It then sends v1, whose response shows whether the server is old (see ageProof). v1 alone would not be enough, because
-// an old server may close the connection on v1, and so look like a server that is down.
+// proveAge sends Metadata v0 to check that the server is up, and then v1, whose response shows whether the server is old
+// (see ageProof). It needs both, because an old server may close the connection on v1, and so seem to be down. It doesn't
+// use FindCoordinator, which could create a topic.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
@@ -69,9 +68,9 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess returns what the Dialer should remember about a server that seems older than Kafka 0.10. Normally the guess
-// expires after GuessedFor. It lasts longer if the server seemed old last time too and has let a request time out, because
-// each negotiation with such a server delays lookups by seconds.
+// guess returns the pseudo-version to remember for a server that seems older than Kafka 0.10. The choice decides how soon
+// the Dialer negotiates again, which is normally after GuessedFor. A server that seemed old last time too, and that lets
+// requests time out, is remembered for longer, because each negotiation with it delays lookups by seconds.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		return noAPIVersions

@@ -97,10 +97,9 @@ func (c *Conn) Versions() *Versions { return c.versions }
 // Session returns the connection's latest SASL session.
 func (c *Conn) Session() Session { return c.session }
 
-// Accepted reports whether the broker has shown that it will serve this connection: the SASL login has succeeded, or the
-// broker has responded to a request other than ApiVersions. (A listener that requires SASL answers ApiVersions even
-// without a login.) Accepted is also true if the broker does not offer Metadata, because the pool then has no request to
-// test the connection with.
+// Accepted reports whether the broker has shown that it will serve this connection, by accepting the SASL login or by
+// responding to a request. ApiVersions doesn't count, because a broker answers it even without a login. If the broker
+// doesn't offer Metadata, the pool has no request to test the connection with, so Accepted returns true.
 func (c *Conn) Accepted() bool {
 	return c.served || c.session.Mechanism != "" || c.versions.metadata < 0
 }
@@ -120,9 +119,8 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited describes the latest wait for a response. The first result is when the wait began. If the broker was throttling
-// the connection, the wait counts only from the end of the throttling. If a read or write failed, the second result is how
-// long the wait had lasted by then.
+// Waited returns when the latest wait for a response began and, if a read or write failed, how long the wait had lasted by
+// then. Time during which the broker was throttling the connection doesn't count as waiting.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because
@@ -184,9 +182,9 @@ func (c *Conn) call(ctx context.Context, req kafkawire.Request, resp kafkawire.R
 // millisecond. Stale uses this test only if it can't peek at the socket, that is, check for data without consuming any.
 const readTestAfter = time.Second
 
-// Stale reports whether the broker has closed the connection or sent unexpected bytes while the connection was idle. The
-// argument is how long the connection has been idle. If the transport doesn't support peeking, Stale returns false without
-// a test until the connection has been idle for readTestAfter.
+// Stale reports whether the broker has closed an idle connection, or has sent unexpected bytes on it. The argument is how
+// long the connection has been idle. If the transport doesn't support peeking, Stale assumes that the connection is fine
+// until that time reaches readTestAfter.
 func (c *Conn) Stale(idle time.Duration) bool {
 	if quiet, ok := c.peeker.quiet(); ok {
 		return !quiet

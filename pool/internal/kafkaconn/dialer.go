@@ -230,9 +230,9 @@ func (d *Dialer) orCorrectAddress(advice string) string {
 	}
 }
 
-// These texts name Kafka's connection limits in error messages. Kafka enforces the limits before it reads a byte, and
-// so before TLS. Kafka closes a connection that exceeds a limit for the client's IP address, but delays a connection that
-// exceeds a limit of the broker or the listener.
+// These texts name Kafka's connection limits in error messages. A limit per client IP address makes Kafka
+// close a new connection, whereas a limit per broker or listener only delays it. Both apply before Kafka
+// reads a byte, even of the TLS handshake.
 const (
 	limitThatCloses = "a broker connection limit (max.connections.per.ip, or the quota connection_creation_rate)"
 	limitThatDelays = "a broker connection limit (max.connections or max.connection.creation.rate)"
@@ -240,8 +240,8 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit formats a connection limit as one of the likely causes in an error message. With TLS it returns "", because
-// Kafka enforces these limits before the handshake, so they can't explain a later failure.
+// orLimit formats a connection limit for the list of likely causes in an error message. With TLS it returns "", because a
+// connection that gets through the handshake has already passed Kafka's limits.
 func (d *Dialer) orLimit(limit string) string {
 	if d.cfg.TLS != nil {
 		return ""

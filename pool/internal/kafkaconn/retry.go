@@ -9,9 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file retries a refused or lost connection, because one such failure doesn't prove that the broker is down. A real
-// outage must still be reported quickly, so the Dialer retries without a pause, and not after a timeout or if its previous
-// Connect failed too. It never repeats a SASL login. The fallbacks of a [negotiation] are not bound by these limits.
+// This file retries a refused or lost connection, because one such failure doesn't prove that the broker is down. The
+// retry is immediate, so that a real outage is still reported quickly. For the same reason, there is none after a timeout,
+// or if the Dialer's previous Connect failed too. A retry never repeats a SASL login. These rules don't apply to the
+// fallbacks of a [negotiation].
 
 // open dials and does the TLS handshake. If the connection is refused or closed, it tries once more if takeRetry allows
 // that.
@@ -29,18 +30,17 @@ func isRefusal(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || strings.Contains(err.Error(), "connection refused")
 }
 
-// takeRetry uses up the negotiation's only retry of a refused or closed connection, and reports whether it is allowed.
-// Only a first failure is retried, and not if the previous Connect failed too, so that a broker that stays down gets no
-// more dials than the pool's backoff allows.
+// takeRetry reports whether to retry a refused or closed connection, and uses up the negotiation's only retry. Only a
+// first failure is retried. There is no retry if the previous Connect failed, so that a broker that stays down is dialed
+// only as often as the pool's backoff allows.
 func (n *negotiation) takeRetry() bool {
 	isFirstFailure := !n.retried && len(n.earlierErrs) == 0 && !n.d.failing.Load()
 	n.retried = true
 	return isFirstFailure
 }
 
-// mayRepeatCheck reports whether Connect should try once more, because the connection was lost during [Config.Check]. It
-// returns false if the Dialer's previous call of Connect also failed. It also returns false if SASL is configured, because
-// a second try would repeat the login.
+// mayRepeatCheck reports whether Connect should try once more after losing the connection during [Config.Check]. There is
+// no second try if the previous Connect failed too, or with SASL, where it would repeat the login.
 func (d *Dialer) mayRepeatCheck(err error) bool {
 	api, wasClosed := ClosedOn(err)
 	wasLost := wasClosed && api == kafkawire.APIKeyMetadata || errors.Is(err, errMayRequireSASL)

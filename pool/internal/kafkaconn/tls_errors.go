@@ -210,8 +210,8 @@ func (h *handshake) explainName(err x509.HostnameError, addrSetting string) diag
 			"or set kafka.tls.server-name unless " + routesBySNI}
 }
 
-// routesBySNI is the text that ends advice such as "remove kafka.tls.server-name if ...". With that setting, all
-// connections use the same server name. A proxy that routes by SNI would then send them all to the same broker.
+// routesBySNI describes, for use in advice, when kafka.tls.server-name must not be set. That setting gives all connections
+// the same server name, so a proxy that routes by SNI would send them all to the same broker.
 const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).

@@ -133,9 +133,9 @@ var ErrLoginClosed = errors.New("the broker closed the connection during the aut
 
 var errMayRequireSASL = errors.New("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions")
 
-// requiresSASL reports whether a closed connection probably means that the listener requires SASL. The sign is that the
-// connection has not logged in, and that the broker closed it in response to the first request after ApiVersions. That
-// request must be for an API that every client needs, because a proxy may block any other API by closing the connection.
+// requiresSASL reports whether the broker probably closed the connection because the listener requires SASL. Such a
+// listener closes it at the first request after ApiVersions, unless the client has logged in. Only APIs that every client
+// needs count, because a proxy may block the others in the same way.
 func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
 	isFirst := !negotiating && !c.served && !c.versions.Assumed
