@@ -116,8 +116,9 @@ func (b *batch) decide(i, brokers int) decision {
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// Blame the key only if it was alone in the failed request, because otherwise another key may be the cause. With one
-		// request per key (b.single), that is the first unanswered one, since the broker never read the rest.
+		// Blame the key only if it was alone in the request that failed, because otherwise another key may be
+		// the cause. If each key had its own request (b.single), only the first unanswered key is to blame. The
+		// broker never read the later requests.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

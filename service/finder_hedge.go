@@ -26,9 +26,8 @@ import "time"
 const (
 	minHedge = 250 * time.Millisecond
 	maxHedge = time.Second
-	// minExchange is the minimum timeout of an ordinary batch, even if its calls have less time left. A timeout makes the
-	// pool close the connection, so very short timeouts would waste healthy connections. If RequestTimeout is shorter than
-	// minExchange, RequestTimeout applies.
+	// minExchange is the minimum timeout of an ordinary batch, unless RequestTimeout is shorter. It applies even if the
+	// calls have less time left, because a timeout makes the pool close the connection, which may well be healthy.
 	minExchange = time.Second
 )
 
@@ -55,8 +54,8 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft returns the shortest and the longest time until a deadline, among the calls that wait for the lookups.
-// requestTimeout stands in for a missing deadline, and also caps the shortest time.
+// timeLeft returns how much time the most urgent and the least urgent call have left, among the calls that wait for the
+// lookups. A call without a deadline counts as having requestTimeout left. The first result is at most requestTimeout.
 func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
 	shortest = requestTimeout
 	for _, l := range lookups {

@@ -62,17 +62,16 @@ type isolation struct {
 	lateTook time.Duration
 }
 
-// timeoutAfter returns a timeout for suspects (keys whose requests keep getting no valid response). It leaves ample time
-// for a request that is as slow as a recent one, up to maxSuspectTimeout.
+// timeoutAfter returns a timeout for suspects (keys whose requests keep getting no valid response), given how long a
+// recent request took. The timeout is several times that long, but at most maxSuspectTimeout.
 func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
 
 // timeoutFor returns the timeout for a batch of suspects (keys whose requests keep getting no valid response).
 //
-// Requests may fail because a broker is slow, and not because a key is bad. So after a recent slow response, the timeout
-// leaves room for another one, up to maxSuspectTimeout. A short timeout would close a working connection, and make the
-// pool avoid a healthy broker.
+// After a recent slow response, it allows more time, up to maxSuspectTimeout, because the keys may be fine and the broker
+// merely slow. Timing out too early would close a working connection, and make the pool avoid a healthy broker.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -114,9 +113,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding queues an ordinary lookup for any calls that [pending.isolate] held back while l was in flight as a suspect
-// (a key that may be breaking its requests). Call it if l won't be retried as a suspect, or else no batch would serve
-// those calls. The caller holds Finder.mu.
+// stopHolding queues an ordinary lookup for the calls that [pending.isolate] held back while l was in flight. Call it if l
+// won't be retried as a suspect (a key that may be breaking its requests), or those calls would never be served. The
+// caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -124,9 +123,8 @@ func (p *pending) stopHolding(l *lookup) {
 	}
 }
 
-// clearSuspect turns a suspect back into an ordinary key, because a request that was counted as lost got a
-// late response. Otherwise new calls for the key would wait behind other suspects, and get their short
-// timeout. The caller holds Finder.mu.
+// clearSuspect turns a suspect back into an ordinary key. Call it when a request that seemed lost gets a late response, so
+// that new calls for the key don't wait behind the suspects or get their short timeout. The caller holds Finder.mu.
 func (p *pending) clearSuspect(key string) {
 	suspect := p.suspects.keys[key]
 	if suspect == nil {
@@ -160,9 +158,8 @@ func (b *batch) updateSuspicions() {
 	b.p.isolation.adapt(b, loss, now)
 }
 
-// countLostRequest counts a lost request (one without a valid response) against the lookups that it carried,
-// and returns them. If the batch sent one request per key, that is only the first unanswered lookup, because
-// the broker never read the rest.
+// countLostRequest records a loss for each lookup in a request that got no valid response, and returns those lookups. If
+// the batch sent one request per key, only the first unanswered lookup counts, because the broker never read the rest.
 func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup {
 	if b.single {
 		unanswered = unanswered[:min(1, len(unanswered))]
@@ -186,8 +183,9 @@ func (b *batch) blame(lost []*lookup) {
 	}
 }
 
-// adapt uses the outcome of b to adjust the timeout and the delay for the next batch of suspects (keys that may be
-// breaking their requests). loss is b's error if one bad key could have caused it (see breaksRequests), and nil otherwise.
+// adapt adjusts the timeout and the delay for the next batch of suspects (keys that may be breaking their requests), based
+// on how batch b went. The argument "loss" is nil unless b failed in a way that one bad key could cause (see
+// breaksRequests).
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

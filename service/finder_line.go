@@ -81,8 +81,8 @@ func (n *line) leave(results []Result) {
 	}
 }
 
-// first returns the lookup that the next batch begins with, or nil if both queues are empty. It looks in the queue n.turn
-// first, and switches n.turn to the other queue if nothing is waiting there.
+// first returns the lookup that the next batch begins with, or nil if both queues are empty. If the queue whose turn it is
+// has nothing waiting, the turn passes to the other queue.
 func (n *line) first() *lookup {
 	for range n.queues {
 		queue := n.queues[n.turn]
@@ -98,9 +98,9 @@ func (n *line) first() *lookup {
 	return nil
 }
 
-// take removes and returns up to limit lookups for a batch that goes to the given broker, skipping those that have already
-// tried it. The two queues take turns to supply a batch. The batch is also limited by maxBatchBytes, and is kept small if
-// it includes a lookup whose requests keep getting lost (see suspicion.atMost).
+// take removes and returns up to limit lookups for a batch to the given broker, skipping those that have already tried it.
+// The two queues take turns to supply a batch. Its size is also capped by maxBatchBytes, and by the limit of any lookup in
+// it whose requests keep getting lost (see suspicion.atMost).
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil

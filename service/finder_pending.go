@@ -9,9 +9,9 @@ import (
 
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
-// A batch waits for a connection before it takes its keys, and only one ordinary batch waits at a time. So while all
-// connections are busy, keys accumulate for one larger batch, and the pool's own queue stays short. One batch of suspects
-// may wait as well. A suspect is a key that may be the reason why its requests keep getting no valid response.
+// A batch takes its keys only once it has a connection. So while all connections are busy, keys accumulate for one larger
+// batch. To keep the pool's own queue short, at most two batches wait at a time: one for ordinary keys, and one for
+// suspects (keys that may be the reason why their requests keep getting no valid response).
 type pending struct {
 	f          *Finder
 	keyType    kafkawire.KeyType
@@ -128,8 +128,8 @@ func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	})
 }
 
-// dispatch starts batches for the queued keys. Only one ordinary batch at a time may be waiting to take its keys, and only
-// one batch of suspects (keys that may have broken a request) may be running. The caller holds Finder.mu.
+// dispatch starts batches for the queued keys. It starts an ordinary batch only after the previous one has taken its keys.
+// Batches of suspects (keys that may have broken a request) run one at a time. The caller holds Finder.mu.
 func (p *pending) dispatch() {
 	if p.f.closed {
 		return
@@ -153,8 +153,8 @@ func (p *pending) startBatch(from *line) {
 }
 
 // gather may delay a new batch, either so that more keys can join, or to back off after repeated failures (see
-// [isolation.pause]). It returns the addresses of the brokers to avoid, because they gave no final result for the first
-// key in the queue.
+// [isolation.pause]). It returns the addresses that the batch should avoid, which are those of the brokers that the first
+// key in the queue has already tried.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
@@ -214,9 +214,9 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 
 // keysToSpread returns how many keys [pending.capacity] divides among the connections. The caller holds Finder.mu.
 //
-// Counting both the queued keys and those in flight gives batches of equal size and few round trips. If the broker is
-// slower than the others, or the link is very fast, only the queued keys count. The batches then shrink as the queue
-// drains, so a slow broker can't hold up many of the last keys.
+// Normally it counts both the queued keys and those in flight, which gives batches of equal size and few round trips. For
+// a broker that is slower than the others, or on a very fast link, it counts only the queued keys. The batches then shrink
+// as the queue drains, so a slow broker can't hold up many of the last keys.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 	if lease.Latency() < fastLink || lease.IsSlower() {

@@ -59,8 +59,8 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	}
 
 	results := make([]Result, len(keys))
-	// misplaced maps a key to its index in keys, if the response has no row for the key at that index. We build the map from
-	// our keys and not from the broker's rows, so that an oversized response can't make the map grow.
+	// misplaced holds the keys whose row is not at the expected position, with each key's index. It is built from our keys
+	// and not from the broker's rows, so that an oversized response can't make it grow.
 	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {

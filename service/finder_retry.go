@@ -115,8 +115,8 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	return next
 }
 
-// again returns a copy of the lookup for another batch, with the calls that are still waiting. The copy avoids the brokers
-// tried so far, or only the latest once all have been tried. addr is the address of the latest one, or "".
+// again returns a copy of the lookup for another batch, with the calls that are still waiting. Unless addr is "", it is
+// added to the brokers that the copy avoids. Once all brokers have been tried, the copy avoids only addr.
 func (l *lookup) again(addr string, brokerCount int) *lookup {
 	next := *l
 	next.slots = nil

@@ -43,9 +43,9 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 
 // choose puts up to perPartition distinct keys of each partition into the sample.
 //
-// The sample should also reveal whether the internal topic has grown since s.topic was read. So within a partition, choose
-// prefers keys that would be split up if the partition count doubled. In a topic that has grown, such keys are likely to
-// get different coordinators.
+// The sample should also reveal whether the internal topic has gained partitions since s.topic was read. So choose prefers
+// keys that share a partition now, but would not if the partition count doubled. If the topic has grown, such keys are
+// likely to get different coordinators.
 func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
 	s.chosen = nil

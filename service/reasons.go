@@ -38,9 +38,8 @@ type Contract struct {
 	// Kafka is true if the reason is a Kafka error code, which is then in Code.
 	Kafka bool
 	Code  kafkawire.ErrorCode
-	// Retriable means that the same lookup may succeed later without any change. If a key gets such an error,
-	// the Finder itself retries until the caller's timeout, except for SHUTTING_DOWN. It doesn't retry a call
-	// that is refused as a whole.
+	// Retriable means that the same lookup may succeed later without any change. The Finder itself retries a key with such
+	// an error until the caller's timeout. It doesn't retry after SHUTTING_DOWN, or if the whole call is refused.
 	Retriable bool
 	// GRPC and HTTP are the statuses of a GetCoordinator call that fails with this reason.
 	GRPC codes.Code

@@ -21,9 +21,8 @@ const (
 // Each list of keys (a listing) is stored in a slot with a random id. Callers with the same selection (key type, brokers
 // and partitions) share a slot, which holds their newest listing. Complete and incomplete listings are kept apart.
 //
-// A later page never comes from an older listing than the first page did. To ensure that, a page token lists
-// the slots that may serve the next page. ListKeys adds a slot to the token only right after reading the
-// keys from Kafka for that caller.
+// A later page never comes from an older listing than the first page did. That is because it can use only the slots in its
+// page token, and ListKeys adds a slot to the token only after a fresh read from Kafka for that caller.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first
@@ -50,9 +49,8 @@ func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	return nil
 }
 
-// keep stores a listing for later pages, and returns the id of its slot. If the slot for this selection already has a
-// newer listing, keep leaves the newer listing there. To make room, keep drops the oldest listings. It returns false if
-// there is still not enough memory.
+// keep stores a listing for later pages, and returns the id of its slot. It never overwrites a newer listing of the same
+// selection. If memory is short, it drops the oldest listings, and returns false if that doesn't free enough.
 //
 // Complete and incomplete listings get separate slots, so that one caller's short timeout doesn't truncate the lists of
 // other callers.

@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
 	// broker's address. The response then gets a warning.
 	//
-	// An ordinary lookup must retry before it warns (see replaceIfStale). So the warning relies on this field instead of
-	// checking the brokers again, which could find one that was cut off too late for the retry.
+	// The warning uses this field instead of checking the brokers again. A later check could find a newly cut-off broker,
+	// and an ordinary lookup would then warn without having retried first (see replaceIfStale).
 	staleSource string
 }
 

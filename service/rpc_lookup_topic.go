@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// guardInternalTopic decides whether a lookup may be sent. If an internal topic such as __consumer_offsets is missing,
-// FindCoordinator makes the broker create the topic. A read-only lookup must not have that side effect. And if the broker
-// is stuck waiting for ZooKeeper to create the topic, each further lookup would block one of its request handler threads.
+// guardInternalTopic decides whether a lookup may be sent, given that FindCoordinator makes the broker create a missing
+// internal topic such as __consumer_offsets. A read-only lookup must not cause that. And while the creation is stuck on
+// ZooKeeper, each further lookup would block one of the broker's request handler threads.
 //
 // guardInternalTopic returns nil, nil to allow the lookup. A refusal is either one failed Result per key, or a gRPC status
 // error for the whole call.

@@ -29,10 +29,9 @@ func (s *CoordinatorService) readWithin(memory *reads.Memory) {
 	s.roster = inspect.NewRoster(s.cluster, memory)
 }
 
-// Call runs the given RPC method of s, and applies a priority and a memory limit. The RPC's requests to Kafka get a
-// lower priority than lookups, and the RPC fails if Kafka's responses exceed the limit set by [LimitResponses]. A plain
-// lookup (one without an explanation) is exempt from both rules. [Clusters] runs every RPC through this function, except
-// ListBrokers and ListClusters.
+// Call runs the given RPC method of s with a low priority and a memory limit. Its requests to Kafka yield to lookups, and
+// it fails if Kafka's responses exceed the limit set by [LimitResponses]. Neither applies to a lookup without an
+// explanation. [Clusters] uses Call for every RPC except ListBrokers and ListClusters.
 func Call[Request, Response any](
 	ctx context.Context, s *CoordinatorService, req Request, method func(*CoordinatorService, context.Context, Request) (*Response, error),
 ) (resp *Response, err error) {
