@@ -60,9 +60,8 @@ func missing(acl ACL) Cause {
 
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
-// refusal returns the Cause to report when a broker denies a request that needs DESCRIBE on CLUSTER. action names the
-// request, such as "list reassignments". Normally the Cause tells the user to grant that permission. If view.SeesAllGroups
-// is true, coordsvc already has the permission, and the Cause says so instead.
+// refusal returns the Cause to report when a broker denies an action that needs DESCRIBE on CLUSTER, such as "list
+// reassignments". The Cause tells the user to grant that permission, unless coordsvc already has it.
 func (view *View) refusal(action string) Cause {
 	if view.SeesAllGroups {
 		return Cause{Text: "the broker denied the request to " + action + ", although coordsvc has " + describeCluster.Permission(false)}
@@ -70,9 +69,9 @@ func (view *View) refusal(action string) Cause {
 	return missing(describeCluster)
 }
 
-// mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER. It returns false if the
-// request fails, or if the broker is too old to report permissions. False is the safe result, because
-// [Inspector.Unidentified] then tells the user that coordsvc could not verify the brokers' addresses.
+// mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER. If it can't find out,
+// it returns false. That is the safe result, because [Inspector.Unidentified] then warns that the brokers' addresses were
+// not verified.
 func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	const (
 		describeConfigs kafkawire.ACLOperations = 1 << 10

@@ -30,9 +30,8 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators asks the coordinator that a key's lookup returned whether it serves the key, and stores the answer
-// in [Explanation.AtCoordinator]. It does this for the finding PartitionsChanged, where that coordinator may not be the
-// one that coordsvc expected.
+// askOtherCoordinators handles the keys with the finding PartitionsChanged, whose lookups may have named an unexpected
+// coordinator. It asks that coordinator whether it serves the key, and stores the answer in [Explanation.AtCoordinator].
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
@@ -94,10 +93,9 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	}
 }
 
-// askShareCoordinator checks whether a share coordinator serves the partitions of the keys. The real keys
-// may name topics that don't exist, so it asks about made-up keys that hash to the same partitions. The
-// request needs the permission CLUSTER_ACTION. FindCoordinator needs the same permission for share keys, and
-// has already succeeded, so coordsvc has the permission.
+// askShareCoordinator checks whether a share coordinator serves the partitions of the keys. The real keys may name topics
+// that don't exist, so it asks about made-up keys that hash to the same partitions. The request needs CLUSTER_ACTION,
+// which coordsvc must have, or FindCoordinator would have failed for these keys.
 func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, view *View, node int32, all []*Explanation) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {

@@ -51,8 +51,8 @@ type Description struct {
 	// topic does not work.
 	ShareState *Explanation
 
-	// The next two fields hold the topics that are assigned to members (nil if there are too many), and the group's
-	// subscription (nil unless the group is stable). They are set only if the call has at most MaxDetailed keys.
+	// The field consumed lists the topics that are assigned to members, or is nil if there are too many. The field
+	// subscription is set only for a stable group. Both are nil if the call has more than MaxDetailed keys.
 	consumed     []kafkawire.GroupTopic
 	subscription *subscription
 }
@@ -167,9 +167,9 @@ var groupAPIs = []groupAPI{
 	}},
 }
 
-// describeGroups describes the groups by trying the API of each group type in turn. A group that no API finds normally
-// doesn't exist. But the broker may be too old to show groups without members, or may have a group type that coordsvc
-// doesn't support. In these cases, describeGroups sets DescriptionNotSeen instead.
+// describeGroups describes the groups by trying the API of each group type in turn. A group that no API finds is reported
+// as missing, unless it could still exist: the broker may be too old to show groups without members, or may have a group
+// type that coordsvc doesn't support. Such a group gets DescriptionNotSeen.
 func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, how detail) error {
 	if !speaks(lease, kafkawire.APIKeyDescribeGroups, 0) {
 		setNotSeen(all, tooOldForGroups)

@@ -27,9 +27,8 @@ type LookUp func(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, ke
 
 var errDoubtful = errors.New("another broker may have better results")
 
-// find looks up the keys at a broker with up-to-date metadata. If a key's error may be specific to that broker
-// ([Found.Doubtful]), find tries another broker. If the later attempts fail or time out, find returns the last doubtful
-// results instead of an error. The internal topic must exist.
+// find looks up the keys at a broker with up-to-date metadata. If a result is doubtful (see [Found.Doubtful]), it tries
+// another broker, and falls back to the last doubtful results if it gets nothing better. The internal topic must exist.
 func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Found, error) {
 	var doubtful atomic.Pointer[[]Found]
 	found, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]Found, error) {

@@ -40,8 +40,8 @@ type detail struct {
 
 func (d detail) maySee(topic string) bool { return IsInternal(topic) || d.maySeeTopic(topic) }
 
-// limit returns how many members or topics a description may name. For a call with at most MaxDetailed keys, the result is
-// the argument. For a larger call, the result is 1.
+// limit returns how many members or topics a description may name: the given number, or just 1 if the call has more than
+// MaxDetailed keys.
 func (d detail) limit(full int) int {
 	if d.full {
 		return full
@@ -78,9 +78,9 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
-// judgeMembers marks as Awaited the members that a rebalance is waiting for, mainly those that must give up partitions.
-// Some Kafka versions don't report these partitions, so it looks for an old member epoch instead. Members that are gaining
-// partitions also have an old epoch until their next heartbeat, so they are marked only if there is no other candidate.
+// judgeMembers marks as Awaited the members that a rebalance is waiting for, mainly those that must give up partitions. It
+// recognizes them by an old member epoch, because some Kafka versions don't report these partitions. Members that are
+// gaining partitions are marked only as a last resort, because their epoch is old anyway until their next heartbeat.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"

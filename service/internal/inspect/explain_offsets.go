@@ -13,9 +13,8 @@ import (
 // committed offsets only to see whether they advance, and never returns them to the caller.
 
 const (
-	// maxOffsetChecks limits the check for pending offsets. If a call has more keys than this, none of its
-	// groups is checked. The check sends separate requests for each group, and the broker threads that serve
-	// these requests also serve heartbeats.
+	// maxOffsetChecks is the most keys that a call may have for its groups to be checked for pending offsets. The limit
+	// exists because each group needs its own requests, which compete with heartbeats for the broker's threads.
 	maxOffsetChecks = 500
 	// maxNamedPartitions limits how many partitions the first OffsetFetch request for a group lists. Above the limit, the
 	// request asks for all committed offsets instead.
@@ -80,9 +79,9 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch sends one OffsetFetch request per group, and returns the groups that are still suspect. The callback "keep" picks
-// the partitions that make a group suspect, and the offsets to store for them in h. After an error, the groups that got no
-// response stay suspect too.
+// fetch sends one OffsetFetch request per group, and returns the groups that are still suspect. A group stays suspect if
+// it got no response, or if the function keep accepts one of its partitions. fetch stores the accepted partitions in h,
+// each with the offset that keep returned.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {

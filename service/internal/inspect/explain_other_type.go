@@ -21,8 +21,8 @@ func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 }
 
 // checkOtherType detects a mix-up of key types, such as a transactional id that was given as a group. It sets
-// Description.OtherType for each missing key that exists with the other type. It asks all working brokers, because looking
-// up the coordinator could create the other type's internal topic.
+// Description.OtherType for each missing key that exists with the other type. It asks all working brokers instead of
+// sending FindCoordinator, which could create the other type's internal topic.
 //
 // It skips calls with more than MaxDetailed keys. It also skips callers who may see only some keys (q.MaySee), because
 // that filter doesn't cover keys of the other type.

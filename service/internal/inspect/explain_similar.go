@@ -59,9 +59,9 @@ func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, 
 	}
 }
 
-// closest returns, for each key, the name in the lists that is the fewest typos away, or "" if none is close. It skips the
-// key itself, and the names that maySee rejects. On a tie, the first name in sort order wins. The second result is the
-// number of names searched. If ctx ends during a long search, the first result is nil.
+// closest returns, for each key, the other name in the lists that is the fewest typos away, or "" if none is close. It
+// considers only names that maySee accepts. It also returns how many names it searched. If ctx ends during a long search,
+// it gives up and returns no names.
 func closest(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {

@@ -19,9 +19,8 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// internalDefault returns the highest default min.insync.replicas among the brokers, or the zero value if no
-// internal topic inherits the default. readDefault needs such a topic, and an internal one is available
-// before the user topics are known.
+// internalDefault calls readDefault with an internal topic, so that it needn't wait for the list of user topics. It
+// returns the zero value if no internal topic inherits the default min.insync.replicas.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -30,9 +29,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. Where beginOwnDefaults found no value, it
-// asks the broker for the configs of the given topic, which must not override the default. That fallback is slower with
-// ZooKeeper, where coordsvc sends only one such request at a time.
+// readDefault returns the highest default min.insync.replicas of all brokers. It prefers the values from beginOwnDefaults,
+// and asks the remaining brokers for the configs of the given topic, which must not override the default. That fallback is
+// slow with ZooKeeper, where coordsvc sends only one such request at a time.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -52,9 +51,8 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 // The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not asked or
 // did not report one.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Some Kafka-compatible servers close the connection on a request for broker configs. So ask only the brokers that have
-	// answered such a request before. The pool sends one to verify each broker's id, so [pool.Cluster.Identified] tells
-	// which brokers have answered.
+	// Some Kafka-compatible servers close the connection on a request for broker configs. So ask only the brokers that the
+	// pool has identified, which normally means that they have already answered such a request.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request
 		nodes = nil
@@ -103,9 +101,9 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 	return resp.Resources[0].Settings, nil
 }
 
-// highestDefault returns the highest default min.insync.replicas among the given brokers. It asks each broker for the
-// configs of the given topic, which must inherit the default. The brokers' defaults differ while a rolling restart changes
-// the setting. Kafka applies the default of a partition's leader, and any of the brokers may become the leader.
+// highestDefault returns the highest default min.insync.replicas among the given brokers, whose defaults can differ during
+// a rolling restart. Kafka applies the default of a partition's leader, and any of these brokers may become the leader.
+// Each broker is asked for the configs of the given topic, which must inherit the default.
 //
 // Each broker first gets a small Metadata request, which shows whether it responds at all. A broker that may simply be
 // down is recorded in [Facts.Unread], and package verdict decides whether that matters. Other failures to read the configs

@@ -19,9 +19,8 @@ type Visibility struct {
 	Hidden []string
 	// Unlisted says why coordsvc could not find out which topics are hidden. If it is set, Hidden is not known.
 	Unlisted Cause
-	// Likely reports that probably no topic is hidden. It is a guess, and is set only along with Unlisted. The evidence is
-	// that coordsvc is authorized to describe a topic with a random name. In that case, only a DENY ACL for specific topics
-	// could hide a topic.
+	// Likely is a guess that no topic is hidden, and is set only along with Unlisted. The guess is made only if coordsvc may
+	// describe a topic with a random name, because then it would take a DENY ACL for specific topics to hide one.
 	Likely bool
 	// NoACLs reports that the brokers don't support Kafka's ACL APIs. Such brokers might still hide topics through another
 	// kind of authorization. NoACLs is set only if Unlisted is set too.
@@ -52,8 +51,8 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess estimates whether ACLs hide topics on a broker, when coordsvc could not list the hidden topics. The arguments are
-// the result of checking whether coordsvc may describe a topic with a random name.
+// guess estimates whether ACLs hide topics on a broker, for use when coordsvc can't find out for certain. It goes by
+// whether coordsvc may describe a topic with a random name. err is the error of that test.
 func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic

@@ -22,8 +22,8 @@ type storedTopics struct {
 
 // storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list.
 //
-// Concurrent calls share one DescribeLogDirs request, so the result may be based on another call's snapshot. If that one
-// is older than s, the request is repeated, because the result could miss a topic that a new ACL has hidden since.
+// Concurrent calls share one DescribeLogDirs request, so the response may have been compared with another call's snapshot.
+// If that snapshot is older than s, it may still list a topic that a new ACL now hides, so the request is repeated.
 func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt
@@ -69,9 +69,9 @@ func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snaps
 	return slices.Compact(resp.unknown), nil
 }
 
-// logDirs is a DescribeLogDirs response that keeps only the names of user topics that are on the broker's
-// disk, but not in a Metadata snapshot. Decode drops the rest right away, because the memory limit counts
-// the full response only during decoding.
+// logDirs is a DescribeLogDirs response that is reduced to a list of names: the user topics that the broker stores, but
+// that a Metadata snapshot doesn't list. Decode drops everything else right away, because the memory limit covers the full
+// response only while it is being decoded.
 type logDirs struct {
 	kafkawire.DescribeLogDirsResponse
 

@@ -106,8 +106,8 @@ type resizeCheck struct {
 	keys    []string
 	lookUp  LookUp
 
-	// turn is a lock that lets one broker at a time confirm a mismatch between coordinators and partition leaders (see
-	// compareCoordinators), because the first confirmation usually makes the others unnecessary.
+	// turn is the lock that a goroutine holds while it confirms a mismatch between coordinators and partition leaders. The
+	// goroutines take turns because the first confirmation usually makes the others unnecessary.
 	turn    chan struct{} // guards the fields below
 	topic   *Topic
 	changed bool
@@ -129,8 +129,9 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a function that looks up all of s.keys at one broker. Kafka logs every denial, so the function tries a
-// single key first, unless the ACLs already seem to permit these lookups. The given flag tracks whether they do.
+// lookUpAll returns a function that looks up all of s.keys at one broker. Kafka logs every denial, so the
+// function tries a single key first, unless *allowed says that the ACLs seem to permit these lookups. It
+// updates *allowed after the full lookup.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -163,8 +164,8 @@ func orDenial(found []Found, err error) error {
 	return nil
 }
 
-// causeOf converts the error of a lookup into a Cause. It sets Cause.Failed only if trying again may help. That is not the
-// case if Kafka denied the lookup, or if the error is final (see isFinal).
+// causeOf converts the error of a lookup into a Cause. Cause.Failed means that trying again may help, so it is not set if
+// Kafka denied the lookup or the error is final (see isFinal).
 func (s *resizeCheck) causeOf(err error) Cause {
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
@@ -178,9 +179,9 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether a lookup result for one of s.keys contradicts the leaders in every given copy of the topic.
-// The key's coordinator should be the leader of its partition, or not available if there is no leader. If no key got a
-// coordinator, the broker is probably just starting, so disagrees returns false.
+// disagrees reports whether the lookup result for one of s.keys contradicts every given copy of the topic. A result should
+// name the leader of the key's partition, or say "not available" if there is no leader. Other errors are ignored.
+// disagrees returns false if no key got a coordinator, because the broker is then probably just starting.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false
@@ -198,9 +199,9 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	return false
 }
 
-// confirm repeats a lookup whose coordinators didn't match the partitions' leaders, because a leader may just have
-// changed. It reports Changed only if the new lookup contradicts the Metadata from both before and after it. All requests
-// use the same connection. The result has the topic as it was last read.
+// confirm repeats a lookup whose coordinators didn't match the partitions' leaders, to rule out that a leader had just
+// changed. It reads the topic before and after the new lookup, on the same connection, and sets Resize.Changed only if the
+// lookup contradicts both copies. Resize.Topic is the last copy that it read.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

@@ -93,9 +93,9 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
-// askLeaders asks the leaders of a topic's partitions, in parallel, whether they serve these partitions as coordinators. It
-// skips the brokers listed in the last argument. It records the results, including failures, in topic.Responses. It returns
-// a Cause only if the check isn't possible, for example because coordsvc lacks a permission.
+// askLeaders asks the leaders of a topic's partitions, in parallel, whether they serve them as coordinators. It skips the
+// brokers in "except". Answers and failures go into topic.Responses. The returned Cause is set only if the check isn't
+// possible, for example because coordsvc lacks a permission.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)

@@ -123,8 +123,8 @@ const (
 	// brokers if possible.
 	requestsInFlight = 6
 
-	// With ZooKeeper, the first request names firstFromZooKeeper topics, which is also the minimum for nextSize. Later
-	// requests are sized to occupy the broker's request handler thread for about zooKeeperHold.
+	// With ZooKeeper, a request for topic configs should keep a broker thread busy for about zooKeeperHold. The number of
+	// topics per request starts at firstFromZooKeeper, and nextSize never lowers it below that.
 	firstFromZooKeeper = 100
 	zooKeeperHold      = 300 * time.Millisecond
 )
@@ -215,8 +215,9 @@ func nextSize(size int, worked time.Duration) int {
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted rechecks the topics that the given map marks as deleted, and updates their entries. A topic may just have
-// been too new for the broker that reported it as unknown, so confirmDeleted asks the one whose Metadata listed it.
+// confirmDeleted rechecks the topics that the map "read" marks as deleted, and updates their entries. A new topic can look
+// deleted to a broker that hasn't heard of it yet. So confirmDeleted asks the broker that supplied the snapshot s, which
+// lists these topics.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

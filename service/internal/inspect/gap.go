@@ -47,9 +47,8 @@ type Cause struct {
 	// Failed reports that the check failed, usually because a request failed. Trying again may help, unless
 	// the field Final is set.
 	Failed bool
-	// Overdue reports that the request failed with a [pool.OverdueError]. If the pool held the request back, a longer
-	// timeout won't help. The other two fields are copied from that error: ZooKeeper means that ZooKeeper is probably down,
-	// and Final means that retrying later won't help.
+	// Overdue reports that the request failed with a [pool.OverdueError], which a longer timeout usually won't fix. The
+	// fields ZooKeeper (it is probably down) and Final (retrying later won't help) are copied from that error.
 	Overdue, ZooKeeper, Final bool
 	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool

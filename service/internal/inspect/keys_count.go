@@ -19,8 +19,8 @@ import (
 type Count struct {
 	// Keys maps the index of a partition to its number of keys.
 	Keys map[int32]uint32
-	// Incomplete lists the brokers whose keys were not all counted. The field Gaps says why. If the topic's partitions are
-	// unknown, the reason is in the View's gaps instead.
+	// Incomplete lists the brokers whose keys were not all counted. The causes are in Count.Gaps, or in View.Gaps if the
+	// topic's partitions are unknown.
 	Incomplete []int32
 	Gaps       []Gap
 	// Cut reports that a failure, such as a timeout, kept a broker from returning its whole list (see [Keys.isCutShort]). It
@@ -65,9 +65,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// Check whether ACLs hide keys. Skip that if a leader has already allowed a request about a made-up transactional id,
-	// because coordsvc can then probably see all ids. Look only at the given nodes, because other goroutines may still be
-	// storing the other leaders' responses.
+	// Check whether ACLs hide keys, unless a leader has allowed our request about a made-up transactional id. In that case,
+	// coordsvc can probably see all ids. Read only the responses of the given nodes, because other goroutines may still be
+	// storing the rest.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)

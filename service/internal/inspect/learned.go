@@ -17,9 +17,9 @@ type learned struct {
 	voters   atomic.Pointer[partitions.Nodes]        // the last known quorum voters, to name them when the quorum is down
 }
 
-// learned returns the remembered facts about the cluster that the pool is connected to. After a long outage, the pool
-// starts over from the bootstrap addresses, which may now lead to another cluster. Until the pool knows which cluster it
-// has reached, learned returns no facts. The Inspector keeps the old facts meanwhile, in case the cluster is the same.
+// learned returns the remembered facts about the cluster that the pool is connected to. It returns no facts while the pool
+// is starting over after a long outage, because the bootstrap addresses may now lead to another cluster. If the cluster
+// turns out to be the same, the old facts apply again.
 func (i *Inspector) learned() *learned {
 	if i.cluster.MaySwitch() {
 		return new(learned)

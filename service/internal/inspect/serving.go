@@ -27,8 +27,7 @@ func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int3
 	return p.IfStoppedNow(stopping, t.MinInSync, cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// LostLeaders finds the running followers that have fallen out of an ISR of this topic. The result maps each such follower
-// to the leaders of the partitions in which that follower lags.
+// LostLeaders maps each running follower to the leaders of this topic's partitions in which it is out of sync.
 func (t *Topic) LostLeaders() partitions.LostLeaders {
 	lost := partitions.LostLeaders{}
 	t.addLostLeaders(lost)
@@ -105,8 +104,8 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 const refusalTimeout = 2 * time.Second
 
 // askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. It
-// retries rejected partitions for up to refusalTimeout, and sets late if it had to retry. If it gets no usable answer, the
-// Cause says why.
+// retries rejected partitions for up to refusalTimeout. It returns the cause if it got no usable answer, and whether it
+// had to retry.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -148,9 +147,9 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	}
 }
 
-// probeLeader asks a leader whether it serves the partitions in indexes, and may ask again if the response is late (see
-// askTwice). A late share coordinator is not asked again: it is usually waiting for a commit, which would delay the second
-// attempt too.
+// probeLeader asks a leader whether it serves the partitions in indexes. If the response is late, it may ask again (see
+// askTwice). A late share coordinator is not asked again, because it is usually waiting for a commit, which would hold up
+// a second request too.
 func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	ask := func(ctx context.Context, lease *pool.Lease) (Cause, error) {
 		return i.askLeaderOn(ctx, lease, view, topic, node, indexes)
@@ -201,9 +200,8 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// A failed follower explains a missing response, because the leader answers only after its earlier writes are
-		// committed. Without such a follower, the silence could hide a refusal to serve the partitions, so record that
-		// coordsvc could not check them.
+		// The silence could hide a refusal to serve the partitions, so record that coordsvc could not check them. That isn't
+		// needed if a failed follower explains the silence: the leader answers only after its earlier writes are committed.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -244,9 +242,10 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation gives a broker time to create the share coordinator's partitions, which can take seconds. If the broker
-// refuses or is loading only new partitions, it marks them as [partitions.CannotTell], and returns a Cause that says so. A
-// partition is new during its first leader epoch. Such a partition started out empty, so loading it can't have failed.
+// allowForCreation avoids a false alarm while a broker creates the share coordinator's partitions, which can
+// take seconds. If all the partitions that the broker refuses or is loading are new, it marks them as
+// [partitions.CannotTell], and returns a Cause. New means in the first leader epoch: such a partition
+// started out empty, so loading it can't have failed.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
@@ -290,9 +289,8 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership finds out why a broker has refused to serve some partitions, and has named another broker as their
-// coordinator. The argument "indexes" holds the numbers of these partitions. checkLeadership asks the refusing broker for
-// Metadata, and updates each partition's entry in t.Responses as follows.
+// checkLeadership finds out why a broker has refused the partitions with the given indexes, and named another coordinator
+// for them. It reads that broker's own Metadata, and updates t.Responses:
 //
 //   - If the broker no longer leads the partition, or if Metadata can't be read, the entry becomes HasLeft.
 //   - If the broker still leads the partition, the broker must be hashing keys with an old partition count (see
@@ -339,9 +337,9 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns one key for each of the given partitions, which must be sorted. Each key hashes to its partition, and
-// no real client uses it. If a limited search finds no such key, probeKey stands in, although it may hash elsewhere. That
-// can happen if Metadata left out partitions, so that t.Size() is too small.
+// madeUpKeys returns, for each of the given partitions, a key that hashes to it and that no real client uses. The indexes
+// must be sorted. If Metadata left out partitions, t.Size() is too small, and some indexes may have no such key. Those get
+// probeKey, which may hash elsewhere.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 	keys := fill(make([]string, len(indexes)), probeKey)

@@ -24,8 +24,8 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 }
 
 // shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions. The wait is
-// longer on a slow network. If the call's deadline is far away, the wait can grow to a third of the remaining time. The
-// rest is left for the call's other requests.
+// longer on a slow network. A distant deadline lengthens it too, but only to a third of the remaining time, because the
+// call has other requests to send.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
 	// A share coordinator confirms that it serves a partition only after its pending commits finish. While a
@@ -42,9 +42,8 @@ func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) tim
 // probeShares asks a broker whether it serves the share keys, like [pool.Lease.Probe]. The keys must all name the same
 // existing topic.
 //
-// An error, such as a timeout, doesn't mean that the broker is unhealthy. A broker that serves a key may be slow to
-// respond, because it first waits until earlier writes to the partition are committed. That wait blocks no broker thread.
-// A broker that doesn't serve the key responds immediately.
+// A timeout or other error doesn't mean that the broker is unhealthy. Before it responds about a key that it serves, it
+// waits for earlier writes to the partition to commit, without blocking a thread. It refuses other keys immediately.
 func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout time.Duration) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
@@ -84,9 +83,9 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the partition's error code in resp, if it shows whether the broker serves the partition, or that
-// access was denied. Other codes are inconclusive, and become a Go error. For example, COORDINATOR_NOT_AVAILABLE may just
-// mean that a write timed out.
+// shareCode returns the partition's error code from resp. It fails if the code is inconclusive: it neither
+// shows whether the broker serves the partition, nor denies access. For example, COORDINATOR_NOT_AVAILABLE
+// may just mean that a write timed out.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {

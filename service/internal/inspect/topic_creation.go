@@ -14,9 +14,8 @@ import (
 // may create the topic in ZooKeeper therefore first looks up just one key, the "trial key". The pool sends only one such
 // request at a time.
 
-// trialKeyTimeout is how long CheckCreation waits for the lookup of the trial key. If the lookup takes longer,
-// CheckCreation reads Metadata to see whether the internal topic exists. CheckCreation doesn't start with Metadata,
-// because that response can be megabytes long.
+// trialKeyTimeout is how long CheckCreation waits for the lookup of the trial key, before it reads Metadata to see whether
+// the internal topic exists. Metadata is only the fallback, because its response can be megabytes long.
 const trialKeyTimeout = 500 * time.Millisecond
 
 // MayCreateTopic reports whether a lookup of key type t might make a broker contact ZooKeeper, to create that key type's
@@ -55,9 +54,9 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup tells the pool to stop waiting for an unanswered lookup whose response must have been lost. A lookup
-// blocks a broker thread only until ZooKeeper has created the internal topic, so the wait is pointless once the broker
-// lists that topic. We ask the broker that received the lookup, because brokers learn of a new topic at different times.
+// checkLostLookup makes the pool stop waiting for an unanswered lookup if the internal topic now exists. A lookup blocks a
+// broker thread only until ZooKeeper has created that topic, so the response must have been lost. We ask the broker that
+// received the lookup, because brokers learn of a new topic at different times.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -76,12 +75,13 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey tests whether a lookup hangs because the broker needs ZooKeeper to create the internal topic. It normally
-// looks up just the first key, and only if that could create the topic (see [Inspector.MayCreateTopic]).
+// lookUpTrialKey tests whether a lookup would hang while the broker waits for ZooKeeper to create the internal topic. The
+// test is a real lookup, normally of just the first key. It is skipped if a lookup can't cause such a wait (see
+// [Inspector.MayCreateTopic]).
 //
-// The result harmless reports whether the caller can look up the keys without the risk of blocking a broker thread. If
-// not, err says why. An error that is unrelated to ZooKeeper may still count as harmless. The test takes at most half of
-// the time that is left in ctx.
+// It returns true if the caller can look up the keys without the risk of blocking a broker thread, even if the test met an
+// unrelated error. Otherwise it returns false with the error that points to the risk. The test takes at most half of the
+// time that is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

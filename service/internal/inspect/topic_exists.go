@@ -56,9 +56,9 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 	return absence, err
 }
 
-// AwaitTopicAbsent is like TopicAbsent, but waits out an outage, as a lookup does: while no broker can be reached, it
-// retries until ctx ends. It doesn't retry if no broker has ever responded. The bootstrap addresses may then be wrong, and
-// "coordsvc watch" and the console should show the error without delay.
+// AwaitTopicAbsent is like TopicAbsent, but retries during an outage until ctx ends, as a lookup does. It retries only if
+// some broker has responded before. Otherwise the bootstrap addresses may be wrong, and "coordsvc watch" and the console
+// should show the error at once.
 func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	const retryAfter = 250 * time.Millisecond
 
@@ -237,9 +237,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a request that asks one broker about the keys, probesPerRound at a time, until some broker serves or
-// is loading one of them. The requests to all brokers share the flag *serves to signal that. The result holds the keys
-// that Kafka denied, with their error codes.
+// probeUntil returns a request that asks one broker about the keys, probesPerRound at a time. If the broker serves or is
+// loading a key, the request sets *serves, which also ends the probing of the other brokers. Its result maps each key that
+// Kafka denied to the error code.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

@@ -250,9 +250,9 @@ func (view *View) resetEvidence() {
 	}
 }
 
-// checkAuthorizer asks whether the broker has an authorizer, if old Metadata leaves that in doubt. Metadata before v8
-// doesn't show coordsvc's permissions, and before v10 a denied topic can look like a missing one. A broker without an
-// authorizer denies nothing, so its Hidden topics become Missing.
+// checkAuthorizer asks whether the broker has an authorizer. Without one, nothing is denied, so Hidden topics become
+// Missing. Only old brokers need this check: Metadata before v8 doesn't show coordsvc's permissions, and before v10 a
+// denied topic can look like a missing one.
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
@@ -300,9 +300,8 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	return view.noteConfigsFailure(err)
 }
 
-// noteConfigsFailure decides whether a call can go on after a request for topic configs has failed. If the call can,
-// noteConfigsFailure records the cause in the view and returns nil. Otherwise it returns err. A call can go on after a
-// timeout that ZooKeeper has probably caused, and in the two cases below.
+// noteConfigsFailure handles the error of a request for topic configs, and returns it if the call must fail. In the two
+// cases below, and after a timeout that ZooKeeper has probably caused, it records the cause in the view and returns nil.
 //
 //   - A broker still hasn't answered an earlier request, usually because ZooKeeper is down.
 //   - The connection was closed, perhaps by a proxy that blocks this API.
@@ -339,8 +338,8 @@ func (view *View) topics() []*Topic {
 	return list
 }
 
-// names returns the names of the topics that are in the given state, for a request for their configs. It leaves out a
-// topic if Kafka has recently denied coordsvc access to that topic's configs.
+// names returns the topics in the given state whose configs coordsvc should request. It leaves out those for which Kafka
+// has recently denied that request.
 func (view *View) names(state TopicState) (names []string) {
 	for i := range view.Topics {
 		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {
@@ -353,8 +352,8 @@ func (view *View) names(state TopicState) (names []string) {
 // addSettings adds the topic configs to a view. While the request is in flight, addSettings calls whileWaiting, which may
 // change the view.
 //
-// If ZooKeeper is down, the request hangs, and must give up early enough for the call to report the outage. So ctx must
-// carry the call's own deadline, not the deadline of a read that several calls share.
+// ctx must carry the call's own deadline, not that of a read that several calls share. The request hangs if ZooKeeper is
+// down, and must then give up early enough for the call to report the outage.
 func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting func()) error {
 	if view.Redpanda {
 		whileWaiting()
@@ -391,9 +390,8 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting fu
 	return nil
 }
 
-// reportHidden adds a gap (a fact that coordsvc could not check) for each Hidden topic, and for each Present
-// topic whose min.insync.replicas is unknown. It skips the topics that [View.correctMissing] marked as
-// Hidden, which already have a gap.
+// reportHidden adds a gap (a fact that coordsvc could not check) for each Hidden topic, and for each Present topic whose
+// min.insync.replicas is unknown. It doesn't repeat the gaps that [View.correctMissing] has added.
 func (view *View) reportHidden() {
 	for i := range view.Topics {
 		t := &view.Topics[i]

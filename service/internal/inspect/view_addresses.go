@@ -43,8 +43,9 @@ func (view *View) MayBeDown(p *AddressProblem) bool {
 	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
 }
 
-// askNodeOrAddress is like askNode, but after an [AddressProblem] it settles for a different broker. It then asks whoever
-// responds at the node's advertised address, or any broker if that address is known to be unreachable.
+// askNodeOrAddress is like askNode, but falls back to another broker if the node has an [AddressProblem].
+// The fallback is whichever broker responds at the node's advertised address. If that address is known to be
+// unreachable, any broker will do.
 func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
 	p, isAddressProblem := errors.AsType[*AddressProblem](err)
@@ -79,9 +80,9 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified discards responses that may have come from the wrong broker. It acts only while the pool has paused
-// verifying addresses, after a request for a broker's id has failed. It then forgets which partitions the unverified
-// brokers refused to serve, and marks those brokers as not checked if they count as responding.
+// distrustUnidentified discards responses from unverified addresses, which may lead to the wrong broker. It forgets which
+// partitions were refused there, and marks the brokers that seemed to respond as not checked. It acts only while the pool
+// has paused verifying addresses (see [pool.Cluster.IDsPaused]).
 //
 // Some Kafka-compatible servers never answer the request for a broker id. So if the pool has verified no broker at all,
 // only the brokers that refused a partition are marked.
@@ -120,17 +121,16 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// canCheckAddress reports whether coordsvc can and should use the keys that a broker lists to verify the broker's address.
-// That works only if the server assigns keys to partitions as Kafka does, which rules out Redpanda and [Unlisted] topics.
-// It isn't needed if the pool has already verified the address.
+// canCheckAddress reports whether the broker's address is still unverified, and can be verified from the keys that the
+// broker lists. That requires Kafka's way of assigning keys to partitions, which rules out Redpanda and [Unlisted] topics.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// findAddressProblem checks whether the node's address leads to another broker. The caller passes the groups or
-// transactional ids that were returned from that address. A few of these keys are used to identify the broker that
-// responded (see [pool.Lease.Identify]). The result is nil if the address is right, or if the check is inconclusive.
+// findAddressProblem checks whether the node's address leads to another broker. It identifies that broker from a few of
+// the keys in list, which must have come from that address (see [pool.Lease.Identify]). It returns nil if the address is
+// right, or if it can't tell.
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -142,8 +142,8 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// A list that is already known to be incomplete needs no check, unless the cause is that the broker doesn't serve some
-	// partitions that it should lead. That is a typical sign that coordsvc reached the wrong broker.
+	// Don't check a list that is already known to be incomplete. The exception is a broker that doesn't serve some of its
+	// partitions, because that is a typical sign that coordsvc reached the wrong one.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -156,9 +156,9 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals checks whether a coordinator only seems to reject its keys, because its address leads to another broker.
-// If the address is wrong, checkRefusals reports each key as Unreachable. The argument "node" is the coordinator's id, and
-// "refused" has one Explanation for each rejected key.
+// checkRefusals checks whether the keys that a coordinator seems to reject were really sent to another broker, because the
+// coordinator's address is wrong. If so, it marks each of these keys as Unreachable. The argument node is the
+// coordinator's id.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
@@ -182,9 +182,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists empties a broker's list of keys and marks it incomplete if another broker returned the same list,
-// which means that both addresses lead to one broker. It spares the leader of the first key's partition. checkList alone
-// can miss such a wrong address, if coordsvc isn't authorized to describe the keys.
+// dropDuplicateLists discards a broker's list of keys, and marks it incomplete, if another broker returned the same list.
+// Both addresses then lead to one broker. It spares the leader of the first key's partition. checkList can miss such a
+// wrong address if coordsvc isn't authorized to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

@@ -22,8 +22,8 @@ type viewPlan struct {
 	// It runs again if currentView has to read the view a second time.
 	complete func(context.Context, *View) error
 	quorum   quorumUse
-	// askAll makes currentView ask every broker for its broker list. If askAll is false, currentView asks a few random
-	// brokers, and the brokers that viewPlan.concerned returns. It then asks the rest only if it sees a sign of a fault.
+	// askAll makes currentView ask every broker for its broker list. Otherwise, unless there is a sign of a fault, it asks
+	// only a random few, plus those that viewPlan.concerned returns.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
 	// rollWait is how long currentView waits for a broker to return its broker list. Zero means minSilence.
@@ -93,9 +93,8 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned gets a view from a broker with up-to-date metadata, and adds more facts to it with plan.complete. It reuses
-// the roll call's view if there is one. To save a request, it may use the response to a concurrent call's Metadata
-// request, if that was sent after the time began.
+// readPlanned gets an up-to-date view, from the roll call if possible, and adds more facts to it with plan.complete.
+// plan.read may share another call's Metadata request, but only one that was sent after the given time.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -146,9 +145,9 @@ func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes records that Kafka will allow coordsvc's probes, if the view shows that ACLs don't restrict coordsvc. A
-// probe is a request about made-up keys. Without this record, probeIfAllowed first tries a single key, because Kafka logs
-// every key that it denies. With this record, probeIfAllowed sends all keys at once, which saves a round trip.
+// allowProbes lets probeIfAllowed send all keys at once if the view shows that ACLs don't restrict coordsvc.
+// That saves a round trip. A probe (a request about made-up keys) otherwise starts with a single key,
+// because Kafka logs every key that it denies.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

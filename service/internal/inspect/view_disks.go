@@ -30,9 +30,9 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting tells a failed disk from a restart. With ZooKeeper, both can leave a broker with only offline replicas,
-// so it asks each such broker for Metadata. One that confirms an offline replica of its own is added to view.lostDisks,
-// and the others to view.restarting.
+// findRestarting finds out whether brokers with only offline replicas are restarting or have a failed disk. With ZooKeeper
+// the two can look the same, so it asks each of these brokers for Metadata. A broker that reports one of its own replicas
+// as offline is added to view.lostDisks, and the rest to view.restarting.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {

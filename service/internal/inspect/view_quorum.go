@@ -106,9 +106,8 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 // quorumFor adds twice the duration of the call's first request.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the controller quorum, in at most half of the remaining time. Unless the
-// caller passes quorumAlways, it returns nil without asking if first.view shows that coordsvc lacks
-// permission or that the cluster is Redpanda.
+// quorumFor reads the state of the controller quorum, in at most half of the remaining time. If coordsvc is known to lack
+// permission, or the cluster is Redpanda, it returns nil without asking. Pass quorumAlways to ask anyway.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	// DescribeQuorum needs DESCRIBE on CLUSTER. Listing all groups needs the same permission, so SeesAllGroups shows whether
 	// coordsvc has it.
@@ -126,7 +125,7 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 }
 
 // sharedQuorum returns the state of the controller quorum. Concurrent calls share one read from Kafka. To keep the result
-// fresh, sharedQuorum never uses a read that started before the given time.
+// fresh, a call uses only a read that started after the time in the argument "began".
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
 	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
 	// would need another connection.
@@ -146,9 +145,9 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		// Send more copies of the request while there is no response. Silence doesn't prove that the quorum is down, because
-		// the broker may be cut off from the controllers, or a proxy may have lost the response. Short intervals give even the
-		// last copy time to complete. The limit of two per broker leaves a connection to each for other work.
+		// Send the request again while there is no response, because the quorum may be fine: the broker may be cut off from
+		// the controllers, or a proxy may have lost the response. The intervals are short, so that even the last request has
+		// time to complete. The limit per broker leaves a connection free for other work.
 		const maxRequests, perBroker = 4, 2
 		requests := min(maxRequests, perBroker*max(1, len(sources)))
 		return askHedged(ctx, i.cluster, sources, requests, enough/maxRequests, i.quorumWait.timed(readQuorum))
@@ -176,9 +175,9 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum keeps a call from skipping the check of the controller quorum by mistake. The call may have asked only
-// brokers that lack DescribeQuorum. If the pool now knows one that supports it, the skipped check becomes a failed read.
-// Call this as late as possible, because the pool may still be connecting to such a broker.
+// requireQuorum marks the check of the controller quorum as failed if it was skipped although some broker supports
+// DescribeQuorum. That can happen in a call that asked only brokers without this API. Call requireQuorum as late as
+// possible, because the pool may still be connecting to a broker that supports it.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 	if wasSkipped && i.quorumDescribers() != nil {
@@ -197,9 +196,9 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
-// A quorumWait measures how long our requests for the state of the controller quorum have gone unanswered, not counting
-// the wait for a connection. The clock keeps running if a request times out and the next follows soon, because concurrent
-// calls share the requests, and a call may wait through several in a row.
+// A quorumWait measures how long our requests for the state of the controller quorum have gone unanswered. The wait for a
+// connection doesn't count. Concurrent calls share the requests, and one call may wait through several of them. So the
+// clock keeps running if a request times out and the next follows soon.
 type quorumWait struct {
 	mu           sync.Mutex
 	inFlight     int
@@ -246,8 +245,8 @@ func (w *quorumWait) duration() time.Duration {
 	return time.Since(w.since)
 }
 
-// refusalSince returns the error with which a broker reported that the quorum has no leader. It returns nil unless the
-// latest response had such an error, and arrived no earlier than began.
+// refusalSince returns the error of the latest response, if that error shows that the quorum has no leader. It ignores a
+// response that arrived before the time "began", and returns nil if there is no such error.
 func (w *quorumWait) refusalSince(began time.Time) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -283,9 +282,8 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 	return NewQuorum(&resp)
 }
 
-// showsZooKeeper reports whether the broker is certainly Kafka with ZooKeeper. Such a broker supports LeaderAndIsr, or is
-// too old for ApiVersions. [pool.Lease.UsesZooKeeper] is less strict. That method also accepts any server that supports
-// only old Metadata versions, as some Kafka-compatible servers do.
+// showsZooKeeper reports whether the broker is certainly Kafka with ZooKeeper. It is stricter than
+// [pool.Lease.UsesZooKeeper], which is also true for Kafka-compatible servers that support only old Metadata versions.
 func showsZooKeeper(lease *pool.Lease) bool {
 	const leaderAndIsr = 4
 	return lease.Offers(leaderAndIsr) || !lease.Offers(kafkawire.APIKeyAPIVersions)

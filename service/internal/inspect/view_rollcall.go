@@ -28,8 +28,8 @@ type rollCall struct {
 	// sources are the brokers whose metadata is up to date (see chooseSources and dropBehind), in random order. The one that
 	// sent the call's first Metadata response comes last, because it may still be busy with an earlier request.
 	sources []int32
-	// view is the View that was built from the call's first Metadata response, or nil if it may be out of date. It counts as
-	// up to date if its broker is among the sources, and has returned the same broker list again.
+	// view was built from the call's first Metadata response. It is nil if that response may be out of date (see
+	// chooseSources).
 	view *View
 }
 
@@ -62,9 +62,8 @@ type firstResponse struct {
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
-		// Remember right away that the cluster uses KRaft, so that concurrent lookups can skip [Inspector.CheckCreation]. That
-		// check protects brokers that use ZooKeeper, and isn't needed with KRaft. A lookup that runs the check may have to
-		// queue for a connection twice: once for the check, and once for its keys.
+		// Remember right away that the cluster uses KRaft, so that concurrent lookups can skip [Inspector.CheckCreation]. Only
+		// ZooKeeper clusters need that check, and it can make a lookup queue for a connection twice.
 		if !lease.UsesZooKeeper() {
 			i.learned().kraft.Store(true)
 		}
@@ -89,9 +88,8 @@ func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstR
 	return r
 }
 
-// extendRollCall asks the given brokers for their broker lists, and adds the replies to r. If any reply in r is an error
-// or differs from the call's first Metadata response, it also asks the rest of the brokers in that response. See
-// askForLists for which ones are skipped.
+// extendRollCall asks the given brokers for their broker lists, and adds the replies to r. If a broker has failed or the
+// lists disagree, it asks the remaining brokers too, except those that askForLists skips.
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
@@ -133,9 +131,9 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	r.chooseSources()
 }
 
-// awaitDNS waits for a DNS lookup that is holding up the dial to a broker, for at most half of the call's remaining time.
-// It returns true if there was such a lookup and it has ended. askForLists gives each broker only a short time, so without
-// this extra wait, slow DNS would make the broker seem unresponsive even in a call with a long timeout.
+// awaitDNS gives a broker extra time if DNS is holding up the dial, so that slow DNS doesn't make the broker seem
+// unresponsive during the brief wait in askForLists. It uses at most half of the call's remaining time, and reports
+// whether a DNS lookup ended while it waited.
 func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 	const poll = 100 * time.Millisecond
 
@@ -183,8 +181,8 @@ func (r *rollCall) isUnanimous() bool {
 	return true
 }
 
-// chooseSources sets r.sources to the brokers whose metadata is up to date: those that have replied, and are listed in
-// every reply. It also sets r.view to the View from the call's first Metadata response, or to nil if that may be stale.
+// chooseSources sets r.sources to the brokers whose metadata is up to date, meaning that they have replied and that every
+// reply lists them. It also sets r.view from the call's first Metadata response, or to nil if that response may be stale.
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 	r.view = nil
@@ -197,8 +195,8 @@ func (r *rollCall) chooseSources() {
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
-// listedByAll filters the given nodes. It keeps a node only if the node is in the broker list of every reply. It skips
-// replies that have no list, and replies that repeat the list from the call's first Metadata response.
+// listedByAll returns those of the given nodes that appear in the broker list of every reply. It ignores a list that is
+// empty, or is the same as in the call's first Metadata response.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
 		if !slices.Equal(reply.listed, r.first.nodes) {
@@ -310,8 +308,8 @@ func (view *View) sources() []int32 {
 	return view.roll.sources
 }
 
-// quickerThan returns the view's brokers, without the slow ones: those that timed out, or took d or longer, when asked for
-// their broker list. If all brokers with up-to-date metadata are slow, it returns all brokers.
+// quickerThan returns the view's brokers, except those that timed out or took at least d to return their broker list. If
+// that would leave no broker with up-to-date metadata, it returns them all.
 func (view *View) quickerThan(d time.Duration) partitions.Nodes {
 	isQuick := func(node int32) bool {
 		reply := view.roll.replies[node]

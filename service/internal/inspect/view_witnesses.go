@@ -12,9 +12,8 @@ import (
 // square of the cluster size. Calls such as ok-to-stop do it anyway, because they need the state of each broker. Most
 // other calls ask only a few brokers, called witnesses, and ask the rest only if they see a sign of a fault.
 
-// fewWitnesses is the size of the sample of brokers that coordsvc asks for their broker lists, when it doesn't ask all
-// brokers. In addition to the sample, coordsvc asks the brokers that matter to the call, such as the replicas of a key's
-// partition (see viewPlan.concerned).
+// fewWitnesses is how many brokers coordsvc asks for their broker lists when it doesn't ask them all. They come on top of
+// those that matter to the call, such as the replicas of a key's partition (see viewPlan.concerned).
 const fewWitnesses = 5
 
 // witnesses chooses which brokers to ask first for their broker lists. It normally returns a small sample. It returns all
