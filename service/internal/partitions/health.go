@@ -91,9 +91,9 @@ func (p *Partition) Blocking(e *Evidence) Nodes {
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }
 
-// onFailedDisks returns the replicas that are offline although their brokers are running. With ZooKeeper, the list of
-// offline replicas can be left over from when a broker was down. So a replica doesn't count if it is in the ISR and the
-// partition has a leader.
+// onFailedDisks returns the replicas that are offline although their brokers are running. It skips a replica
+// that is in the ISR of a partition with a leader. With ZooKeeper, such a replica can still be listed as
+// offline from when its broker was down.
 func (p *Partition) onFailedDisks(running []int32) (nodes []int32) {
 	for _, node := range p.Offline {
 		works := p.Leader != kafkawire.NoNode && slices.Contains(p.InSync, node)

@@ -68,8 +68,8 @@ type Outage struct {
 	evidence    *Evidence
 }
 
-// Outage returns the nodes that are failing. It leaves out the ignored nodes, which the operator knows to be lost and
-// should not be told to start. An ignored broker in the state BrokerSilent is still included.
+// Outage returns the nodes that are failing. The ignored nodes are those that the operator knows to be lost, and should
+// not be told to start. They are left out unless their state is BrokerSilent.
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 	return Outage{
@@ -106,9 +106,9 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether [Outage.Advice] also covers controllers that are down, and brokers that are cut
-// off from the controllers. The advice needs those steps because restarting an unresponsive broker is safe
-// only after all other nodes are back.
+// CoversAll reports whether [Outage.Advice] also covers stopped controllers, and brokers that are cut off
+// from the controllers. The advice may include them because an unresponsive broker is safe to restart only
+// after all other nodes are back.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to
@@ -181,9 +181,9 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. A broker that keeps up
-// is not cut off from the controllers, even if it is missing from Metadata. Such a missing broker has probably just been
-// unfenced, and the other brokers don't know that yet.
+// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log, which shows that they
+// are not cut off from the controllers. If such a broker is missing from Metadata, it has probably just been unfenced, and
+// the other brokers don't know that yet.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".

@@ -84,9 +84,9 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
-		// LISTENER_NOT_FOUND means that the leader lacks the listener that coordsvc uses, but Kafka 2.0 to 2.6 also returns it
-		// for a dead leader. Metadata v10 rules out those releases. Below v10, assume that the leader is alive only if an
-		// in-sync replica is online.
+		// LISTENER_NOT_FOUND means that the leader is alive, but lacks the listener that coordsvc uses. However, Kafka 2.0 to
+		// 2.6 also returns it for a dead leader. So below Metadata v10, which could be one of those releases, trust the error
+		// only if an in-sync replica is online.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
@@ -188,9 +188,8 @@ func (p *Partition) Hosts(brokers []int32) bool { return len(both(p.Replicas, br
 func (p *Partition) Lagging() []int32 { return without(p.Replicas, p.InSync) }
 
 // ToStart returns the brokers to start so that a leaderless partition gets a leader again. Normally these are the in-sync
-// replicas that are offline. But some Kafka versions, such as 4.1 and later, empty the ISR when its last replica stops.
-// ToStart then returns all offline replicas, although some of them may lack records. If no replica is offline, it returns
-// all replicas.
+// replicas that are offline. If there are none, it falls back on other replicas, which may lack records. That fallback is
+// needed because some Kafka versions, such as 4.1 and later, empty the ISR when its last replica stops.
 func (p *Partition) ToStart() []int32 {
 	if offline := both(p.InSync, p.Offline); len(offline) > 0 {
 		return offline
