@@ -28,10 +28,10 @@ type (
 	optionalKey struct{}
 )
 
-// BeginCall returns the context for one API call, and a function, end, to run when the call is over. Kafka requests with
-// this context have a lower priority than coordinator lookups. Their responses count against the memory limit until end
-// runs. If a response does not fit, the context is canceled, and end returns a MemoryError. The caller must then discard
-// the call's result. An [Optional] read that does not fit fails without canceling the call.
+// BeginCall returns the context for one API call, and the function "end", which must run when the call is over. The call's
+// Kafka requests have a lower priority than coordinator lookups, and their responses count against the memory limit until
+// the call ends. If a response does not fit, the context is canceled, "end" returns a MemoryError, and the caller must
+// discard the call's result. An [Optional] read fails without canceling the call.
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
 	c := &call{Account: Account{memory: m}, held: map[any]use{}}
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
@@ -113,8 +113,8 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// Add what this call already holds to Need only if no other call holds memory. Concurrent calls change the order of this
-	// call's reads, and thus how much it holds at once, so the sum would mislead.
+	// Add the memory that this call already holds to Need, unless other calls hold memory too. Their presence changes the
+	// order of this call's reads, so the sum would not show what the call needs on its own.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

@@ -15,9 +15,9 @@ import (
 // second read (see the field bypass). A call never gets the result of a read that started before the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared that urgent calls, such as ok-to-stop, use while a list call (see [ForList]) holds a large
-	// result for the same ID. Only maxLargeResults such results may be in use per ID, and a list call can hold one for a
-	// long time while it waits for a hung broker.
+	// bypass is a second Shared that keeps urgent calls, such as ok-to-stop, from waiting behind list calls (see [ForList]).
+	// Only maxLargeResults large results may be in use per ID, and a list call that waits for a hung broker can hold one for
+	// a long time.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -66,13 +66,13 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time that the result of a finished read stays available. It is kept only for calls that began
-	// before the read started, but had to read something else first.
+	// keepFor is the longest time that the result of a finished read stays available. A call may reach the read late,
+	// because it had to read something else first. It can still use the result if the call began before the read started.
 	keepFor = 5 * time.Second
 
-	// maxLargeResults is how many large results may be in use at once for each ID of a [Shared]. Without a limit, they would
-	// pile up while calls that began at different times wait for a hung broker. At the limit, the next read waits, and new
-	// calls share it. Shared.bypass keeps its own count, and the limit drops to one if memory is tight.
+	// maxLargeResults is how many large results may be in use at once for each ID of a [Shared]. It keeps them from piling
+	// up while calls wait for a hung broker. At the limit, new calls wait and share the next read. The limit drops to one if
+	// memory is tight, and applies separately to Shared.bypass.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
@@ -90,14 +90,14 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList returns a context for a list call, which means ListKeys or ListPartitions. List calls must not delay more urgent
-// calls, such as ok-to-stop. So while a list call holds a large result, an urgent call starts a separate read, instead of
-// waiting for that result to be released (see Shared.bypass).
+// ForList marks a context as that of a list call (ListKeys or ListPartitions), which must not delay more urgent calls such
+// as ok-to-stop. While a list call holds a large result, those calls start a separate read instead of waiting for its
+// release (see Shared.bypass).
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
-// Get returns the result of a read from Kafka for id. began is when the calling RPC began, and Get uses only a read that
-// started after that time. Get shares such a read with other calls if it can, and otherwise starts one with the given
-// [Reader]. Several calls may get the same value, so they must not modify it.
+// Get returns the result of a read from Kafka for id. If possible, it shares a read with other calls, so callers must not
+// modify the value. Otherwise it starts one with the given [Reader]. Get never uses a read that started before the given
+// time, which is usually the start of the calling RPC.
 func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
 		of *Shared[ID, T]
@@ -133,9 +133,8 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 	return value, err
 }
 
-// noteWait records in ctx how long a call has waited for the shared read, and why. The cause is normally
-// [waits.SharedRead]. But if the read itself spent at least half of that time waiting for one thing, such as memory,
-// noteWait records that cause instead.
+// noteWait records in ctx how long a call has waited for the shared read. If the read itself was held up by one thing,
+// such as memory, for at least half of that time, the wait is blamed on that. Otherwise its cause is [waits.SharedRead].
 func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
@@ -187,8 +186,8 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
-// join adds a call to the users of a read, and returns that read. So that the result is fresh, the call shares the latest
-// read only if it started after the call began. Otherwise the call gets the next one, which hasn't started yet.
+// join adds a call to the users of a read, and returns that read. To keep the result fresh, it picks a read that started
+// after the call began, or else one that has yet to start.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -296,8 +295,8 @@ func (s *Shared[ID, T]) startPending(id ID) *sharedRead[T] {
 	return r
 }
 
-// forget makes the latest result for id unavailable to further calls. It does so only if that result's read started at the
-// given time, so that a newer result stays available.
+// forget stops further calls from sharing a result. The read is identified by id and by its start time, so that a newer
+// result for the same id stays available.
 func (s *Shared[ID, T]) forget(id ID, requested time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
