@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A choice is advice that gives the operator two options: follow a remedy to remove a risk, or accept the risk by adding
-// flags to the command. The field "flags" is empty if the operator should not accept the risk, for example because
-// stopping fewer nodes avoids it. The advice then offers only the remedy.
+// A choice is advice that lets the operator either remove a risk with a remedy, or accept it by adding flags to the
+// command. A choice without flags offers only the remedy. That is for risks that the operator should not accept, such as
+// one that stopping fewer nodes avoids.
 type choice struct{ cause, remedy, flags string }
 
 var (
@@ -40,9 +40,9 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the steps of r's advice, for a report that combines the given reasons. Those with the same remedy get
-// the same text, with all their --ignore flags, so that the report can drop duplicates. No flags are offered if any of the
-// advice is to stop fewer nodes.
+// stepsAmong returns the steps of r's advice, for a report that combines the given reasons. Reasons with the same remedy
+// get one text that lists all their --ignore flags, so that the report can drop the duplicates. If any reason advises
+// stopping fewer nodes, the text leaves the flags out.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps

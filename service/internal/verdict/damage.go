@@ -186,9 +186,8 @@ var coordinatorWords = map[kafkawire.KeyType]struct{ users, withoutLeader, witho
 	kafkawire.KeyTypeShare:       {"share partitions", "their consumers are stalled", "can't store acknowledgments"},
 }
 
-// coordinatorClauses returns clauses that say how clients are affected by the failing partitions of an internal topic. For
-// example, a clause may say that groups can't commit. The argument "adverb" goes before the verb of each clause, and is
-// either " already " or a single space.
+// coordinatorClauses describes how the failing partitions of an internal topic affect clients, for example that groups
+// can't commit. The adverb goes before the verb of each clause, and is either " already " or a single space.
 func (f *failures) coordinatorClauses(topic *inspect.Topic, adverb string) (list []string) {
 	words := coordinatorWords[topic.KeyType]
 	subject := func(count int) string {

@@ -35,8 +35,9 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether the verdict needs the topic configs that coordsvc could not read for the given cause.
-// Stopping a broker requires them, but the command is-whole can often do without (see [inspect.Facts.HealthNeedsConfigs]).
+// needsConfigs reports whether the verdict depends on topic configs that coordsvc could not read. cause is why the read
+// failed. Stopping a broker requires the configs, but the command is-whole can often do without them (see
+// [inspect.Facts.HealthNeedsConfigs]).
 func (s *Stop) needsConfigs(cause inspect.Cause) bool {
 	if !s.whole {
 		return s.Brokers != nil
@@ -100,8 +101,8 @@ func (s *Stop) hiddenTopics() (topics []string) {
 	return distinct(topics)
 }
 
-// topicDoubts returns what coordsvc could not check about user topics and their configs. In general, a failed request
-// makes the verdict Unknown. A missing permission usually makes the verdict Unknown only with --strict.
+// topicDoubts returns what coordsvc could not check about user topics and their configs. As a rule, a failed request makes
+// the verdict Unknown, while a missing permission does so only with --strict.
 func (s *Stop) topicDoubts() (doubts []doubt) {
 	add := func(kind inspect.GapKind, fact string, cause inspect.Cause, decides bool) {
 		cause = cause.For(s.IAM)
@@ -278,9 +279,9 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	return gaps
 }
 
-// topicsWithGap returns the internal topics that matter to this stop and have a gap (a fact that coordsvc could not check)
-// of the given kind. It also returns what to do, and whether a retry may close all of these gaps. It skips those that a
-// ZooKeeper outage caused, because the rule zooKeeperSilent reports the outage.
+// topicsWithGap returns the internal topics that matter to this stop and have a gap (an unchecked fact) of the given kind.
+// It also returns advice, and whether a retry may close all of these gaps. Gaps that a ZooKeeper outage caused don't
+// count, because the rule zooKeeperSilent reports that outage.
 func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string, waitingHelps bool) {
 	var causes []string
 	waitingHelps = true

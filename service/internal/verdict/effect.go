@@ -118,8 +118,8 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether a reassignment is stuck because node is not running. The caller must pass a node to which the
-// reassignment is adding a replica. Only is-whole reports this problem, and not for brokers in --ignore-broker.
+// blocksMove reports whether a reassignment is stuck because node, which must be one of its new replicas, is not running.
+// This counts only for the command is-whole, and only if --ignore-broker doesn't name the node.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }

@@ -40,9 +40,8 @@ func (s *Stop) repairDisks(message string) *Reason {
 	}
 }
 
-// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It
-// normally leaves out those in --ignore-broker. It also skips those that are about to stop, because a repair
-// requires a stop anyway.
+// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It normally
+// leaves out brokers in --ignore-broker, and brokers that are about to stop, since a repair requires a stop anyway.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk

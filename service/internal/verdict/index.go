@@ -120,9 +120,9 @@ func (s *Stop) addResilientTopics() {
 	}
 }
 
-// concernedTopics yields each user topic that the verdict must check, with the partitions to check in it. Some of these
-// partitions may have no replica on a stopping broker. Topics that addResilientTopics has counted as safe are skipped. The
-// slice is valid only until the next iteration.
+// concernedTopics yields the user topics that the verdict must check, which excludes those that addResilientTopics counts
+// as safe. Each comes with a slice of its partitions, which may include some that aren't on a stopping broker. The slice
+// is valid only until the next iteration.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

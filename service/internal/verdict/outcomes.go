@@ -7,9 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// An Outcome is a set of partitions of internal topics that have the same fate. A fate is what would happen to a partition
-// if the requested brokers stopped, such as being left without a coordinator. Partitions that would move to another broker
-// have one Outcome per next leader.
+// An Outcome groups partitions of internal topics by their fate, which is what would happen to them if the requested
+// brokers stopped. For example, they might be left without a coordinator. Partitions that would move are also grouped by
+// their next leader.
 type Outcome struct {
 	Fate partitions.Fate
 	// NextLeader is the broker that takes over, if the fate is Moves.

@@ -117,8 +117,7 @@ func stretch(matching []nameSet) {
 }
 
 // narrow applies one pattern character other than a star, and reports whether any name still matches. It keeps in
-// matching[n] only the names whose next character fits, which are those in having[n]. The index n is the number of
-// characters that the pattern's stars have consumed so far.
+// matching[n] only the names in having[n], whose next character fits. n is how many characters the stars have consumed.
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 	for n, names := range having[:len(matching)] {

@@ -34,9 +34,9 @@ func (s *Stop) votersLeft() int {
 	return len(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.Nodes).Without(s.LaggingVoters()))
 }
 
-// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag lets the operator proceed although the
-// stop would break the controller quorum, or coordsvc can't read it. If the quorum is already known to be down, Kafka
-// can't move leaders, so the flag works only for dedicated controllers, which host no partitions.
+// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag allows a stop even if it would break the
+// controller quorum, or if coordsvc can't read the quorum. While the quorum is known to be down, the flag applies only to
+// dedicated controllers, because Kafka can't move leaders off a broker then.
 func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
 
 func (s *Stop) maySkipQuorum() bool {
@@ -45,9 +45,9 @@ func (s *Stop) maySkipQuorum() bool {
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority is the quorum check that still applies with --ignore-quorum. Call it only if that flag is set. It objects
-// if the quorum's leader still responds but has lost its majority, because Kafka then can't move any partition leader.
-// Dedicated controllers may still stop, because they host no partitions (see [Stop.skipsQuorum]).
+// lostMajority objects if the controller quorum has a leader but no majority, because Kafka then can't move partition
+// leaders. Call it only with --ignore-quorum, where it replaces the usual checks of the voters. It lets dedicated
+// controllers stop, because they host no partitions (see [Stop.skipsQuorum]).
 func (s *Stop) lostMajority() *Reason {
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
@@ -57,9 +57,8 @@ func (s *Stop) lostMajority() *Reason {
 	return r
 }
 
-// noMajority returns a reason if the up-to-date voters that keep running would not be a majority. This applies even if no
-// voter stops, because Kafka can't move any leader without a majority. With --ignore-quorum, only
-// [Stop.lostMajority] is checked.
+// noMajority objects if too few up-to-date voters would be left for a majority. It objects even if no voter stops, because
+// Kafka needs that majority to move partition leaders. With --ignore-quorum, it checks only [Stop.lostMajority].
 func noMajority(s *Stop) *Reason {
 	if s.IgnoreQuorum {
 		return s.lostMajority()

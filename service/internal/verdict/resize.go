@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// resizes returns, for each internal topic, whether its partition count has changed, or nil if the verdict doesn't depend
-// on that. It includes topics named in --ignore-topic, because that flag accepts only a temporary outage, and a restart
-// after such a change loses offsets or transaction state.
+// resizes returns, for each internal topic, whether its partition count has changed. It returns nil if the verdict doesn't
+// depend on that. A restart after such a change loses offsets or transaction state, so --ignore-topic, which accepts only
+// a temporary outage, doesn't apply here.
 func (s *Stop) resizes() []inspect.Resize {
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil

@@ -6,8 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// markGapsInSummary sets InSummary on each gap (a fact that coordsvc could not check) that the summary's recommended
-// action already deals with. The summary recommends only one action, so reasons with another action don't count.
+// markGapsInSummary sets InSummary on each gap that the action in the summary already deals with. A gap is a fact that
+// coordsvc could not check.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
 		if reason.covers == nil || reason.action != r.Summary().Action {

@@ -96,9 +96,8 @@ type Reason struct {
 	suspects      []int32 // brokers that could not be checked, but look as if they have just failed
 }
 
-// complete copies Name and Verdict from the rule that produced the reason, and gives defaults to the fields that the rule
-// left empty. If r.outageFirst is set, complete also puts s.outage, the advice for bringing back failed nodes, before the
-// rule's own advice.
+// complete fills in a reason that a rule has returned. It copies the rule's name and verdict, and gives defaults to empty
+// fields. If r.outageFirst is set, it makes the advice begin with how to bring back the failed nodes (s.outage).
 func (r *Reason) complete(from rule, s *Stop) {
 	r.Name, r.Verdict = from.name, from.verdict
 	r.isFault = r.isFault || r.Verdict != Unknown
@@ -130,8 +129,8 @@ type Report struct {
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists the facts that coordsvc could not check. NotChecked is a subset of Gaps. It holds the gaps that could hide
-	// a problem, but don't make the verdict Unknown.
+	// Gaps lists the facts that coordsvc could not check. The field NotChecked lists those of them that could hide a
+	// problem, but don't make the verdict Unknown.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
@@ -225,9 +224,8 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons that the report's message gives as the cause of the verdict. It picks the worst faults (real
-// problems in Kafka), because they tell the operator more than facts that coordsvc could not check. If there is no fault,
-// it returns all reasons.
+// leading returns the reasons that the report's message names. These are the worst faults (real problems in Kafka), or all
+// reasons if there is no fault. A fault tells the operator more than a fact that coordsvc could not check.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {

@@ -53,9 +53,8 @@ func (s *Stop) withoutListener() partitions.Nodes {
 	return s.in(partitions.BrokerNotChecked).Without(s.facts.Brokers)
 }
 
-// assumedControllers warns if the caller has named a node whose role coordsvc had to guess. coordsvc assumes that an
-// observer of the quorum is a controller unless Kafka lists it as a broker. That may be wrong, because a new broker is also
-// an observer until it has registered. Kafka's responses look the same in both cases.
+// assumedControllers warns if the caller has named a node that coordsvc only assumes to be a controller. Such a node
+// observes the quorum, and Kafka doesn't list it as a broker. A new broker looks the same until it has registered.
 func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	named := partitions.NodesOf(s.expected).Without(s.IgnoreBrokers)
 	if verdict == Safe { // a wrong guess about a stopping node is dangerous only if the verdict is Safe
