@@ -38,9 +38,8 @@
 // Six out of sixty seeds get a transient fault instead of one of the first two states above. For each Kafka version, one
 // seed kills a broker and restarts it at once, and another pauses a broker until its session expires. When the broker is
 // back, the drill keeps one of its replicas out of sync for a while. The drill polls ok-to-stop and is-whole throughout,
-// on the command line and over REST, and coordsvc reaches Kafka through proxies that accept every connection. Four more
-// calls start before the fault, and the drill keeps them running by holding back Kafka's ListGroups responses until the
-// broker is back.
+// on the command line and over REST, and coordsvc reaches Kafka through proxies that accept every connection. The drill
+// also makes four calls span the whole fault, by holding back their ListGroups responses until the broker is back.
 //
 // After the drill has repaired the faults, coordsvc must recover within two minutes. The limit is one minute if the faults
 // left Kafka healthy, as a slow link does.
@@ -61,13 +60,13 @@
 //   - If Kafka has no fault, an UNKNOWN answer, an error or a refused stop must name the problem that coordsvc really has.
 //     A single cut connection is no such problem, because coordsvc must retry the request.
 //
-// A transient fault hits one of three brokers. Meanwhile, the witness (the drill's own Kafka client) keeps reading the
-// ISRs from the other two. SAFE is wrong if the broker to stop has the only in-sync replica of a partition, and "healthy"
-// is wrong if that partition is under-replicated. But the ISR may shrink after coordsvc's last check, while the answer is
-// on its way. So an answer counts as wrong only if both brokers had been reporting the shrunken ISR for more than one
-// second when the answer arrived.
+// A transient fault hits one of three brokers, while the witness (the drill's own Kafka client) keeps reading the ISRs
+// from the other two. SAFE is wrong if the broker to stop has the only in-sync replica of a partition, and "healthy" is
+// wrong if that partition is under-replicated. The drill allows one second of grace, because the ISR may shrink while
+// coordsvc's answer is on its way. That second starts once both of the other brokers report the shrunken ISR.
 //
-// A repetition of the transient fault counts only if it could have caught a wrong answer. Two conditions must hold. First,
-// each polled command must have answered SAFE or "healthy" both before the fault and after the repair. Second, the four
-// calls whose ListGroups responses the drill held back must have finished while SAFE or "healthy" would have been wrong.
+// A repetition of the transient fault counts only if it could have caught a wrong answer. That requires both of these:
+//   - Each polled command answered SAFE or "healthy" before the fault, and again after the repair.
+//   - The four calls that the drill delayed, by holding back their ListGroups responses, finished while SAFE or "healthy"
+//     would have been wrong.
 package drill
