@@ -21,10 +21,10 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns a FindCoordinator request that may be blocking a broker thread, or nil if there is none. Such a
-// lookup can make the pool pause all other requests that need ZooKeeper. The lookup must have been sent after
-// [Lease.ExpectZooKeeper]. It counts as unanswered if its sender has abandoned it. It also counts if it has lost its
-// connection, unless repeated losses have already lengthened the pause.
+// UnansweredLookup returns a FindCoordinator request that may be blocking a broker thread, or nil if there is none.
+// Because of such a request, the pool may pause all other requests that need ZooKeeper. A request counts only if it was
+// sent after [Lease.ExpectZooKeeper], and then was abandoned by its sender or lost its connection. Repeated connection
+// losses make the pause longer, and a lost request is then no longer returned.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
