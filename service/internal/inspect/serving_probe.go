@@ -83,9 +83,9 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the partition's error code from resp. It fails if the code is inconclusive: it neither
-// shows whether the broker serves the partition, nor denies access. For example, COORDINATOR_NOT_AVAILABLE
-// may just mean that a write timed out.
+// shareCode returns the partition's error code from resp, if that code denies access or shows whether the broker serves
+// the partition. For any other code it returns an error. For example, COORDINATOR_NOT_AVAILABLE may just mean that a write
+// timed out.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {
