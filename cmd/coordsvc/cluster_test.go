@@ -79,7 +79,7 @@ func TestBrokersCommandReportsAnUnresponsiveBrokerAsDown(t *testing.T) {
 	})
 }
 
-func TestLookupSucceedsWithMoreKeysThanOneCallAllows(t *testing.T) {
+func TestLookupCommandAcceptsMoreKeysThanOneRPCAllows(t *testing.T) {
 	addresses := kafkatest.Fake(t, 3).ListenAddrs()
 	var in strings.Builder
 	for i := range 2500 {

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestConfigEscapesInvisibleCharactersInYAMLOutput(t *testing.T) {
+func TestConfigCommandEscapesInvisibleCharactersInYAMLOutput(t *testing.T) {
 	const name = "z\u00fcrich\u202e\u2066\U000e0001"
 	first := coordsvc(t, "config", "-o", "yaml", "--kafka-brokers=a:1", "--kafka-tls-server-name="+name)
 	require.Contains(t, first.out, `server-name: "zürich\u202e\u2066\U000e0001"`)

@@ -57,7 +57,7 @@ func TestHealthcheckFailsIfNothingListensOnTheAdminPort(t *testing.T) {
 	require.Contains(t, got.err, "check that it is running, and that it has the same admin.address (--admin-address)")
 }
 
-func TestHealthcheckFailsAtItsTimeout(t *testing.T) {
+func TestHealthcheckCommandFailsIfTheServiceDoesNotRespondInTime(t *testing.T) {
 	done := make(chan struct{})
 	admin := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-done }))
 	t.Cleanup(admin.Close)

@@ -116,7 +116,7 @@ func TestBulkLookupGivesUpAfterSeveralFailedCallsInARow(t *testing.T) {
 
 // Keys that timed out are retried for as long as each call resolves some of them. This applies only to batches of at least
 // 100 keys, and only if the user didn't pass --timeout.
-func TestLargeBulkLookupRetriesWhileItMakesProgressUnlessATimeoutIsGiven(t *testing.T) {
+func TestLargeBulkLookupRetriesTimedOutKeysAsLongAsItMakesProgress(t *testing.T) {
 	for _, c := range []struct {
 		keys   int
 		strict bool

@@ -95,7 +95,7 @@ func scriptedResponse(t *testing.T, step byte) (*coordsvcv1.OkToStopResponse, er
 	return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_WAIT, WaitingHelps: true}, nil
 }
 
-func TestOkToStopAndIsWholeCommandsRejectInvalidArguments(t *testing.T) {
+func TestOkToStopAndHealthCommandsRejectInvalidArguments(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
@@ -140,7 +140,7 @@ func TestOkToStopSelectsBrokersByIDByHostOrByRack(t *testing.T) {
 	})
 }
 
-func TestOkToStopFailsDespiteTheWaitFlagIfWaitingCannotHelp(t *testing.T) {
+func TestOkToStopGivesUpIfWaitingCannotHelp(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "scratch").run(t, "ok-to-stop", "2", "--wait", "1h")

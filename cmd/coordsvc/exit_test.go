@@ -39,7 +39,7 @@ var exitCodes = map[string]map[string]int{
 	},
 }
 
-func TestExitCodesAreTheSameWithDirectKafkaAccessAndViaAService(t *testing.T) {
+func TestExitCodesAreTheSameWithAndWithoutTheServerFlag(t *testing.T) {
 	t.Parallel()
 	for scene, commands := range exitCodes {
 		t.Run(scene, func(t *testing.T) {

@@ -127,7 +127,7 @@ func TestServiceDropsItsCachedStateWhenItSwitchesClusters(t *testing.T) {
 	})
 }
 
-func TestServiceKeepsCachedTopicsAndRemembersAMissingBrokerAfterAKafkaOutage(t *testing.T) {
+func TestServiceRemembersTopicsAndMissingBrokersAfterAKafkaOutage(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {
@@ -173,7 +173,7 @@ func requireSameAnswers(t *testing.T, balanced, direct *stage) {
 	}
 }
 
-func TestLoadBalancerInFrontOfKafkaDoesNotChangeResultsInARollingRestart(t *testing.T) {
+func TestCommandsGiveTheSameResultsWithOrWithoutALoadBalancerInARollingRestart(t *testing.T) {
 	t.Parallel()
 
 	simulate(t, func(t *testing.T, n network) {

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-func TestTableShowsOnlyACountOfUnderReplicatedPartitionsIfAnotherHasNoLeader(t *testing.T) {
+func TestTableReplacesUnderReplicatedRowsWithACountIfAPartitionHasNoLeader(t *testing.T) {
 	t.Parallel()
 
 	table := func(fold bool, healths ...string) string {
@@ -55,7 +55,7 @@ func runOnTerminal(t *testing.T, scene string, words ...string) string {
 	return string(<-shown)
 }
 
-func TestPartitionsCommandSummarizesRowsOnlyWithTheProblemsFlagOnATerminal(t *testing.T) {
+func TestPartitionsOutputIsSummarizedOnlyIfProblemsFlagIsSetAndStdoutIsATerminal(t *testing.T) {
 	t.Parallel()
 
 	const folded = "under-replicated partitions; to see every row"

@@ -211,7 +211,7 @@ func TestCLIChoosesServerOrBrokersFromFlagsThenEnvironmentThenFile(t *testing.T)
 	}
 }
 
-func TestConfigCommandIgnoresSettingsForCallingARemoteService(t *testing.T) {
+func TestConfigCommandIgnoresSettingsThatOnlyClientCommandsUse(t *testing.T) {
 	args := []string{"config", "--kafka-brokers=a:1", "--config"}
 	with := commandLine{args: append(args, consoletest.File(t, "server: http://a\ntoken-file: /missing")), env: []string{"COORDSVC_TOKEN=x", "COORDSVC_CLUSTER=eu"}}.run(t)
 	require.Equal(t, coordsvc(t, append(args, consoletest.File(t, ""))...), with)

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestCommonMistakesInSettingsGetASpecificHint(t *testing.T) {
+func TestCommonMistakesInFlagsAndConfigFilesGetASpecificHint(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
