@@ -203,7 +203,7 @@ var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is 
 // The chart must render a few unusual but valid configs, and also configs that have as many settings as possible. To build
 // such a config, the test starts with an entry of the list "bases". It then adds each non-secret setting in turn, unless
 // coordsvc rejects the result.
-func TestChartAcceptsTheSettingsThatCoordsvcAccepts(t *testing.T) {
+func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{
 		`kafka: {brokers: [a:9092], proxy: "a:1080", address-map: "a:1=b:2", tls: {crl-file: ""}}`,

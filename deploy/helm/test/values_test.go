@@ -247,7 +247,7 @@ func TestValuesSchemaHasTheSameFieldsAsKubernetesTypes(t *testing.T) {
 }
 
 // Helm stores numbers as floats, so a careless template would print a million as 1e+06.
-func TestLargeNumbersAreRenderedAsIntegers(t *testing.T) {
+func TestChartRendersLargeNumbersAsIntegers(t *testing.T) {
 	values := "config: {lookup: {max-keys: 1000000}, limits: {max-waiting-keys: 100000000}}\npodDisruptionBudget: {enabled: false}\nreplicaCount: 2000000"
 	for _, program := range helms {
 		objects := decode(t, render(t, program, "release", append([]string{"--values", valuesFiles(t)["plain"]}, valuesArgs(t, values)...)...))
@@ -260,7 +260,7 @@ func TestLargeNumbersAreRenderedAsIntegers(t *testing.T) {
 
 // This test sets the preStop sleep and the drain delay to 0. The Pod's grace period must then be the drain timeout, rounded
 // up to whole seconds, plus a margin of 5 seconds.
-func TestGracePeriodRoundsTheDrainTimeoutUpToSeconds(t *testing.T) {
+func TestPodGracePeriodIsTheRoundedUpDrainTimeoutPlusFiveSeconds(t *testing.T) {
 	for text, seconds := range map[string]int64{
 		"0s": 0, "5s": 5, "1m30s": 90, "1.5m": 90, "100ms": 1, "1s1ns": 2, "2m0.5s": 121, "1h": 3600, "0.1s": 1, "59m60s": 3600,
 		"1500000us": 2, "300ms700ms": 1, "1.s": 1,
