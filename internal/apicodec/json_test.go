@@ -30,7 +30,7 @@ func requireSameAsProtojson(t *testing.T, m proto.Message) {
 
 // This test fails if a lookup response has a field in the .proto file that json.go doesn't write. It sets every field, and
 // tries the members of a oneof in turn.
-func TestJSONEncoderWritesEveryField(t *testing.T) {
+func TestJSONEncoderWritesEveryFieldOfALookupResponse(t *testing.T) {
 	for _, m := range []proto.Message{&coordsvcv1.FindCoordinatorsResponse{}, &coordsvcv1.GetCoordinatorResponse{}, &coordsvcv1.CoordinatorResult{}} {
 		requireSameAsProtojson(t, m)
 		for variant := range 4 {

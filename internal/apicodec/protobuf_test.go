@@ -120,11 +120,11 @@ func TestProtobufAndJSONIncludeTheExplanationOfAResult(t *testing.T) {
 	require.Contains(t, string(text), `"explanation":{"finding":"NO_LEADER"`)
 }
 
-func TestCodecEncodesTheHintFieldToTheSameBytesAsProtobufGo(t *testing.T) {
+func TestCodecEncodesAResponseWithAHintToTheSameBytesAsProtobufGo(t *testing.T) {
 	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Hint: new("a list")})
 }
 
-func TestCodecEncodesALookupResultWithAWarningLikeProtobufGo(t *testing.T) {
+func TestCodecAndProtobufGoEncodeALookupWarningIdentically(t *testing.T) {
 	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Results: []*coordsvcv1.CoordinatorResult{{Key: "a"}, {Key: "b", Warning: new("dead")}}})
 }
 
