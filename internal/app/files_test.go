@@ -66,7 +66,7 @@ func hugeFile(t *testing.T) string {
 }
 
 // When you add a setting whose name ends in -file, add a row for it to this test.
-func TestSettingsThatNameAFileRejectOneLargerThan1MiB(t *testing.T) {
+func TestFilesNamedInSettingsAreRejectedIfLargerThan1MiB(t *testing.T) {
 	huge, small := hugeFile(t), writeIn(t, t.TempDir(), "small", "ci:0123456789abcdef")
 	const kafka = "kafka: {brokers: '127.0.0.1:1'}\n"
 	tls := func(s string) string { return "kafka: {brokers: 'SSL://127.0.0.1:1', tls: {" + s + "}}" }

@@ -45,7 +45,7 @@ var cgroupOf1000MiB = fstest.MapFS{
 	"sys/fs/cgroup/memory.max": {Data: []byte("1048576000\n")},
 }
 
-func TestSetMemoryLimitDoesNothingIfGOMEMLIMITIsSet(t *testing.T) {
+func TestContainerMemoryLimitIsIgnoredIfGOMEMLIMITIsSet(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	t.Setenv("GOMEMLIMIT", "123MiB")
 
