@@ -45,7 +45,7 @@ const (
 	unspecified = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED
 )
 
-func TestPolicyAuthorizesByCallerKeyTypeAndKeyPrefix(t *testing.T) {
+func TestPolicyAllowsAClientOnlyTheKeyTypesAndPrefixesInItsRules(t *testing.T) {
 	p, err := parsePolicy([]byte(goodPolicy), nil)
 	require.NoError(t, err)
 
@@ -225,7 +225,7 @@ func BenchmarkRefusals(b *testing.B) {
 	}
 }
 
-func TestPolicyGrantsTopicPrefixesOnlyForTheCallersAndClustersInARule(t *testing.T) {
+func TestPolicyRuleGrantsTopicPrefixesOnlyToItsCallersOnItsClusters(t *testing.T) {
 	p, err := parsePolicy([]byte(`rules:
   - {callers: ["*"], prefixes: [""]}
   - {callers: ["token:ops"], clusters: [eu], topic-prefixes: [orders, pay]}`), []string{"eu", "us"})
