@@ -61,7 +61,7 @@ func TestConcurrentLoginsShareOneTokenFetch(t *testing.T) {
 	require.NotContains(t, log.String(), oidctest.ClientSecret)
 }
 
-func TestUnexpiredTokenIsUsedWhileTheEndpointFails(t *testing.T) {
+func TestUnexpiredOAuthTokenIsUsedWhileTheTokenEndpointFails(t *testing.T) {
 	var broken atomic.Bool
 	var asked atomic.Int64
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -313,7 +313,7 @@ func TestOAuthTokenErrorBlamesTheBadScopeOrSecretNotTheClientID(t *testing.T) {
 	}
 }
 
-func TestTokenEndpointIsVerifiedWithTheCurrentCAFile(t *testing.T) {
+func TestCAFileForTheOAuthTokenEndpointIsReloadedWhenItChanges(t *testing.T) {
 	f := newTestDir(t)
 	endpoint := newStrictEndpoint(t, true)
 	settings := oauthSettings(endpoint.URL, oidctest.ClientSecret).OAuth
@@ -333,7 +333,7 @@ func TestTokenEndpointIsVerifiedWithTheCurrentCAFile(t *testing.T) {
 	require.ErrorContains(t, err, "kafka.sasl.oauth.ca-file: "+settings.CAFile+": cannot be read")
 }
 
-func TestTokenFetchErrorNamesTheProxyThatRefusedIt(t *testing.T) {
+func TestTokenFetchErrorBlamesTheProxyIfTheProxyRefusesTheRequest(t *testing.T) {
 	for scheme, says := range map[string]string{"https": "in https_proxy does not connect to", "http": "this response may come from the proxy"} {
 		kafkatest.RefusingProxy(t, scheme+"_proxy", http.StatusForbidden)
 		settings := oauthSettings(kafkatest.BehindProxy(t, scheme), oidctest.ClientSecret).OAuth
