@@ -101,7 +101,7 @@ func newClient(t *testing.T, settings config.KafkaKerberos) *Client {
 	return client
 }
 
-func TestServerThatIsNotAKDCIsSkippedOrReportedIfItIsTheOnlyOne(t *testing.T) {
+func TestKerberosClientDetectsANonKDCServerAndTriesTheNextAddress(t *testing.T) {
 	for name, reply := range map[string]string{
 		"HTTP":        "HTTP/1.1 400 Bad Request\r\n\r\n",
 		"SSH":         "SSH-2.0-OpenSSH_9.2\r\n",

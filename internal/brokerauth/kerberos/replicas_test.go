@@ -26,7 +26,7 @@ func withRealmLines(t *testing.T, settings config.KafkaKerberos, lines string) c
 	return settings
 }
 
-func TestPreauthenticationGoesOnlyToThePrimaryKDC(t *testing.T) {
+func TestPreauthenticationPrefersThePrimaryKDCToAReplica(t *testing.T) {
 	for name, lines := range map[string]string{
 		"primary_kdc":     "kdc = PRIMARY\nprimary_kdc = PRIMARY",
 		"master_kdc":      "kdc = PRIMARY\nmaster_kdc = PRIMARY",

@@ -75,7 +75,7 @@ func TestDNSTimeoutForAKDCIsReportedAsAnOutageOnlyIfNoOtherKDCAnswers(t *testing
 	require.Equal(t, nextKDCAfter, took)
 }
 
-func TestLoginReportsRunningOutOfFileDescriptors(t *testing.T) {
+func TestKerberosLoginReportsRunningOutOfFileDescriptors(t *testing.T) {
 	noSocket := func(context.Context, string) ([]string, error) {
 		return nil, &net.DNSError{Err: "socket: " + syscall.EMFILE.Error()}
 	}
@@ -84,7 +84,7 @@ func TestLoginReportsRunningOutOfFileDescriptors(t *testing.T) {
 	require.True(t, pool.IsOutOfFiles(err), err)
 }
 
-func TestBrokerPrincipalIsTriedWithTheShortHostNameFirstIfDNSIsSlow(t *testing.T) {
+func TestKerberosTriesTheShortBrokerHostNameBeforeTheFQDNIfDNSIsSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := hostsDNS{fixedDNS{reverse: "kafka1.corp.test"}, dnstest.Slow(5*time.Second, "192.0.2.1")}
 		names := new(conf).namesOf("kafka1", &queries{resolver: slow, watch: new(dns.Watch)})
