@@ -267,7 +267,7 @@ func TestOnlyTemporarySTSErrorsCountAsOutages(t *testing.T) {
 
 // While STS doesn't respond, each connection waits only until its own deadline. When the response arrives, all
 // connections use it without a second request.
-func TestLoginTimingOutOnSTSDoesNotFailAnotherWaitingLogin(t *testing.T) {
+func TestLoginKeepsWaitingForSTSAfterAnotherLoginTimesOut(t *testing.T) {
 	aws := startFakeAWS(t)
 	aws.hold = make(chan struct{})
 	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
@@ -356,7 +356,7 @@ func TestSTSErrorNamesTheProxyThatDoesNotRespond(t *testing.T) {
 	require.ErrorContains(t, err, "(through the proxy "+proxy.URL+" in HTTPS_PROXY)")
 }
 
-func TestSTSErrorNamesTheProxyThatRefusedTheRequest(t *testing.T) {
+func TestSTSErrorBlamesTheProxyIfTheProxyRefusesTheRequest(t *testing.T) {
 	kafkatest.RefusingProxy(t, "HTTPS_PROXY", http.StatusForbidden)
 	t.Setenv("AWS_ENDPOINT_URL_STS", kafkatest.BehindProxy(t, "https"))
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")
