@@ -29,7 +29,7 @@ func TestBackoffDoublesUpToALimitAndStartsOverAfterReset(t *testing.T) {
 	})
 }
 
-func TestRetryAfterParsesSecondsAndDatesAndCapsTheDelay(t *testing.T) {
+func TestRetryAfterHeaderIsParsedAsSecondsOrADateAndCappedAtTwoMinutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := func(d time.Duration) string { return time.Now().Add(d).UTC().Format(http.TimeFormat) }
 		for value, want := range map[string]time.Duration{
