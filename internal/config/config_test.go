@@ -59,7 +59,7 @@ func TestDefaultSettingsMatchAFixedListOfValues(t *testing.T) {
 
 // Each row of the settings table must fill its own field of Settings, and every field must have a row. Each default must
 // be written the way that coordsvc prints it.
-func TestEachFieldOfTheSettingsStructHasOneValidDefinition(t *testing.T) {
+func TestEverySettingIsWellFormedAndHasItsOwnStructField(t *testing.T) {
 	fields := map[any]string{}
 	settings := Defaults()
 	sections := map[string]bool{}
@@ -342,7 +342,7 @@ func TestYAMLSyntaxErrorIsOneLineThatNamesTheFile(t *testing.T) {
 	}
 }
 
-func TestLoadReportsAllErrorsAtOnce(t *testing.T) {
+func TestAllConfigErrorsAreReportedAtOnce(t *testing.T) {
 	file := writeFile(t, "kafka:\n  brokers: kafka-1\n  clientid: x\npool:\n  max-waiters: none\n")
 	_, err := Load(Sources{File: file, Environ: []string{"COORDSVC_LOG_LEVEL=loud", "COORDSVC_LOOKUP=1"}, Flags: parseFlags(t, table, "--grpc-address=localhost")})
 	joined, ok := err.(interface{ Unwrap() []error })
@@ -520,7 +520,7 @@ func TestSecretSettingsAreRedactedInListingsAndErrors(t *testing.T) {
 	require.Contains(t, err.Error(), "test.pin (flag --test-pin): the value is not valid; it is a secret and not shown here")
 }
 
-func TestEverySettingIsListedWithItsValueAndOrigin(t *testing.T) {
+func TestLoadedConfigReportsTheValueAndOriginOfEachSetting(t *testing.T) {
 	loaded, err := Load(Sources{Environ: []string{"COORDSVC_KAFKA_BROKERS=a:1,b:2", "COORDSVC_POOL_MAX_IDLE_TIME=3600s"}})
 	require.NoError(t, err)
 	entries := loaded.Entries()
@@ -634,7 +634,7 @@ func TestPortConflictsAreIgnoredIfTheCommandDoesNotListen(t *testing.T) {
 	require.NoError(t, err, "a command such as healthcheck connects to the admin port, but listens on no port")
 }
 
-func TestJSONSchemaDocumentationIsUpToDateAndRejectsUnknownKeys(t *testing.T) {
+func TestJSONSchemaDocumentationIsUpToDate(t *testing.T) {
 	const path = "../../docs/coordsvc.schema.json"
 	if *update {
 		require.NoError(t, os.WriteFile(path, []byte(FileSchema()), 0o644))

@@ -11,7 +11,7 @@ import (
 )
 
 // Each of these ways to write a value is accepted, and means the same in a flag, an environment variable and the file.
-func TestAlternativeSpellingsOfAValueLoadTheSameFromEverySource(t *testing.T) {
+func TestFlagsEnvVarsAndYAMLAcceptTheSameSpellingsOfAValue(t *testing.T) {
 	for _, c := range []struct {
 		path   string
 		values []string
@@ -128,7 +128,7 @@ auth: {oidc: {issuer: "https://a", audience: ["a,b", "", '"c"']}}
 }
 
 // A prefix such as SSL:// in a broker address turns TLS on or off. It must not contradict the TLS and SASL settings.
-func TestProtocolInABrokerAddressSetsTLSAndMustAgreeWithTLSAndSASLSettings(t *testing.T) {
+func TestProtocolInABrokerAddressMustAgreeWithTheTLSAndSASLSettings(t *testing.T) {
 	const scram = "COORDSVC_KAFKA_SASL_MECHANISM=scram-sha-512 COORDSVC_KAFKA_SASL_USERNAME=a COORDSVC_KAFKA_SASL_PASSWORD=b "
 	for environ, want := range map[string]struct {
 		tls  bool

@@ -73,7 +73,7 @@ func TestOldSettingNameIsRejectedIfItsValueIsInvalidOrTheNewNameIsSet(t *testing
 	}
 }
 
-func TestOldSettingNamesAppearInTheReferenceAndTheJSONSchema(t *testing.T) {
+func TestOldSettingNamesAppearInTheSettingsReferenceAndTheJSONSchema(t *testing.T) {
 	var text strings.Builder
 	renamed[0].writeMarkdown(&text)
 	require.Contains(t, text.String(), "The old name `pool.idle` still works")
