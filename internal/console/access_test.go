@@ -129,7 +129,7 @@ func TestPageThatWaitsForKafkaCountsTowardMaxCallsInFlight(t *testing.T) {
 	require.Equal(t, http.StatusOK, c.get("brokers").status)
 }
 
-func TestConsoleMarksOnlyVersionedAssetsCacheableAndReturns404WhenDisabled(t *testing.T) {
+func TestConsoleMarksOnlyVersionedAssetsAsCacheable(t *testing.T) {
 	c := startAsOnCall(t)
 	require.Equal(t, "console", c.anonymous().get("/").header.Get("Location"))
 	require.Equal(t, http.StatusNotFound, c.get("/").status, "only browsers are redirected to the console")
