@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestTimeoutIsExtendedOnlyByDNSQueriesThatTheCallerWaitsFor(t *testing.T) {
+func TestTimeoutIsExtendedByASharedDNSQueryButNotByAnUnrelatedOne(t *testing.T) {
 	for name, c := range map[string]struct {
 		isShared bool
 		want     time.Duration
