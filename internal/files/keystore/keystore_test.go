@@ -125,7 +125,7 @@ func TestEachKeyInAKeystoreGetsItsOwnCertificateChain(t *testing.T) {
 	}
 }
 
-func TestStoreWithTooManyHashIterationsIsRejected(t *testing.T) {
+func TestKeystoreWithTooManyHashIterationsIsRejected(t *testing.T) {
 	slow := store(t, "keystore.pkcs12", "changeit")
 	var outer pfx
 	_, err := asn1.Unmarshal(slow.Content, &outer)
