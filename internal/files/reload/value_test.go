@@ -158,7 +158,7 @@ func TestLoadErrorsNameTheSettingAndTheFile(t *testing.T) {
 	}
 }
 
-func TestReadableByAllDetectsWorldReadableFiles(t *testing.T) {
+func TestWorldReadableFileIsDetected(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a")
 	write(t, path, "x")
 	require.False(t, ReadableByAll(path))
@@ -166,7 +166,7 @@ func TestReadableByAllDetectsWorldReadableFiles(t *testing.T) {
 	require.True(t, ReadableByAll(path))
 }
 
-func TestFileWatcherLogsARepeatedErrorOrASuccessfulReloadOnlyOnce(t *testing.T) {
+func TestFileWatcherDoesNotRepeatLogMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v, a, b := loadPair(t)
 		log := &testenv.Buffer{}
