@@ -68,7 +68,7 @@ func TestFailedTLSHandshakesAreLoggedWithTheirCause(t *testing.T) {
 
 // Clients retry, and anybody can connect, so the server logs each known cause of failure at info level at most once per
 // minute. Repeated failures, and those without a known cause, such as EOF, are logged at debug level.
-func TestFailedHandshakesDoNotFloodTheLog(t *testing.T) {
+func TestFailedTLSHandshakesDoNotFloodTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		log := &handshakeLog{logger: slog.New(slog.NewTextHandler(&out, nil))}

@@ -112,7 +112,7 @@ func TestCallsBeyondMaxCallsInFlightAreRefusedAsOverloaded(t *testing.T) {
 	require.Equal(t, 200, r.do(t, "GET", "/v1/brokers", "").status)
 }
 
-func TestMemoryForCallsDefaultsToHalfTheProcessLimitButFitsTheLargestCall(t *testing.T) {
+func TestMemoryBudgetForCallsDefaultsToHalfTheProcessMemoryLimit(t *testing.T) {
 	const MiB = 1 << 20
 	largest := DefaultConfig().largestCall()
 	require.EqualValues(t, 1024*MiB, chooseMemory(math.MaxInt64, largest))
@@ -458,7 +458,7 @@ func TestGRPCClientThatFloodsPingsIsDisconnected(t *testing.T) {
 	require.LessOrEqual(t, minKeepaliveInterval, 20*time.Second, "grpc-go's default of five minutes would disconnect well-behaved clients")
 }
 
-func TestBodyTimeoutIsShorterWhenTheServerIsBusy(t *testing.T) {
+func TestTimeoutForReadingARequestBodyIsShorterWhenTheServerIsBusy(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.MaxCallsInFlight, cfg.MaxMemory = 4, 1<<20
 	l := newLimiter(cfg)

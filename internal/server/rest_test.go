@@ -663,7 +663,7 @@ type disconnectedWriter struct{ *httptest.ResponseRecorder }
 
 func (disconnectedWriter) Write([]byte) (int, error) { return 0, syscall.ECONNRESET }
 
-func TestDisconnectDuringAResponseIsLoggedOnlyAtDebugLevel(t *testing.T) {
+func TestClientDisconnectDuringAResponseIsLoggedOnlyAtDebugLevel(t *testing.T) {
 	r := start(t, &fakeService{})
 	for level, lines := range map[slog.Level]int{slog.LevelInfo: 0, slog.LevelDebug: 1} {
 		r.level.Set(level)

@@ -83,7 +83,7 @@ func TestServerCertificateIsReloadedOnGRPCAndRESTPorts(t *testing.T) {
 	require.Equal(t, 2, strings.Count(r.log.String(), "reloaded the changed files"))
 }
 
-func TestNewRejectsInvalidTLSSettingsAndFiles(t *testing.T) {
+func TestServerRejectsInvalidTLSSettingsAndFilesAtStartup(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "ca")
 	good, other := issue(t, ca, "server", time.Hour), issue(t, ca, "other", time.Hour)
 	dir := t.TempDir()

@@ -108,7 +108,7 @@ func TestOverloadedErrorSaysWhichLimitWasReached(t *testing.T) {
 
 // An operator who sees the cause of an OVERLOADED error must find exactly one row for it in docs/errors.md, and exactly one
 // place in the code.
-func TestManualAndCodeListTheSameCausesOfTheOverloadedError(t *testing.T) {
+func TestDocumentedCausesOfTheOverloadedErrorMatchTheSourceCode(t *testing.T) {
 	page, err := os.ReadFile("../../docs/errors.md")
 	require.NoError(t, err)
 	_, section, _ := strings.Cut(string(page), "\n## OVERLOADED")
