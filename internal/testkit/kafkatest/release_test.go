@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestKRaftModeKeyTypesAndJarsAreDerivedFromTheKafkaVersion(t *testing.T) {
+func TestBrokerVersionDeterminesJarsKeyTypesAndKRaftMode(t *testing.T) {
 	tests := []struct {
 		version   string
 		kraft     bool
