@@ -23,7 +23,7 @@ func TestLongestWaitOfACallIsReportedEvenIfItHasNotEndedYet(t *testing.T) {
 	})
 }
 
-func TestTimingAWaitDoesNothingIfTheContextHasNoRecorder(t *testing.T) {
+func TestWaitTimeIsNotRecordedIfTheContextHasNoRecorder(t *testing.T) {
 	Begin(t.Context(), Wait{Cause: Turn})()
 	require.Zero(t, Of(t.Context()).Longest())
 }
