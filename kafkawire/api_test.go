@@ -45,7 +45,7 @@ func TestNegotiatePicksTheHighestCommonVersion(t *testing.T) {
 	require.EqualError(t, err, "no common version: ours are 0-6, theirs are 7-9")
 }
 
-func TestSupportedVersionRangeIsReportedPerAPIKey(t *testing.T) {
+func TestCodecReportsWhichAPIVersionsItSupports(t *testing.T) {
 	for key, want := range map[APIKey]VersionRange{
 		APIKeyMetadata:         {0, 12},
 		APIKeyFindCoordinator:  {0, 6},

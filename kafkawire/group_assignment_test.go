@@ -81,7 +81,7 @@ func TestDecodeDetectsMismatchedSubscriptionsInAClassicGroup(t *testing.T) {
 	}
 }
 
-func TestDecodeCountsAssignedPartitionsPerGroupMemberAndPerTopic(t *testing.T) {
+func TestDecodedConsumerGroupHasPartitionCountsPerMemberAndPerTopic(t *testing.T) {
 	of := func(partitions ...int32) kmsg.Assignment {
 		return kmsg.Assignment{TopicPartitions: []kmsg.AssignmentTopicPartition{{Topic: "orders", Partitions: partitions}}}
 	}
