@@ -51,7 +51,7 @@ func oneTopic(name string, id byte) []kafkawire.MetadataTopic {
 // Two bootstrap addresses return Metadata responses that have no broker address in common. The cluster ids don't tell the
 // responses apart, because the ids are equal or missing. To decide whether there is one cluster or two, the pool compares
 // the advertised listeners, node ids and topics.
-func TestPoolTellsTwoClustersFromOneClusterWithTwoListenersOrAProxy(t *testing.T) {
+func TestPoolDetectsWhetherBootstrapAddressesBelongToDifferentClusters(t *testing.T) {
 	const (
 		both   = "IN://east:9092, OUT://WEST:9092"
 		proven = "so they belong to different clusters;"
@@ -117,7 +117,7 @@ func TestBrokersThatBrieflyDisagreeOnANewTopicAreNotMistakenForTwoClusters(t *te
 	})
 }
 
-func TestWarningAboutTwoClustersClearsWhenTheForeignBrokerJoinsOrStops(t *testing.T) {
+func TestWarningAboutTwoClustersClearsWhenTheyMergeOrOneStops(t *testing.T) {
 	for name, end := range map[string]func(east, west *kafkatest.Stub){
 		"the broker joins": func(east, west *kafkatest.Stub) { west.SetBrokers(east.Broker(), west.Broker()) },
 		"the broker stops": func(_, west *kafkatest.Stub) { west.Down() },

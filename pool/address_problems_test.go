@@ -271,7 +271,7 @@ func TestErrorForUnreachableAdvertisedAddressesSuggestsAWorkingAddressMap(t *tes
 	})
 }
 
-func TestAdvertisedAddressIsBlamedOnlyIfAnUnreachableBrokerStaysInMetadata(t *testing.T) {
+func TestPoolWarnsAboutAnUnreachableAdvertisedAddressOnlyAfterAGracePeriod(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, identifiableConfig(network))
 		stubs[1].Down()

@@ -151,7 +151,7 @@ func TestAcquireErrorDistinguishesAPendingDialFromAnEarlierFailedDial(t *testing
 	})
 }
 
-func TestAcquireReturnsANotKafkaErrorWhenAllAddressesAreWebServers(t *testing.T) {
+func TestPoolReportsThatWebServersAreNotKafkaBrokers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		var addrs []string
 		for _, addr := range []string{"web-1:80", "web-2:80"} {
@@ -198,7 +198,7 @@ func TestAcquirePrefersTheBrokerWithTheFewestConnectionsInUse(t *testing.T) {
 	})
 }
 
-func TestWaitingCallersAreServedInOrderOfArrival(t *testing.T) {
+func TestWaitingAcquireCallsGetAConnectionInOrderOfArrival(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
@@ -302,7 +302,7 @@ func TestDialContinuesAfterItsCallerTimesOut(t *testing.T) {
 }
 
 // A waiting caller gets the first connection that becomes free, even if the pool has started a dial for that caller.
-func TestCallerTakesAReleasedConnectionInsteadOfWaitingForADial(t *testing.T) {
+func TestPoolHandsOutAReleasedConnectionInsteadOfWaitingForADial(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -378,7 +378,7 @@ func TestAcquireDialsBrokersUntilOneSupportsTheRequiredAPIVersion(t *testing.T) 
 
 // One caller is waiting for the only broker with FindCoordinator v6. A later caller that accepts any version must get the
 // other broker without waiting.
-func TestCallerWaitingForABrokerWithANewerAPIVersionDoesNotBlockOthers(t *testing.T) {
+func TestRequestThatWaitsForANewerBrokerDoesNotBlockOtherRequests(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		stubs[1].SetAPI(findCoordinator, kafkawire.VersionRange{Min: 0, Max: 6})
@@ -800,7 +800,7 @@ func TestCloseAbortsRequestsInFlightWhenItsContextExpires(t *testing.T) {
 }
 
 // Only the pool's own Metadata request is in flight. Close cancels that request, and has no reason to report an error.
-func TestCloseWithACanceledContextSucceedsIfNoCallerHoldsAConnection(t *testing.T) {
+func TestClosingThePoolWithACanceledContextSucceedsIfNoCallerHoldsAConnection(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

@@ -23,7 +23,7 @@ func TestDefaultConfigEnablesDiscoveryAndSetsTimeoutsAndLimits(t *testing.T) {
 	require.NotNil(t, cfg.Logger)
 }
 
-func TestNewClusterRejectsInvalidAddressesTimeoutsAndLimits(t *testing.T) {
+func TestPoolRejectsAConfigWithInvalidAddressesTimeoutsOrLimits(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*Config)
 		want   string // a part of the error message, or "" if the config is valid

@@ -75,7 +75,7 @@ func TestExchangeReturnsResponsesInRequestOrder(t *testing.T) {
 	}
 }
 
-func TestExchangeReadsSeveralResponsesThatArriveTogether(t *testing.T) {
+func TestConnectionReadsSeveralResponsesThatArriveTogether(t *testing.T) {
 	bothNetworks(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		stub.On(findCoordinator, func(r *kafkatest.Request) {
@@ -288,7 +288,7 @@ func TestCanceledLookupClosesTheConnectionWithoutBlamingTheBroker(t *testing.T) 
 
 // If a context is canceled just as the response arrives, the cancellation may still set an expired deadline on the
 // connection afterward. That deadline must not fail the next caller's lookup.
-func TestCancelingJustAsAResponseArrivesDoesNotBreakLaterLookups(t *testing.T) {
+func TestLookupCanceledJustAsItsResponseArrivesDoesNotBreakLaterLookups(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -334,7 +334,7 @@ func TestEncodingErrorLeavesTheConnectionUsable(t *testing.T) {
 	})
 }
 
-func TestExchangeSendsNothingIfTheBrokerLacksTheAPIVersion(t *testing.T) {
+func TestRequestIsNotSentIfTheBrokerDoesNotSupportItsVersion(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Release: "2.8.2"})
 		c := newCluster(t, network, kafkatest.Addrs(stub))

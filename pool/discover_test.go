@@ -241,7 +241,7 @@ func TestFailedLookupTriggersAnImmediateMetadataRefresh(t *testing.T) {
 }
 
 // Metadata doesn't list the broker while it is down, so the pool has to discover it again.
-func TestRestartedBrokerIsRediscoveredWithinSeconds(t *testing.T) {
+func TestPoolReconnectsToARestartedBrokerWithinSeconds(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -323,7 +323,7 @@ func TestAllBrokersAreRediscoveredSoonAfterAFullOutage(t *testing.T) {
 
 // A broker that is cut off from the cluster still lists itself, but returns stale coordinators. The pool therefore goes by
 // the Metadata of the other brokers.
-func TestPoolKeepsOnlyTheBootstrapAddressOfABrokerThatOthersNoLongerList(t *testing.T) {
+func TestPoolDropsABrokerMissingFromMetadataButKeepsItsBootstrapAddress(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs...))
@@ -340,7 +340,7 @@ func TestPoolKeepsOnlyTheBootstrapAddressOfABrokerThatOthersNoLongerList(t *test
 
 // The two brokers with the lowest latency are cut off from the other three, as in a rack failure. The two brokers still
 // list each other in Metadata. The pool must drop both anyway, because they would return stale coordinators.
-func TestPoolDropsEvenItsFastestBrokersIfTheMajorityOmitsThemFromMetadata(t *testing.T) {
+func TestPoolDropsEvenTheFastestBrokersIfMostBrokersNoLongerListThem(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 5, kafkatest.StubConfig{Network: network})
 		for i, s := range stubs {
@@ -390,7 +390,7 @@ func TestMetadataWithAnEmptyBrokerListIsRetriedSoon(t *testing.T) {
 	})
 }
 
-func TestEmptyBrokerListMakesThePoolAskTheNextBootstrapAddress(t *testing.T) {
+func TestPoolAsksTheNextBootstrapAddressIfMetadataListsNoBrokers(t *testing.T) {
 	for range 10 { // the pool begins with a random address
 		simulated(t, func(t *testing.T, network *kafkatest.Network) {
 			stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})

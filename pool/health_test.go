@@ -140,7 +140,7 @@ func TestBrokerIsAvoidedForTheDocumentedTimeAfterEachKindOfFailure(t *testing.T)
 	}
 }
 
-func TestSlowBrokerThresholdIsCappedAtHalfTheRequestTimeout(t *testing.T) {
+func TestResponseCountsAsLateAfterAtMostHalfTheRequestTimeout(t *testing.T) {
 	h := newHealth(&activity{}, 300*time.Millisecond)
 	require.Equal(t, 150*time.Millisecond, h.lateAfter)
 }

@@ -236,7 +236,7 @@ func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T)
 	}
 }
 
-func TestPoolCanBeSetToStopDescribeConfigsAfterADisconnectInAZooKeeperOutage(t *testing.T) {
+func TestPoolCanBeSetNotToResendDescribeConfigsDuringAZooKeeperOutage(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		requireOverdue(t, o.describeConfigs(t.Context(), 0), "ZooKeeper is probably down")
 		o.dropConnections()

@@ -90,7 +90,7 @@ func TestSASLSessionOfAnIdleConnectionIsRenewedBeforeItExpires(t *testing.T) {
 }
 
 // The test doesn't call Start, so nothing renews sessions in the background, and Acquire has to deal with them.
-func TestAcquireRenewsAnExpiringSessionAndReplacesAnExpiredOne(t *testing.T) {
+func TestAcquireRenewsAnExpiringSASLSessionAndReplacesAnExpiredOne(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		sasl := &kafkatest.SASL{Users: testUsers(), Session: 10 * time.Second}
@@ -109,7 +109,7 @@ func TestAcquireRenewsAnExpiringSessionAndReplacesAnExpiredOne(t *testing.T) {
 }
 
 // The broker reports a session lifetime, in milliseconds, that is tiny, negative or huge.
-func TestExtremeSessionLifetimesDoNotCauseConstantLogins(t *testing.T) {
+func TestExtremeSASLSessionLifetimesDoNotCauseConstantLogins(t *testing.T) {
 	for says, most := range map[int64]int{1: 14, 300: 14, -1: 1, -1 << 63: 1, 1<<63 - 1: 1} {
 		t.Run(fmt.Sprint(says), func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {

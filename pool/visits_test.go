@@ -209,7 +209,7 @@ func TestPoolDetectsThatManySlowBootstrapAddressesNowLeadToAnotherCluster(t *tes
 // One periodic check that reaches another cluster is not enough to conclude that a bootstrap address has moved there. A
 // timeout just before that check must not count as confirmation. Here, the checks of the host name "b" cycle through three
 // outcomes: a timeout, the other cluster (west), and the pool's own cluster (east).
-func TestBootstrapAddressIsNotReportedAsMovedAfterATimeoutAndOneWrongClusterID(t *testing.T) {
+func TestPoolToleratesATimeoutThenOneWrongClusterIDAtABootstrapAddress(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
@@ -221,7 +221,7 @@ func TestBootstrapAddressIsNotReportedAsMovedAfterATimeoutAndOneWrongClusterID(t
 	})
 }
 
-func TestPoolToleratesDeadBootstrapAddressesAndSomeThatLeadToAnotherCluster(t *testing.T) {
+func TestPoolReportsNoProblemIfOnlySomeBootstrapAddressesMoveToAnotherCluster(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b, down []string
 	}{
@@ -274,7 +274,7 @@ func TestCorrectingTheBootstrapAddressesEndsTheWarningAboutTwoClusters(t *testin
 	})
 }
 
-func TestPoolProbesBootstrapAddressesRarelyWithoutLoggingOrLeakingConnections(t *testing.T) {
+func TestProbesOfBootstrapAddressesAreInfrequentAndLeakNoConnections(t *testing.T) {
 	for name, test := range map[string]struct {
 		prepare  func(*movingNames)
 		min, max int

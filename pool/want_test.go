@@ -29,7 +29,7 @@ func acquireNode(t testing.TB, c *Cluster, node int32) *Lease {
 	return lease
 }
 
-func TestAcquireForSelectsABrokerByNodeIDOrAddress(t *testing.T) {
+func TestPoolReturnsAConnectionToTheBrokerRequestedByNodeIDOrAddress(t *testing.T) {
 	for name, start := range map[string]bool{"after Start": true, "before Start": false} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -135,7 +135,7 @@ func TestErrorSaysWhetherARequestedBrokerIsUnknownDownOrNoLongerListed(t *testin
 	})
 }
 
-func TestAcquireForWithoutDiscoveryFindsOnlyBootstrapBrokers(t *testing.T) {
+func TestPoolOffersOnlyBootstrapBrokersIfDiscoveryIsOff(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0], stubs[1]), withoutDiscovery)

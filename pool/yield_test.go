@@ -81,7 +81,7 @@ func TestLookupTakesTheOnlyConnectionFromALowPriorityCaller(t *testing.T) {
 	})
 }
 
-func TestLowPriorityCallerCanRejectALargeResponseBeforeReadingIt(t *testing.T) {
+func TestLowPriorityRequestFailsEarlyIfMemoryForItsResponseIsDenied(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
@@ -98,7 +98,7 @@ func TestLowPriorityCallerCanRejectALargeResponseBeforeReadingIt(t *testing.T) {
 	})
 }
 
-func TestPreparingThePoolOpensThreeConnectionsToABrokerBeforeAnyLookup(t *testing.T) {
+func TestWarmingUpThePoolOpensThreeConnectionsToABroker(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stub))
