@@ -31,7 +31,7 @@ func TestNonKafkaResponseGivesAnErrorWithCauseAndAdvice(t *testing.T) {
 	}
 }
 
-func TestFrameReaderReadsFramesOfAnySizeFromPartialReads(t *testing.T) {
+func TestFrameReaderReassemblesSmallAndLargeFramesFromPartialReads(t *testing.T) {
 	var stream []byte
 	var want [][]byte
 	for i, size := range []int{4, 4092, 4093, 100, 70_000, 4, 300_000, 12, 12} {
