@@ -213,7 +213,7 @@ func TestLookupSentToTwoBrokersSucceedsEvenIfOneOfThemFails(t *testing.T) {
 	}
 }
 
-func TestCloseDoesNotWaitForUnresponsiveBrokers(t *testing.T) {
+func TestShutdownEndsLookupsWithoutWaitingForUnresponsiveBrokers(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.Silent)
 		var results []service.Result

@@ -41,7 +41,7 @@ func TestSmallAndLargeLookupsTakeTurnsFillingFindCoordinatorBatches(t *testing.T
 	require.Empty(t, n.takeKeys(2, ""))
 }
 
-func TestKeyMovedToTheQueueForSmallLookupsIsDequeuedOnlyOnce(t *testing.T) {
+func TestLookupKeyMovedToAnotherQueueIsDequeuedOnlyOnce(t *testing.T) {
 	n := newLine(1, 4)
 	n.moveToShortQueue(n.keys["long-3"])
 	require.Equal(t, []string{"short-0", "long-3"}, n.takeKeys(10, ""))

@@ -105,7 +105,7 @@ func TestRetriesTryEveryBrokerBeforeRepeatingABroker(t *testing.T) {
 	})
 }
 
-func TestBackoffDoublesUpToOneSecondPlusOrMinus20Percent(t *testing.T) {
+func TestLookupRetryBackoffDoublesUpToOneSecondWithJitter(t *testing.T) {
 	for retries, millis := range []int{100, 200, 400, 800, 1000, 1000, 1000} {
 		want := time.Duration(millis) * time.Millisecond
 		seen := map[time.Duration]bool{}

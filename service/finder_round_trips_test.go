@@ -149,7 +149,7 @@ func TestLookupOf100KeysOnOldKafkaWaitsForOnlyAFewResponsesFromASlowBroker(t *te
 
 // On a low-latency network, an extra round trip costs less than waiting for the slowest of several large batches. So the
 // Finder sends smaller batches, and leaves the remaining keys in the queue for whichever connection is free first.
-func TestFewerLookupsArePipelinedToOldBrokersOnALowLatencyNetwork(t *testing.T) {
+func TestLookupDoesNotPipelineAllKeysAtOnceOnALowLatencyNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kafka := newOldKafka(t, 1, 200*time.Microsecond)
 		kafka.meanCallTime(1, 3, 100) // lets the pool measure the latency

@@ -61,7 +61,7 @@ func TestRPCsWarnOrReturnUnknownIfBootstrapAddressesBelongToDifferentClusters(t 
 	}
 }
 
-func TestCallsReportTwoBrokersThatAdvertiseTheSameAddress(t *testing.T) {
+func TestAddressAdvertisedByTwoBrokersIsReportedAsAProblem(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: democluster.Names(20), Alter: alterBrokers(func(m *kafkawire.MetadataResponse) {
 		m.Brokers[1].Port = m.Brokers[0].Port
 	})})

@@ -113,7 +113,7 @@ func TestClusterHealthSummaryReportsThatARenewedBrokerCertificateIsRevoked(t *te
 	})
 }
 
-func TestExpiredCertificateOnAnOpenConnectionDoesNotByItselfBlockABrokerStop(t *testing.T) {
+func TestOkToStopIgnoresAnExpiredCertificateIfNoNewTLSHandshakeFails(t *testing.T) {
 	for name, tc := range map[string]struct {
 		client     *tls.Config
 		change     func(*testing.T, *expiredCluster)

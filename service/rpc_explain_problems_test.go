@@ -235,7 +235,7 @@ func withTransaction(alter func(tx *kafkawire.DescribedTransaction, count int64)
 	}
 }
 
-func TestExplainSaysWhyATransactionIsStuck(t *testing.T) {
+func TestExplainReportsAStuckTransaction(t *testing.T) {
 	t.Parallel()
 	type tx = kafkawire.DescribedTransaction
 

@@ -15,7 +15,7 @@ import (
 
 // A broker sends a response and then hangs. The response arrives after an IsWhole call has begun, but doesn't prove that
 // the broker still works. So IsWhole must list a hang among the possible causes.
-func TestClusterHealthCheckSaysABrokerMayBeHungEvenIfAnOldResponseArrivesDuringTheCall(t *testing.T) {
+func TestDelayedResponseDoesNotHideAHungBrokerFromTheClusterHealthCheck(t *testing.T) {
 	for name, c := range map[string]struct {
 		roundTrip time.Duration
 		hang      func(*link, int32)

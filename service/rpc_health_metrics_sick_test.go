@@ -40,7 +40,7 @@ func startHealthWatch(t *testing.T, layout democluster.Layout) *CoordinatorServi
 	return s
 }
 
-func TestHealthMetricsReportFaultsThatMetadataDoesNotShow(t *testing.T) {
+func TestHealthMetricsReportUnservedPartitionsFailedDisksAndQuorumOutages(t *testing.T) {
 	for scene, want := range map[string]string{
 		"staging":          "50 healthy, 0 not served, 0 cannot commit; {true true map[1:false 2:false 3:false]}",
 		"damaged":          "49 healthy, 1 not served, 0 cannot commit; {true true map[1:false 2:false 3:false]}",
@@ -77,7 +77,7 @@ func TestHealthMetricsReportAFailedDiskEvenWithoutInternalTopics(t *testing.T) {
 	})
 }
 
-func TestHealthPollingBacksOffAfterDenialsAndReadsAllTopicsOnlyEvery5Minutes(t *testing.T) {
+func TestHealthPollingRarelySendsUnauthorizedOrExpensiveRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var denials, allTopics, quorums atomic.Int32
 		layout := democluster.Layout{Brokers: 3, Topics: []democluster.Topic{{Name: "large", Partitions: 100_000, Replicas: []int32{1}}}}

@@ -165,7 +165,7 @@ func TestOverlappingPaginatedListingsKeepOnlyOneGroupListInMemory(t *testing.T) 
 	require.Equal(t, 3, b.readCount())
 }
 
-func TestListKeysSplitsVeryLongKeysAcrossSeveralPages(t *testing.T) {
+func TestListKeysReturnsSeveralPagesIfKeysAreVeryLong(t *testing.T) {
 	var all []string
 	for i := range 100 {
 		all = append(all, fmt.Sprintf("%030000d", i))
@@ -175,7 +175,7 @@ func TestListKeysSplitsVeryLongKeysAcrossSeveralPages(t *testing.T) {
 	require.Len(t, pages, 3)
 }
 
-func TestListKeysSetsIncompleteIfGroupsCouldNotBeRead(t *testing.T) {
+func TestListKeysMarksTheListIncompleteAfterErrorsOtherThanACLDenials(t *testing.T) {
 	all, req := []string{"a", "b", "c"}, &coordsvcv1.ListKeysRequest{PageSize: 1, Timeout: durationpb.New(200 * time.Millisecond)}
 	incomplete := func(ctx context.Context, req *coordsvcv1.ListKeysRequest, b *groupBroker, before func(page int)) (flags []bool) {
 		_, pages := listAllPages(ctx, t, req, func(page int) *groupBroker {

@@ -121,7 +121,7 @@ func TestFirstOkToStopCallWaitsLongEnoughForSlowLogins(t *testing.T) {
 	}
 }
 
-func TestTimeoutOnASlowNetworkSuggestsTheTimeoutFlagNotAKafkaOutage(t *testing.T) {
+func TestSlowNetworkIsNotReportedAsAKafkaOutage(t *testing.T) {
 	for timeout := 2500 * time.Millisecond; timeout < 8*time.Second; timeout += 500 * time.Millisecond {
 		t.Run(timeout.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestExplainOkToStopAndIsWholeGiveTheSameAdviceIfTwoOfThreeBrokersAreDown(t *testing.T) {
+func TestExplainAndOkToStopAndIsWholeGiveTheSameAdviceIfMostBrokersAreDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Scene("frozen")
 		layout.Topics = []democluster.Topic{democluster.Orders, {Name: "scratch", Partitions: 12, Replicas: []int32{1, 2}, MinInSync: 1}}
@@ -172,7 +172,7 @@ func TestClusterHealthCheckReportsAnUnresponsiveQuorumIfDescribeQuorumRetriesTim
 	})
 }
 
-func TestLeaderFailoverIsNotPredictedWhileTheControllerQuorumIsDown(t *testing.T) {
+func TestOkToStopPredictsNoNewLeaderWhileTheControllerQuorumIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLink(t, democluster.Scene("no-quorum"), time.Millisecond).service(t)
 		a := askEverything(t, s, 0)

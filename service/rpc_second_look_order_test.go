@@ -48,7 +48,7 @@ func broker4HangsOnISRRead(node int32, kind string) time.Duration {
 	}
 }
 
-func TestWhetherABrokerMayStopIsUnknownOnlyIfThatDependsOnAHungBroker(t *testing.T) {
+func TestUnrelatedBrokersStaySafeToStopWhileOneBrokerHangs(t *testing.T) {
 	for name, tc := range map[string]struct {
 		delay func(int32, string) time.Duration
 		want  []string
@@ -86,7 +86,7 @@ func TestOkToStopReturnsUnknownWhenAReplicaMovesToAHungBrokerMidCall(t *testing.
 // Both calls share their first read of the cluster. OkToStop then rereads the ISRs while IsWhole is still waiting for
 // broker 4. Afterward, broker 4 drops out of an ISR. IsWhole would miss that change if it reused the ISRs that OkToStop
 // has read.
-func TestConcurrentOkToStopAndIsWholeCallsEachRereadTheISRs(t *testing.T) {
+func TestClusterHealthCheckDoesNotReuseISRsReadByAConcurrentOkToStopCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWithBystander(t, func(node int32, kind string) time.Duration {
 			if node == 4 && kind == brokerList {
@@ -111,7 +111,7 @@ func TestConcurrentOkToStopAndIsWholeCallsEachRereadTheISRs(t *testing.T) {
 	})
 }
 
-func TestSafetyChecksReportNotConfirmedIfRereadingTheISRsTakesTooLong(t *testing.T) {
+func TestOkToStopAndRelatedRPCsAnswerNotConfirmedIfRereadingISRsTimesOut(t *testing.T) {
 	const (
 		deadline  = 200 * time.Millisecond
 		firstRead = 100 * time.Millisecond // leaves about 40 ms, because the call first waits 50 ms to share this read

@@ -49,7 +49,7 @@ func TestCallCanceledWhileItEvaluatesTopicsReturnsACanceledError(t *testing.T) {
 	}
 }
 
-func TestDeadlineOfAClusterCheckIsTheTimeoutPlusAGracePeriod(t *testing.T) {
+func TestOkToStopAndClusterHealthCheckGetAGracePeriodAfterTheTimeout(t *testing.T) {
 	err := interruption(t.Context(), endOfOvertime(-time.Minute))()
 	require.Equal(t, codes.DeadlineExceeded, status.Code(err))
 	require.ErrorContains(t, err, "did not finish the check before the timeout")

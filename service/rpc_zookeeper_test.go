@@ -134,7 +134,7 @@ func TestLookupThatNeedsANewInternalTopicReportsThatZooKeeperIsDown(t *testing.T
 // One broker never responds to a lookup that would create __transaction_state, which suggests that ZooKeeper
 // is down. coordsvc must keep reporting ZOOKEEPER_SILENT until that broker lists the topic, even though the
 // other brokers already list it.
-func TestZooKeeperIsReportedUnresponsiveWhileALookupThatCreatesATopicHangs(t *testing.T) {
+func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var receiver atomic.Value // the address of the broker whose lookup was dropped
 		var showsTopic atomic.Bool
