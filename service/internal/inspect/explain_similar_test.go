@@ -26,7 +26,7 @@ func numberedLists(format string, count int) []Keys {
 	return lists
 }
 
-func TestSuggestedNameHasTheFewestTyposWithTiesBrokenAlphabetically(t *testing.T) {
+func TestExplainSuggestsTheMostSimilarKeyForAMisspelledOne(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	name := func() string {
 		text := make([]byte, 6+random.IntN(5))

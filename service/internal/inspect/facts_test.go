@@ -218,7 +218,7 @@ func TestUnansweredDescribeQuorumDoesNotMarkBrokersUnhealthy(t *testing.T) {
 	})
 }
 
-func TestVoterLagIsMeasuredByLastCaughtUpTimeOrByOffsetIfNoTimeIsReported(t *testing.T) {
+func TestQuorumVoterLagIsMeasuredByTimeWithOffsetsAsAFallback(t *testing.T) {
 	read := func(voters ...kafkawire.QuorumReplica) *Quorum {
 		for n := range voters {
 			voters[n].NodeID = int32(n + 1)
@@ -236,7 +236,7 @@ func TestVoterLagIsMeasuredByLastCaughtUpTimeOrByOffsetIfNoTimeIsReported(t *tes
 	require.Equal(t, []int32{2}, withoutTimes.Lagging)
 }
 
-func TestHostNamesMapToNodeIDsAndAnUnknownNodeIDIsAnError(t *testing.T) {
+func TestNodeIDsAreFoundByHostNameOrAddress(t *testing.T) {
 	f := &Facts{
 		View: &View{Brokers: []int32{1, 2, 3}, Evidence: new(partitions.Evidence), addresses: []kafkawire.MetadataBroker{
 			{NodeID: 1, Host: "kafka-1.eu.example", Port: 9092}, {NodeID: 2, Host: "10.0.0.2", Port: 9092}, {NodeID: 3, Host: "::1", Port: 9092},

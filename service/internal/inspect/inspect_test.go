@@ -186,7 +186,7 @@ func TestBrokersAndInternalTopicsAreReadCorrectlyFromAHealthyCluster(t *testing.
 }
 
 // Before Kafka 2.8 (Metadata v10), a broker creates a missing internal topic if a Metadata request names it.
-func TestTopicsAreRequestedByNameOnlyWithMetadataV10OrLater(t *testing.T) {
+func TestMetadataRequestsBeforeV10DoNotNameInternalTopics(t *testing.T) {
 	for v := kafkawire.Version(0); v <= 13; v++ {
 		s := newFakeCluster(t)
 		s.metadata = v
@@ -277,7 +277,7 @@ func gapTexts(gaps []Gap) (list []string) {
 	return list
 }
 
-func TestGroupsAreCountedPerOffsetsPartitionOnlyIfItsLeaderListsThem(t *testing.T) {
+func TestGroupIsCountedOnlyIfListedByTheLeaderOfItsOffsetsPartition(t *testing.T) {
 	s := newFakeCluster(t)
 	inPartition := make(map[int32][]string) // group names by partition of __consumer_offsets
 	i, view := s.view(t)
@@ -420,7 +420,7 @@ func TestKeyGeneratedForAPartitionHashesToThatPartition(t *testing.T) {
 	}
 }
 
-func TestSearchForAKeyEndsIfThePartitionDoesNotExist(t *testing.T) {
+func TestSearchForAKeyThatHashesToANonexistentPartitionTerminates(t *testing.T) {
 	topic := &Topic{Partitions: make([]partitions.Partition, 50)}
 
 	require.Equal(t, []string{probeKey}, topic.madeUpKeys([]int32{50}))
