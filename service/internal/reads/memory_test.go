@@ -37,7 +37,7 @@ func TestOneCallCanReserveTheWholeMemoryBudget(t *testing.T) {
 
 // A MemoryError is permanent if Need > Max: a retry can't succeed. If no other call holds memory, Need is the refused
 // reservation plus what the call already holds. Otherwise Need is only the refused reservation.
-func TestMemoryLimitErrorIsPermanentOnlyIfARetryCannotFit(t *testing.T) {
+func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
 		isFinal      bool
@@ -56,7 +56,7 @@ func TestMemoryLimitErrorIsPermanentOnlyIfARetryCannotFit(t *testing.T) {
 
 // For one API call, coordsvc may send the same request to two brokers, and cancel the slower request. If that request is
 // canceled while it waits for memory, the call must go on. If the wait times out instead, the call must fail.
-func TestCancelingARequestThatWaitsForMemoryDoesNotFailTheWholeAPICall(t *testing.T) {
+func TestCancelingABrokerRequestThatWaitsForMemoryDoesNotFailTheAPICall(t *testing.T) {
 	const timeout = time.Second
 
 	for cancelAfter, isRefused := range map[time.Duration]bool{timeout / 2: false, 2 * timeout: true} {

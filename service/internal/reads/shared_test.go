@@ -32,7 +32,7 @@ func TestCacheFetchesAtOnceIfTheContextDisablesTheBatchingDelay(t *testing.T) {
 
 // Calls may hold at most maxLargeResults large results for the same id at once, or only one if memory is tight. At that
 // limit, the next read can't start until a call ends and frees its result.
-func TestReadOverTheLimitOfLargeResultsInMemoryFailsUntilAnotherCallEnds(t *testing.T) {
+func TestNewReadFailsWhileOtherCallsHoldTheMaximumNumberOfLargeResults(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -73,7 +73,7 @@ func TestReadOverTheLimitOfLargeResultsInMemoryFailsUntilAnotherCallEnds(t *test
 	}
 }
 
-func TestExceedingTheMemoryLimitCancelsTheCallOnlyIfTheReadIsRequired(t *testing.T) {
+func TestMemoryLimitCancelsTheCallForRequiredDataButNotForOptionalData(t *testing.T) {
 	ctx, end := NewMemory(10).BeginCall(t.Context())
 	require.Error(t, Reserve(Optional(ctx), 11))
 	require.NoError(t, ctx.Err())
@@ -83,7 +83,7 @@ func TestExceedingTheMemoryLimitCancelsTheCallOnlyIfTheReadIsRequired(t *testing
 	require.Equal(t, &MemoryError{Need: 12, Max: 10}, end())
 }
 
-func TestListRPCsAndOtherRPCsHaveSeparateLimitsOnHowManyLargeResultsTheyHold(t *testing.T) {
+func TestLimitOnLargeResultsAppliesSeparatelyToListingAndNonListingRPCs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory(100 * largeResult)
 		lists := NewShared[int, string](m)
