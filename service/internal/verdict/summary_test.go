@@ -91,7 +91,7 @@ func TestOkToStopSummaryStatesTheAnswerItsCauseTheEffectsAndWhatToDo(t *testing.
 
 // The report has two problems. The main one is that topic "b" has a single replica. The other is that broker 4 is down and
 // may be hung. The summary must still include both sentences of the advice about broker 4.
-func TestAdviceToStartABrokerAlsoSaysToRestartItIfHung(t *testing.T) {
+func TestOkToStopAdvisesRestartingADownBrokerIfItsProcessIsHung(t *testing.T) {
 	j := newJudge(topic("a", "24", "2", 1), topic("b", "2", "2", 1))
 	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, Remedy: partitions.StartOrRestart})
 	r := j.Stop(broker2)

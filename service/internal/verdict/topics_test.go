@@ -124,7 +124,7 @@ func TestOkToStopSaysNotSafeIfAUserTopicWouldGoOfflineOrRejectWrites(t *testing.
 // Tiered storage keeps its metadata in __remote_log_metadata, which Kafka doesn't mark as internal. --ignore-topic must
 // still treat it like an internal topic, which matches only patterns that start with two underscores. Otherwise "*" would
 // ignore the topic by accident.
-func TestIgnoreTopicPatternMustStartWithTwoUnderscoresToMatchRemoteLogMetadata(t *testing.T) {
+func TestOkToStopStillChecksTheRemoteLogMetadataTopicIfToldToIgnoreAllTopics(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"
 		offline = notSafe + `1 partition of topic "` + name + `" would go offline.`
@@ -313,7 +313,7 @@ func TestOkToStopListsTheWorstAffectedTopicsFirst(t *testing.T) {
 	require.Equal(t, 30, lagging)
 }
 
-func TestSuggestedIgnoreTopicFlagOmitsNamesWithSpecialCharacters(t *testing.T) {
+func TestAdviceToIgnoreATopicOmitsTopicNamesWithSpecialCharacters(t *testing.T) {
 	for name, want := range map[string]string{
 		"a.b_c-1": " a.b_c-1", "-a": "=-a",
 		"*": " PATTERN", "a?": " PATTERN", "a,b": " PATTERN", "a b": " PATTERN", "a;id": " PATTERN", "$(id)": " PATTERN", "a\u202e": " PATTERN",
@@ -325,7 +325,7 @@ func TestSuggestedIgnoreTopicFlagOmitsNamesWithSpecialCharacters(t *testing.T) {
 // coordsvc's authorization policy can hide a topic's name from the caller. The caller must not be able to guess that name
 // by trying --ignore-topic patterns. So a pattern that matches the hidden topic gives the same result as a pattern that
 // doesn't. The exception is "*", which does ignore the topic.
-func TestIgnorePatternsDoNotRevealHiddenTopicNames(t *testing.T) {
+func TestIgnoreTopicPatternsDoNotRevealTopicNamesThatTheAccessPolicyHides(t *testing.T) {
 	ask := func(pattern string) *Report {
 		return judge(broker2, topic("secret", "2", "2", 1), ignoreTopics(pattern), func(c *cluster) {
 			c.options.MaySee = func(topic string) bool { return strings.HasPrefix(topic, "public") }
