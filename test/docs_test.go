@@ -112,7 +112,7 @@ func TestDocumentedLoginSettingsAreValid(t *testing.T) {
 	}
 }
 
-func TestPagesShowTheSameCurlAndHelmCommandsAsTheReadme(t *testing.T) {
+func TestPagesOfTheManualShowTheSameCurlAndHelmCommandsAsTheReadme(t *testing.T) {
 	require.Equal(t, blockWith(t, "../README.md", "curl"), blockWith(t, "../docs/rest.md", "curl"))
 	for _, page := range []string{"../docs/kubernetes.md", "../deploy/helm/coordsvc/README.md"} {
 		require.Equal(t, blockWith(t, "../README.md", "helm"), blockWith(t, page, "helm"), page)

@@ -226,7 +226,7 @@ func requireNoSecret(t testing.TB, text string) {
 }
 
 // The test connects to real brokers with TLS, client certificates, and the SASL mechanisms PLAIN, SCRAM and OAUTHBEARER.
-func TestKafkaTLSAndSASLLookupsSucceedOrFailWithAnExplanation(t *testing.T) {
+func TestKafkaLookupsSucceedWithValidTLSAndSASLSettings(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"4.4.0", "2.8.2"} {
 		t.Run("kafka-"+version, func(t *testing.T) {

@@ -28,7 +28,7 @@ const (
 // The test checks that a rolling restart guarded by ok-to-stop breaks no writes, and that ok-to-stop gives the right
 // verdict for each state of an application's topic. The Kafka 2.7 cluster has an authorizer, with coordsvc as a super
 // user.
-func TestKafkaOkToStopProtectsApplicationTopics(t *testing.T) {
+func TestKafkaRollingRestartGuardedByOkToStopBreaksNoWrites(t *testing.T) {
 	t.Parallel()
 	for version, properties := range map[string]map[string]string{
 		"2.7.2": {"authorizer.class.name": "kafka.security.authorizer.AclAuthorizer", "super.users": "User:ANONYMOUS"},
@@ -176,7 +176,7 @@ func eachStateHasItsVerdict(t *testing.T, o operator) {
 // If min.insync.replicas exceeds the replica count, offset commits fail before Kafka 3.7. Later versions cap the config at
 // the replica count, so commits succeed. On both sides of that change, "coordsvc explain" must correctly report whether
 // commits work.
-func TestKafkaExplainSaysCommitsFailOnOldBrokersIfMinISRExceedsTheReplicaCount(t *testing.T) {
+func TestKafkaCommitFailureCausedByAnExcessiveMinISRIsReportedByExplain(t *testing.T) {
 	t.Parallel()
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
 		t.Run(version, func(t *testing.T) {
