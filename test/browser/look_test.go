@@ -114,7 +114,7 @@ func TestConsoleScreensPassLayoutAndAccessibilityChecks(t *testing.T) {
 	b.look("find-500")
 }
 
-func TestOutageScreensPassLayoutAndAccessibilityChecks(t *testing.T) {
+func TestWebConsolePassesLayoutAndAccessibilityChecksDuringKafkaOutages(t *testing.T) {
 	b := newTabAt(t, consoletest.StartOutages(t))
 	b.open("/console")
 	b.signIn(consoletest.OnCall)
