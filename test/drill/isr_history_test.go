@@ -39,7 +39,7 @@ func (h isrHistory) forbidsGoodAnswer(ended time.Time) bool {
 	return h.shrunkFor(ended) > finishTime
 }
 
-func TestFaultInjectionTestAcceptsSafeToStopUpToOneSecondAfterAnISRShrink(t *testing.T) {
+func TestFaultInjectionHarnessGivesOkToStopOneSecondToNoticeAnISRShrink(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		endedMillis int64
