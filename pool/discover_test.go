@@ -260,7 +260,7 @@ func TestPoolReconnectsToARestartedBrokerWithinSeconds(t *testing.T) {
 			s.SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker())
 		}
 		time.Sleep(refreshInterval * 6 / 5)
-		require.Len(t, brokersByNode(c), 3)
+		require.Equal(t, map[int32]string{1: "broker-1:9092", 2: "broker-2:9092", 3: "broker-3:9092"}, brokersByNode(c))
 		require.Equal(t, 1, stubs[2].Open())
 	})
 }

@@ -86,11 +86,15 @@ func TestEveryExitCodeInTheHelpTextsHasATest(t *testing.T) {
 	}
 	commands := regexp.MustCompile(`(?m)^  ([a-z][a-z-]+) +[A-Z]`).FindAllStringSubmatch(coordsvc(t, "--help").out, -1)
 	require.NotEmpty(t, commands)
+
+	found := 0
 	for _, command := range commands {
 		_, codes, _ := strings.Cut(coordsvc(t, command[1], "--help").out, "Exit codes")
 		codes, _, _ = strings.Cut(codes, "\n\n")
 		for _, code := range regexp.MustCompile(`[:;]\s+(\d+)\s`).FindAllStringSubmatch(codes, -1) {
 			require.Contains(t, tested, command[1]+" "+code[1])
+			found++
 		}
 	}
+	require.NotZero(t, found, "no help text lists its exit codes in the expected form")
 }
