@@ -20,8 +20,8 @@ func (in *incident) saveTooLittle(hosts string) {
 
 	for _, mistake := range []struct{ hosts, logDirs, says string }{
 		{hosts, "wrong-1", firstHost + " has no partition directories"},
-		{firstHost + "\n", firstDisk + "*", "a host for each running broker: [1,2]"},
-		{firstHost + "\n\n" + firstHost + "\n", firstDisk + "*", "a host for each running broker: [1,2]"},
+		{firstHost + "\n", firstDisk + "*", "a host for each broker that is not lost: [1,2]"},
+		{firstHost + "\n\n" + firstHost + "\n", firstDisk + "*", "a host for each broker that is not lost: [1,2]"},
 	} {
 		in.term.write("hosts.txt", mistake.hosts)
 		in.term.set("LOG_DIRS", mistake.logDirs)

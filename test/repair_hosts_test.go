@@ -1,0 +1,44 @@
+package test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// A broker can be unreachable for a moment, for example during a long garbage collection. The repair still needs its
+// leader epochs, so check_hosts in docs/repairs.md must not accept a hosts.txt that omits it.
+func TestRepairNeedsAHostForEachBrokerThatIsNotLost(t *testing.T) {
+	t.Parallel()
+	requirePrograms(t, "sh", "jq")
+
+	brokers := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{})
+	brokers[1].Down()
+	brokers[2].Down()
+
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "ssh"), []byte("#!/bin/sh\n"), 0o700))
+	path := dir + ":" + filepath.Dir(program) + ":" + os.Getenv("PATH")
+
+	checkHosts := func(hosts string) (string, error) {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "hosts.txt"), []byte(hosts), 0o600))
+
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", blockWith(t, repairsPage, "check_hosts()")+"check_hosts")
+		cmd.Dir = dir
+		cmd.Env = append(command().Env, "PATH="+path, "BROKER="+brokers[0].Addr(), "LOST=3")
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	}
+
+	out, err := checkHosts("kafka-1.example\n")
+	require.Error(t, err, out)
+	require.Contains(t, out, "a host for each broker that is not lost: [1,2]")
+
+	out, err = checkHosts("kafka-1.example\nkafka-2.example\n")
+	require.NoError(t, err, out)
+}
