@@ -82,3 +82,38 @@ func TestServeStopsOnSIGHUPExceptUnderNohup(t *testing.T) {
 	case <-time.After(time.Second):
 	}
 }
+
+// By default, a Go program dies of SIGPIPE if it writes to standard output or standard error after the reader has exited.
+// The service must outlive its log collector. It logs its shutdown, so a clean exit shows that it survived such a write.
+func TestServeKeepsRunningAfterTheReaderOfItsLogExits(t *testing.T) {
+	t.Parallel()
+	cmd := command("serve", "--kafka-brokers", "127.0.0.1:1", "--shutdown-drain-delay", "0s",
+		"--grpc-address", "127.0.0.1:0", "--http-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0")
+	stderr, err := cmd.StderrPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	hung := time.AfterFunc(30*time.Second, func() { _ = cmd.Process.Kill() })
+	defer hung.Stop()
+
+	lines := bufio.NewScanner(stderr)
+	for !strings.Contains(lines.Text(), "protocol=admin") {
+		require.True(t, lines.Scan(), "serve ended before it was listening")
+	}
+	require.NoError(t, stderr.Close())
+
+	require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
+	require.NoError(t, cmd.Wait())
+}
+
+// Unlike the service, a command that prints results must end as other Unix tools do, for example in a pipe to head.
+func TestCommandDiesOfSIGPIPEIfTheReaderOfItsResultsHasExited(t *testing.T) {
+	reader, writer, err := os.Pipe()
+	require.NoError(t, err)
+	defer writer.Close()
+	require.NoError(t, reader.Close())
+
+	cmd := command("version")
+	cmd.Stdout = writer
+
+	require.EqualError(t, cmd.Run(), "signal: broken pipe")
+}

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"os/signal"
+	"syscall"
+
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
 )
@@ -29,6 +32,9 @@ func (c *serveCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
+
+	// If the process that reads the log exits, the next log line raises SIGPIPE, which would kill the service.
+	signal.Ignore(syscall.SIGPIPE)
 
 	log, err := inv.serviceLog(loaded.Log)
 	if err != nil {
