@@ -30,7 +30,7 @@ func TestRepairNeedsAHostForEachBrokerThatIsNotLost(t *testing.T) {
 
 		cmd := exec.CommandContext(t.Context(), "sh", "-c", blockWith(t, repairsPage, "check_hosts()")+"check_hosts")
 		cmd.Dir = dir
-		cmd.Env = append(command().Env, "PATH="+path, "BROKER="+brokers[0].Addr(), "LOST=3")
+		cmd.Env = []string{"PATH=" + path, "BROKER=" + brokers[0].Addr(), "LOST=3"}
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
