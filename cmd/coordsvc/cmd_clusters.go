@@ -32,8 +32,7 @@ To name your clusters, add a "clusters" section to the settings. Other commands 
 Exit codes: 0 every cluster can be reached; 1 some cannot, or an address is wrong; 2 wrong usage; 3 none can be reached.`
 }
 
-// Run prints the clusters, once coordsvc has tried to connect to each of them or the timeout has passed. With -o name,
-// it prints only their names.
+// Run prints the clusters and the state of each one. With -o name, it prints only their names.
 func (c *clustersCmd) Run(inv *invocation) error {
 	if c.Names {
 		c.Output = "name"
@@ -108,8 +107,8 @@ func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.Li
 
 func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
 
-// listFromSettings lists the clusters that the local settings define, or those that the flags select from them. A cluster
-// that fails with an error, such as invalid settings, is left out of the list, but still counts toward the second result.
+// listFromSettings lists the clusters in the local settings, or only the one that the flags name. It also returns how many
+// clusters it tried to list. The list is shorter than that if a cluster fails with an error, such as invalid settings.
 func (c *clustersCmd) listFromSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
 	if err := t.requireServiceOrBrokers(); err != nil {
 		return nil, 0, err

@@ -171,8 +171,8 @@ func (w *watcher) outOfTime(stableFor time.Duration) error {
 // show prints a key's result if it has changed, or if the previous call failed. It reports whether the coordinator or the
 // error has changed, so a change in the warning alone doesn't count.
 //
-// A timeout, or an error that says that coordsvc could not check the key, doesn't show that anything has changed in Kafka.
-// So show prints such an error only if it is the key's first result.
+// Once a key has been printed, show skips its timeouts and its errors with the finding NOT_CHECKED, because they don't
+// mean that anything has changed in Kafka.
 func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]

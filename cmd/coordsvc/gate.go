@@ -35,8 +35,8 @@ const (
 	// at most maxPause. The pause is cut short when --wait or --stable-for runs out.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
-	// confirmFor is how long a possible false alarm (see mayBeMomentary) must last before --wait believes that waiting won't
-	// help, and ends early.
+	// confirmFor is how long --wait keeps trying if the responses say that waiting won't help, but could be false alarms
+	// (see mayBeMomentary).
 	confirmFor = 10 * time.Second
 )
 

@@ -1,5 +1,5 @@
-// Command coordsvc finds the Kafka broker that coordinates a consumer group, a transactional id
-// or a share partition. It works as a service and at the terminal.
+// Command coordsvc finds the Kafka broker that coordinates a consumer group, a transactional id or a share partition. It
+// is both a service and a command-line tool.
 //
 // Each command has its own cmd_*.go. The files cli*.go declare the commands and parse the command line, input*.go read
 // the keys, client*.go connect to Kafka or to a service, and print*.go format the output. gate*.go holds the code that

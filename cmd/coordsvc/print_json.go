@@ -18,8 +18,8 @@ func printJSON(w io.Writer, m proto.Message) error {
 	return err
 }
 
-// mustJSON returns a lookup result or its error as JSON. It panics on invalid UTF-8, which is not expected, because the
-// keys have been validated, and invalid bytes in the brokers' error messages have been replaced.
+// mustJSON encodes a lookup result or a lookup error as JSON. It panics if m contains invalid UTF-8. That should never
+// happen, because coordsvc validates keys, and replaces invalid bytes in the brokers' error messages.
 func mustJSON(m proto.Message) []byte {
 	text, err := apicodec.MarshalJSON(m)
 	if err != nil {
