@@ -50,14 +50,15 @@ func (d *Direct) Close() {
 // ZooKeeper is down. Such a thread stays blocked until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout is how many dial timeouts must fit into a command's timeout, unless the user has set
-// kafka.dial-timeout. A new connection may use up three: two for ApiVersions requests, which Kafka 0.9.0 doesn't answer,
-// and one for Metadata. The fourth leaves time to report a broker that never answers.
+// dialsWithinTimeout limits the default kafka.dial-timeout to a quarter of a command's timeout. A new connection can take
+// three dial timeouts: two for ApiVersions requests, which Kafka 0.9.0 doesn't answer, and one for Metadata. The last
+// quarter leaves time to report a broker that never answers.
 const dialsWithinTimeout = 4
 
-// FitTimeouts adjusts the other timeouts to a CLI command's timeout, which is lookup.default-timeout. Call it before
-// Connect. It raises lookup.max-timeout and pool.acquire-timeout to at least that value, because they only protect a
-// service's clients from each other. It caps the default kafka.dial-timeout at a quarter of that value.
+// FitTimeouts adjusts the settings to the timeout of a CLI command (lookup.default-timeout). Call it before Connect. It
+// raises lookup.max-timeout and pool.acquire-timeout to at least the command's timeout, because these two limits exist
+// only to protect a service's clients from each other. Unless the user has set kafka.dial-timeout, a dial gets at most a
+// quarter of the command's timeout.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
 	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)
