@@ -290,8 +290,8 @@ func shortestPrefixes(prefixes []string) (kept []string) {
 	return kept
 }
 
-// ClusterFilter returns a function that reports whether the caller may see a cluster. It returns nil if every
-// caller sees every cluster, and a *RefusalError if this caller sees none.
+// ClusterFilter returns maySee, which reports whether the caller may see a cluster. If no cluster is hidden from any
+// caller, maySee is nil. If this caller may see no cluster at all, the error is a *RefusalError.
 func (a *Authenticator) ClusterFilter(caller Caller) (maySee func(cluster string) bool, err error) {
 	if a.policy == nil {
 		return maySee, nil

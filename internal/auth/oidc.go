@@ -89,8 +89,8 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 		return "", refusal
 	}
 
-	// Load the key set before calling v.keys.find, because the token stays cached only while this set is current. A set
-	// loaded afterwards could be a newer one, without the key that signed the token.
+	// The token stays cached only while this key set is current, so load the set before calling v.keys.find. Otherwise the
+	// token could be cached with a newer set that no longer has its signing key.
 	keys := v.keys.current.Load()
 	key, refusal := v.keys.find(ctx, header)
 	if refusal != nil {
