@@ -27,8 +27,8 @@ type contents struct {
 // loadReloadable reads the files, and calls the function `parse` to build a value from them. It returns a function that
 // reads the files again and returns the current value, or the last good value if the files have become unusable.
 //
-// A secret or a certificate can also be written inline in the Kafka client config (kafka.properties-file). For such a
-// value, pass a reload.File with that config's path. The function `parse` then gets the value, not the whole config.
+// To load a secret or a certificate that is written inline in the Kafka client config (kafka.properties-file), pass a
+// reload.File with the client config's path. The function `parse` then gets just the inline text as that file's content.
 func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
 	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
 	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })
@@ -73,8 +73,8 @@ type secretFile struct {
 	reload.File
 
 	read func(content []byte) (string, error)
-	// owner is who the secret belongs to, such as a user name, and comes from the setting named in ownerSetting. A secret in
-	// the Kafka properties file fails to reload once that file names someone else.
+	// owner is the user or client that the secret belongs to, and ownerSetting is the setting that names the owner. If the
+	// secret is in the Kafka properties file and the owner in that file changes, coordsvc refuses to reload the secret.
 	ownerSetting, owner string
 }
 

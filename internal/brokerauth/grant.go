@@ -35,8 +35,8 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Register g in refreshTokens now, because another cluster's grant may get a replacement for their shared refresh token
-	// before g's first request. Otherwise g would lose that replacement if the other grant's token file changed.
+	// Start sharing the refresh token now, and not at g's first request. By then, another cluster may have exchanged the
+	// token for a new one, and may have forgotten the new token because its own token file changed.
 	g.sharedRefreshToken()
 	return g, nil
 }

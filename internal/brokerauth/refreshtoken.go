@@ -12,9 +12,9 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens maps each [grant] (a set of OAuth credentials) to the [refreshToken] that it used last. It
-// is global so that grants that start from the same token, even in different clusters, all get the new one
-// when the endpoint replaces it.
+// refreshTokens maps each [grant] (a set of OAuth credentials) to the [refreshToken] that the grant used last. The map is
+// global because grants in different clusters may share a token. When the endpoint replaces that token, they all need the
+// replacement.
 var refreshTokens = struct {
 	sync.Mutex
 
