@@ -121,8 +121,8 @@ func renamePaths(text string, rename func(path string) string) string {
 	return named.String() + text[done:]
 }
 
-// restOfAddress recognizes a host name or an address that merely begins like a setting's path. It matches the text that
-// follows the path, such as the ".example" in kafka.proxy.example:9092.
+// restOfAddress tells a host name from a setting's path, by matching the text that follows the supposed path. For example,
+// kafka.proxy is not a setting if ".example" or ":9092" comes next.
 var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
 
 // OwnNames rewrites the setting paths in text for this cluster: kafka.tls.ca-file becomes clusters.NAME.tls.ca-file.
@@ -288,6 +288,6 @@ func (l *Loaded) Describe(setting, reason string) error {
 	return inCluster(l.Cluster, &Error{Setting: setting, Origin: l.Origin(setting), Reason: reason})
 }
 
-// inherits reports whether l is a named cluster that has no value of its own for the setting at path. A value inherited
-// from the kafka section may be meant for other clusters, so it is not a mistake if it doesn't fit this cluster.
+// inherits reports whether l is a named cluster that doesn't set the setting at path itself. The value may then come from
+// the shared kafka section, and may be meant for other clusters.
 func (l *Loaded) inherits(path string) bool { return l.Cluster != "" && l.own[path] == nil }

@@ -15,9 +15,9 @@ import (
 var serviceLink = regexp.MustCompile(`^` + EnvPrefix +
 	`([^=]+_)?(SERVICE_HOST=|SERVICE_PORT(_[^=]+)?=|PORT=[a-z]+://|PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?=)`)
 
-// fromEnviron reads settings from the environment variables that begin with [EnvPrefix]. If such a variable matches no
-// setting, that is a mistake, like an unknown key in the config file. fromEnviron skips empty variables, [ConfigEnv], and
-// the variables that Kubernetes or Docker set (see serviceLink).
+// fromEnviron reads settings from the environment variables that begin with [EnvPrefix]. It returns an error for each
+// variable that matches no setting. It skips empty variables, [ConfigEnv], and the variables that Kubernetes or Docker set
+// (see serviceLink).
 func fromEnviron(table []*Setting, environ []string) ([]located, []error) {
 	var values []located
 	var mistakes []error

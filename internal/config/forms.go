@@ -24,8 +24,8 @@ func forms() object {
 var durationForm = `0|\+?(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+` +
 	`|([Pp][Tt])?([0-9]+(\.[0-9]*)? *(` + anyCase("ms", "msec", "milli", "millisecond", "s", "sec", "second", "m", "min", "minute", "h", "hr", "hour", "d", "day") + `)[Ss]? *)+`
 
-// These patterns match numbers that are written as strings. They check only the syntax, because a JSON schema's minimum
-// and maximum don't apply to strings.
+// These patterns let the JSON schema accept a number that is written as a string. The range of such a number is not
+// checked, because a schema's minimum and maximum don't apply to strings.
 const (
 	integerForm = `[0-9][0-9_]*([eE]\+?[0-9]+)?`
 	numberForm  = `([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][-+]?[0-9]+)? *%?`

@@ -23,8 +23,9 @@ func PackagedFile() string {
 	return b.String()
 }
 
-// OpenGroups writes the parent keys, such as "kafka:" and "tls:", that a YAML file still needs before its next setting. It
-// takes the parents of the previous setting (open) and of the next one (wanted), and returns wanted for the next call.
+// OpenGroups writes the YAML parent keys of a setting, such as "kafka:" and "tls:". The argument "wanted" lists these
+// keys, and "open" lists the parent keys of the previous setting. Parents that the two settings share are not written
+// again. OpenGroups returns "wanted", to be passed as "open" in the next call.
 func OpenGroups(b *strings.Builder, open, wanted []string) []string {
 	same := 0
 	for same < min(len(open), len(wanted)) && open[same] == wanted[same] {

@@ -16,9 +16,9 @@ const propertiesFile = "kafka.properties-file"
 // maxProperties limits the size of a properties or JAAS file, in bytes. It leaves room for inline certificates.
 const maxProperties = 1 << 20
 
-// relatedSettings lists groups of settings that must come from the same source, such as a user name and its password. If a
-// stronger source, such as a flag, sets any part of a group, the properties file's values for that group are ignored. This
-// applies only if the file has the group's first setting.
+// relatedSettings lists groups of settings that must come from the same source. For example, a user name from a flag must
+// not be combined with the password from a properties file. The file's values for a group are ignored if the file has the
+// group's first setting, and a source with higher priority has any setting of the group.
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
@@ -32,8 +32,8 @@ var relatedSettings = [][]string{
 }
 
 // addProperties adds the settings from the properties file and the JAAS file to valuesByPath, with lower precedence than
-// the values already there. It needs the named clusters because they may complete an OAuth login from the properties file
-// (see variablesFor).
+// the values already there. It passes clusters to variablesFor, because a named cluster may supply OAuth settings that the
+// properties file lacks.
 func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []namedCluster) []error {
 	named := valuesByPath[propertiesFile]
 	if named == nil {
@@ -108,8 +108,8 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 			}
 		}
 	}
-	// A keytab or ticket cache from a stronger source, such as a flag, overrides the file's conflicting Kerberos settings. A
-	// principal alone must not override the file's keytab, or the login would use the default ticket cache.
+	// If a stronger source, such as a flag, chooses a keytab or a ticket cache, ignore the file's conflicting Kerberos
+	// settings. A principal alone must not override the file's keytab, or the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -118,9 +118,9 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 	return overridden
 }
 
-// variablesFor returns the environment variables of Strimzi's OAuth client that should replace options in the properties
-// file. If the OAuth settings are already complete, it only warns about the variables and returns nil, so that they can't
-// change a login that works.
+// variablesFor returns the environment variables that override OAuth options in the properties file, as they do in
+// Strimzi's client. If the login is complete without these variables, it adds a warning for each and returns nil, so that
+// they can't break a working login.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {
@@ -149,9 +149,9 @@ func isRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// inlineSecret turns a setting that refers to a secret in the properties file into a setting that holds the secret itself.
-// For example, kafka.sasl.password-file becomes kafka.sasl.password. This is needed if the properties file is a pipe,
-// because a pipe can't be read again later. A setting that has no such counterpart is returned unchanged.
+// inlineSecret copies a secret from the properties file into the setting, so that, for example, kafka.sasl.password-file
+// becomes kafka.sasl.password. This is needed if the properties file is a pipe, which can be read only once. A setting
+// that has no inline form is returned unchanged.
 func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)

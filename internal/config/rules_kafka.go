@@ -24,9 +24,9 @@ func (l *Loaded) isNonDefault(path string) bool {
 	return s != nil && s.format(&l.Settings) != s.Default
 }
 
-// rejectUnused is called for a setting that would have no effect, and reports a mistake if it differs from its default. If
-// the value comes from a Kafka client file or is inherited from the kafka section, it is silently reset instead, because
-// it is often meant for another client or cluster.
+// rejectUnused reports a mistake if a setting that would have no effect differs from its default. But it silently resets a
+// value that comes from a Kafka client file or is inherited from the kafka section, because such a value is often meant
+// for another client or cluster.
 func (l *Loaded) rejectUnused(broken brokenRule, path, format string, args ...any) {
 	switch {
 	case !l.isNonDefault(path):

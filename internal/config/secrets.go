@@ -97,8 +97,8 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // hideSecret keeps a misplaced secret out of the output. It is called after the raw value v has been assigned to the
 // setting s, and handles two cases.
 //
-// If s is a file path, the user may have given a secret instead, so hideSecret redacts the value before an error can show
-// it. That is safe, because redact.Path doesn't change a path that exists.
+// If s takes a file path, the user may have given a secret instead. So hideSecret replaces the setting's value with a
+// redacted one, before an error can show it. A path that exists still works, because redact.Path leaves it unchanged.
 //
 // If s is a text setting and v is unquoted YAML that spans several lines, hideSecret makes [Loaded.Entries] show only the
 // first line, because the later lines may be a wrongly indented secret.

@@ -12,9 +12,9 @@ type Target struct {
 	Origin  Origin
 }
 
-// OverriddenTargets returns the brokers and coordsvc services that the settings name, but that the command doesn't connect
-// to. It assumes that the command connects to t.Server, or to the top-level kafka.brokers if t.Server is not set. The
-// brokers of named clusters are therefore always in the result.
+// OverriddenTargets returns the targets that are configured but unused, such as the brokers in a settings file when
+// --server is also given. The target in use is taken to be t.Server if that is set, and otherwise the top-level
+// kafka.brokers. Named clusters always count as unused.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings

@@ -141,8 +141,8 @@ func strongest(values []located) *Terminal {
 }
 
 // chooseServerOrBrokers decides whether a command queries a coordsvc service (t.Server) or connects to Kafka directly
-// (kafka.brokers), and clears the settings in t that then don't apply. If both are set, the stronger source wins. For
-// example, a flag wins over a file.
+// (kafka.brokers). If both settings are given, the one with the higher precedence wins, such as a flag over a file. It
+// then clears the settings in t that don't apply.
 func (l *Loaded) chooseServerOrBrokers(t *Terminal) error {
 	brokers := l.Origin(brokersSetting)
 	if file := l.Origin(propertiesFile); brokers.Source == SourceProperties || file.Source == SourceFlag && brokers.Source != SourceFlag {
