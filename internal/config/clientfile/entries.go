@@ -26,8 +26,8 @@ func option(name string) string { return optionPrefix + name }
 // find takes alternative names for one config, and returns the entry for the first name that has a value. It resolves
 // placeholders such as ${env:NAME} in the value, and records any mistake or warning about it.
 //
-// find marks the entry as used, so that it gets no warning about an unused config. It also marks the entries for the other
-// names if they have the same value.
+// find marks the entry as used, to prevent a warning about an unused config. If the file sets the same value under another
+// of the names, that entry counts as used too.
 func (t *translator) find(names ...string) (entry, bool) {
 	i := slices.IndexFunc(names, t.has)
 	if i < 0 {
@@ -102,8 +102,8 @@ func (t *translator) setInline(path string, names ...string) bool {
 	return ok
 }
 
-// setLocation is like setValue, but for an entry that names a file. As in Kafka's clients, a relative file name starts at
-// the working directory.
+// setLocation is like setValue, but for a config whose value is a file name. A relative name is resolved against the
+// working directory, as in Kafka's clients.
 func (t *translator) setLocation(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if ok {

@@ -44,10 +44,9 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Keep a variable only if it changes the login:
-		//   - If the file sets the option, the variable must have a different value.
-		//   - Otherwise it must differ from what coordsvc does anyway (see equivalentValues), and normally must not be empty.
-		// An empty endpoint identification algorithm always counts, because it turns off the host name check.
+		// Keep a variable only if it changes the login. Its value must differ from the file's value. If the file has none, the
+		// value must be neither empty nor what coordsvc does anyway (see equivalentValues). But an empty endpoint
+		// identification algorithm always counts as a change, because it turns off the host name check.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})

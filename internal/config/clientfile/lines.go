@@ -31,8 +31,9 @@ var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // parse returns the entries of a properties file by name. If a name is repeated, the last entry wins.
 //
-// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. parse follows Java's
-// rules, unless the name on a line or the file as a whole is specific to librdkafka (see isLibrdkafka).
+// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. parse normally follows
+// Java's rules. It follows librdkafka's rules for a config that only librdkafka knows, and for every line of a file that
+// was written for librdkafka (see isLibrdkafka).
 func parse(content []byte) (map[string]entry, error) {
 	text, err := decode(content)
 	if err != nil {
@@ -126,8 +127,8 @@ func continues(value string) bool {
 	return (len(value)-len(strings.TrimRight(value, `\`)))%2 == 1
 }
 
-// dropsBackslash reports whether Java would silently drop a backslash from text, as in C:\kafka. That happens before a
-// letter or a digit that begins no escape sequence. escapeChars lists the characters that do begin one.
+// dropsBackslash reports whether Java would silently drop a backslash before a letter or a digit in text, as in C:\kafka.
+// escapeChars lists the letters and digits that form a valid escape sequence after a backslash.
 func dropsBackslash(text, escapeChars string) bool {
 	for i := 0; i+1 < len(text); i++ {
 		if text[i] != '\\' {

@@ -78,8 +78,9 @@ func (t *translator) resolve(e entry) entry {
 	return e
 }
 
-// referredValue resolves text, which is one ${...} placeholder in the entry e. The text stays as it is if the file
-// configures no class for its provider. On failure, referredValue records a mistake and returns false.
+// referredValue returns the value of text, which is one ${...} placeholder in the entry e. If the placeholder names a
+// provider that has no class in the properties file, referredValue returns text unchanged. On failure, it records a
+// mistake and returns false.
 func (t *translator) referredValue(e entry, text string) (string, bool) {
 	parts := reference.FindStringSubmatch(text)
 	class := t.entries["config.providers."+parts[1]+".class"]

@@ -68,8 +68,8 @@ func shownVariable(name string) string {
 
 var (
 	plainName = regexp.MustCompile(`^[\w.-]{1,80}$`)
-	// startOfSecret matches a config name that contains a word such as "password". The first submatch ends with that word.
-	// The second submatch is any text directly after it, which is the secret itself if the user forgot the "=".
+	// startOfSecret matches a config name in which a word such as "password" is not followed by a dot. The first submatch
+	// ends with that word. The second submatch is the rest, which is the secret itself if the user forgot the "=".
 	startOfSecret = regexp.MustCompile(`^(.*(?:password|passphrase|[sS]ecret(?:AccessKey)?|[tT]oken|assertion))([^.].*)?$`)
 	knownOption   = regexp.MustCompile(`^(aws[A-Z]|oauth\.|ssl\.|sasl\.|client(Id|Secret)$|username$|password$|scope$|(try|use)FirstPass$|(store|clear)Pass$)`)
 )

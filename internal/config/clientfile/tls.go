@@ -68,8 +68,8 @@ func (t *translator) verification() {
 	}
 }
 
-// version translates the TLS versions that the Java client may use. ssl.enabled.protocols lists them, and ssl.protocol
-// is the highest version.
+// version sets kafka.tls.version if the Java client's settings allow only one of TLS 1.2 and TLS 1.3. In Java,
+// ssl.enabled.protocols lists the allowed versions, and ssl.protocol is an upper limit.
 func (t *translator) version() {
 	const path, old, latest = "kafka.tls.version", "TLSv1.2", "TLSv1.3"
 	names := func(e entry, version string) bool {

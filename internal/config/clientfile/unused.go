@@ -103,8 +103,8 @@ func (t *translator) warnAboutEntries(reason string) {
 // real client file has this many.
 const maxSlipChecks = 2000
 
-// warnAboutSlips warns about typos such as securty.protocol. warnAboutEntries misses them, because they don't begin with
-// a TLS or login prefix.
+// warnAboutSlips warns about misspelled TLS and login configs whose typo is in the prefix, such as securty.protocol.
+// warnAboutEntries misses these configs, because it looks only for correctly spelled prefixes.
 func (t *translator) warnAboutSlips() {
 	if len(t.entries) > maxSlipChecks {
 		return
