@@ -15,9 +15,9 @@ import (
 
 var errChooseCluster = status.Error(codes.InvalidArgument, "choose a cluster")
 
-// chooseCluster sets p.Cluster from the URL parameter "cluster". A URL without any parameters selects the first cluster.
-// Any other URL must name its cluster if there are several, so that a link to broker 2 can't show broker 2 of the wrong
-// cluster.
+// chooseCluster sets p.Cluster from the URL parameter "cluster". If there are several clusters, that parameter is
+// required, so that a link to broker 2 can't show broker 2 of the wrong cluster. Only a URL with no parameters at all
+// defaults to the first cluster.
 func (p *page) chooseCluster() error {
 	wanted := p.params.Get("cluster")
 	i := slices.IndexFunc(p.clusters, func(c *coordsvcv1.Cluster) bool { return strings.EqualFold(c.GetName(), wanted) })

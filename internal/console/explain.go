@@ -224,8 +224,8 @@ func groupFacts(d *coordsvcv1.KeyDescription) (facts []fact) {
 		facts = append(facts, fact{"Assignor", link{Text: shortName(d.GetAssignor()).String()}})
 	}
 
-	// An empty group type means that the key is a transactional id. A transactional id needs no row for its topics, because
-	// the summary or the problem text already lists the topics.
+	// Skip the Topics row for a transactional id, which has no group type. The summary or the problem text
+	// already lists its topics.
 	if d.GetType() == "" || len(d.GetTopics()) == 0 {
 		return facts
 	}

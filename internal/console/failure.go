@@ -146,8 +146,8 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess fills in the page's result for a lookup that the access policy denied, and suggests a rule that would
-// allow it. The policy denied n of allKeys. namedKeys are the ones that the error lists, which may be only the first few.
+// requestAccess fills in the result of a lookup that the access policy denied, and suggests a rule that would allow the
+// lookup. Of the keys in allKeys, n were denied. namedKeys lists the denied keys, or only the first few of them.
 func (p *page) requestAccess(a *answer, kind *keyKind, allKeys, namedKeys []string, n int) {
 	what := fmt.Sprintf("%d of %s", n, kind.count(len(allKeys)))
 	if n == len(allKeys) {

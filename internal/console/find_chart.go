@@ -17,8 +17,8 @@ type chartBar struct {
 	Node   string // the broker's id; empty in the bar that counts the keys without a known coordinator
 	Anchor string
 	Keys   int
-	// Width is the size of this piece if the chart is one horizontal bar. It is relative, because the stylesheet shrinks all
-	// pieces to fit. Height is the size if the chart is drawn as columns.
+	// Width is used if the chart is one horizontal bar with a piece for each broker. Only the ratio of the widths matters,
+	// because the stylesheet shrinks the pieces to fit. Height is used if the chart has columns instead.
 	Width, Height int
 }
 

@@ -15,8 +15,8 @@ type name struct {
 	Bytes int // the original length in bytes if the name was shortened, else 0
 }
 
-// A namePart is a piece of a name. If Boxed is set, Text is a label such as U+202E, which stands for an invisible
-// character. Otherwise it is plain text.
+// A namePart is a piece of a name. If Boxed is set, Text is a label for something that can't be seen, such as U+202E or
+// "(empty key)". Otherwise Text is plain text.
 type namePart struct {
 	Text  string
 	Boxed bool

@@ -115,8 +115,8 @@ func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
 	return p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName(), OmitHealth: true})
 }
 
-// slowAfter is how long a page waits for its result before it sends the top bar and the form ahead of the result. It is
-// also the timeout of calls that must not hold up the page.
+// slowAfter is how long a page's API calls may take before the browser is sent the top bar and the form, ahead of the
+// result. It is also the timeout of calls that must not delay the page.
 const slowAfter = 300 * time.Millisecond
 
 // askOrSendTop runs the screen's API calls, and returns the result. If they take longer than slowAfter, it normally sends

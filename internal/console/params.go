@@ -71,9 +71,9 @@ func (p *page) fill(req request, ownParams ...string) error {
 	return nil
 }
 
-// withExtraSecond returns a context whose deadline is one second after that of ctx. The extra time lets the service
-// recheck the cluster before it reports "safe to stop" or "healthy". The caller must set the request's Timeout field with
-// verdictTimeout, or the first check could use up that time too.
+// withExtraSecond returns a context whose deadline is one second after that of ctx. The service needs the extra second to
+// check the cluster again before it reports "safe to stop" or "healthy". To keep the first check from using up that
+// second, the caller must pass the original timeout in its API request (see [verdictTimeout]).
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))

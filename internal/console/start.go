@@ -60,7 +60,7 @@ func (s *startScreen) answer(ctx context.Context, original *page) (*answer, erro
 	return a, nil
 }
 
-// withBrokers returns a copy of the page with an up-to-date broker list, or with the old list if ListBrokers fails or
+// withBrokers returns a copy of the page with the broker list filled in. The list stays empty if ListBrokers fails or
 // takes longer than slowAfter. Unlike other pages, the start page doesn't list the brokers up front, so that a slow call
 // can't hold up its form.
 func (p *page) withBrokers() *page {

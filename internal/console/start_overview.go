@@ -13,12 +13,12 @@ import (
 
 // An overview shows a cluster's brokers, its coordinator partitions and some of its groups on the start page.
 type overview struct {
-	// Brokers holds the brokers that the page shows as tiles. In a large cluster, the brokers that are up are stored in
-	// the Others field instead, and shown as a collapsed list.
+	// The page shows Brokers as tiles, and Others as a collapsed list. Others is used only in a large cluster, where it
+	// holds the brokers that are up.
 	Brokers, Others []brokerTile
 	Partitions      *partitionChart
-	// Rebalancing is a sentence that says how many groups are rebalancing. The Groups field lists the first few of them, or
-	// a few example groups if IsSample is true.
+	// Rebalancing is a sentence that says how many groups are rebalancing, and Groups lists the first few such groups. If
+	// there are none, Groups may list a few other groups as examples, and IsSample is then true.
 	Rebalancing string
 	Groups      []keyRow
 	IsSample    bool
@@ -138,8 +138,8 @@ func (p *page) brokerTiles(groupCounts *coordsvcv1.ListPartitionsResponse, whole
 	return tiles
 }
 
-// reasonStates maps problems that IsWhole reports (StopReason.name) to the state that the page shows for the affected
-// brokers.
+// reasonStates gives the state that the page shows for a broker with a problem. The map's keys are the names of reasons in
+// an IsWhole response.
 var reasonStates = map[string]mark{
 	"BROKER_DOWN": stateDown,
 	"DISK_FAILED": {bad, "Disk failed"},

@@ -228,8 +228,9 @@ func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 
 const shownAtRisk = 8
 
-// addKeysAtRisk adds links to the keys in the given partitions, one link per key type. It also adds a table of up to
-// shownAtRisk of their groups, active ones first. It returns what coordsvc could not check while listing the groups.
+// addKeysAtRisk adds one link per key type, which leads to the keys in the partitions atRisk. It also adds a
+// table of up to shownAtRisk groups from those partitions, active groups first. It returns what coordsvc
+// could not check while listing the groups.
 func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partitions) []*coordsvcv1.Gap {
 	for _, kind := range listedKinds {
 		if n := atRisk.of(kind).keys(); n > 0 {

@@ -27,8 +27,8 @@ func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 // coordsvc could not check. Gaps with the same cause or the same remedy share one entry.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap *coordsvcv1.Gap) bool {
-		// Drop a gap that the response's summary already mentions, because the page shows that summary. Keep the gap if an
-		// ACL is missing, though, because only the gap has the command that grants the ACL.
+		// A gap that the response's summary already mentions is dropped, because the page shows that summary. But a gap about
+		// a missing ACL is kept, because the summary lacks the command that grants the ACL.
 		return gap.GetInSummary() && gap.GetMissingAcl() == nil
 	})
 	if len(gaps) == 0 {
@@ -75,8 +75,8 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 }
 
 // needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon. SERVING and
-// PARTITION_COUNT gaps are common even on healthy clusters, so they get the icon only if an ACL is missing. The page
-// reports any real problem behind them separately.
+// PARTITION_COUNT gaps are common even on healthy clusters, so they get the icon only if an ACL is missing. If a real
+// problem has caused such a gap, the page shows that problem elsewhere.
 func needsAttention(gap *coordsvcv1.Gap) bool {
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil

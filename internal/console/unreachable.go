@@ -14,9 +14,9 @@ import (
 
 var errUnreachable = status.Error(codes.Unavailable, "no broker has responded recently")
 
-// isUnreachable reports whether coordsvc already knew that the cluster was unreachable when this HTTP request began. It
-// looks at each broker's state as well as the cluster's last error. Right after startup, that error may come from one dead
-// address while coordsvc is still connecting to the others.
+// isUnreachable reports whether coordsvc already knew that the cluster was unreachable when this HTTP request began. The
+// cluster's last error alone is no proof, because right after startup one address can fail while coordsvc is still
+// connecting to the others. So isUnreachable also checks each broker's state.
 func (p *page) isUnreachable() bool {
 	hasFailed := !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil && !slices.ContainsFunc(p.brokers.GetBrokers(), mayRespond)
 	return hasFailed || p.brokers != nil && allDown(p.brokers)
@@ -30,8 +30,8 @@ func allDown(list *coordsvcv1.ListBrokersResponse) bool {
 	return !slices.ContainsFunc(list.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetState() != coordsvcv1.BrokerState_BROKER_STATE_DOWN })
 }
 
-// emptyFormAnswer returns the answer that invites the user to fill in an empty form, or an error if the cluster is
-// unreachable.
+// emptyFormAnswer returns the [answer] that a page shows before the user has filled in its form. It returns an error if
+// the cluster is unreachable.
 func (p *page) emptyFormAnswer(headline, text string) (*answer, error) {
 	if p.isUnreachable() {
 		return nil, errUnreachable
