@@ -99,8 +99,8 @@ func LookupHost(ctx context.Context, host string) ([]string, error) {
 	return hosts, err
 }
 
-// Resolve turns host:port into at least one address to dial, or returns an error of [Query]. If lookup is nil or there
-// is nothing to resolve, the result is addr itself.
+// Resolve turns host:port into one or more addresses to dial. It returns addr unchanged if lookup is nil, or if the host
+// is empty or already an IP address. For the possible errors, see [Query].
 func Resolve(ctx context.Context, lookup LookupFunc, addr string) ([]string, error) {
 	host, port, _ := net.SplitHostPort(addr) // the dial reports a malformed address
 	ip, _ := netip.ParseAddr(host)
