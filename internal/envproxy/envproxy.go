@@ -1,7 +1,6 @@
 // Package envproxy chooses the HTTP proxy from the environment, and names it in errors.
 //
-// Errors name the proxy so that a failure of the proxy doesn't look like a failure of the server. That mistake would make
-// the user change the wrong setting.
+// If errors didn't name the proxy, the user would blame the server for the proxy's failures, and change the wrong setting.
 package envproxy
 
 import (
@@ -52,8 +51,8 @@ func chooseFor(target string) *proxy {
 	return choose(u)
 }
 
-// hasLoginInAddress reports whether the proxy's URL was misparsed, so that part of the user name or password ended up in
-// its host or path. That happens if they contain an unescaped character such as "/" or "#".
+// hasLoginInAddress reports whether the parser mistook part of the proxy's user name or password for its address. That
+// happens if the name or the password contains an unescaped character such as "/" or "#".
 func (p *proxy) hasLoginInAddress() bool {
 	return strings.Contains(p.url.Opaque+p.url.Path+p.url.RawQuery+p.url.Fragment, "@")
 }
