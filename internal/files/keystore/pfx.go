@@ -63,8 +63,8 @@ func checkRounds(content []byte) error {
 }
 
 // splitByKey splits a PKCS #12 store into stores with one key each, because package pkcs12 can't read more than one. Each
-// new store keeps all certificates. The caller must verify the password first: splitByKey ignores the old MAC and computes
-// new ones from the given password, so even a wrong password would pass their check.
+// new store keeps all certificates. The caller must verify the password first, because splitByKey doesn't: it gives each
+// new store a MAC that matches the given password, even if that password is wrong.
 func splitByKey(content []byte, password string) ([][]byte, error) {
 	var store pfx
 	var safes []asn1.RawValue
