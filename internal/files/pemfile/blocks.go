@@ -37,8 +37,8 @@ var (
 	// data matches a line that looks like base64 data, because it begins with at least 32 base64 characters.
 	data    = regexp.MustCompile(`(?m)^\s*[A-Za-z0-9+/]{32}`)
 	comment = regexp.MustCompile(`(?m)^[ \t]*#.*$`)
-	// normalizer removes the characters that Windows, web pages, JSON and YAML add to PEM text. It also decodes UTF-16:
-	// PEM is ASCII, so dropping the zero bytes is enough.
+	// normalizer undoes what Windows, web pages, JSON and YAML do to PEM text, such as escaping line breaks or adding
+	// invisible characters. It also decodes UTF-16: PEM is ASCII, so dropping the zero bytes is enough.
 	normalizer = strings.NewReplacer("\x00", "", "\ufeff", "", "\u200b", "", "\u00a0", " ", "\r\n", "\n", "\r", "\n", `\r`, "", `\n`, "\n")
 )
 
