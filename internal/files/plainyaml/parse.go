@@ -28,8 +28,8 @@ type SyntaxError struct {
 
 func (e *SyntaxError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Reason) }
 
-// Parse returns the tree of a file, in any encoding that [textfile.Decode] knows. It does not
-// report duplicate keys. The library can panic on text that is not YAML, so Parse recovers.
+// Parse parses a YAML file and returns its syntax tree. The file may have any encoding that [textfile.Decode] knows.
+// Duplicate keys are not reported. If the YAML library panics on invalid input, Parse returns a [SyntaxError].
 func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 	defer func() {
 		if recover() != nil {
