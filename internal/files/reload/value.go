@@ -80,8 +80,8 @@ func (v *Value[T]) Files() []File { return v.files }
 // them again at once, because it may have seen one old and one new file while another program was replacing them.
 const maxReadings = 3
 
-// Check reads the files again, and replaces the value if they have changed. If nothing has changed since the last Check,
-// it returns false and nil even if the files are unusable, so that callers log each error only once.
+// Check reads the files again, and reports whether they have changed since the last Check. If so, it replaces the value,
+// or returns an error if the files are unusable. Unchanged files cause no error, so callers log each error only once.
 func (v *Value[T]) Check() (changed bool, err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
