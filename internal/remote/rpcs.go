@@ -57,8 +57,7 @@ func (c *Client) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*
 }
 
 // ListBrokers returns the brokers. It polls until the service has tried to connect to each of them, or until the timeout.
-// If the service knows the node id of at least one broker, ListBrokers leaves out the bootstrap addresses that the service
-// has not tried. Nothing is known about those addresses.
+// Once any broker's node id is known, the result omits untried bootstrap addresses, because they add no information.
 func (c *Client) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	untried := func(b *coordsvcv1.Broker) bool { return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED }
 	named := func(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
