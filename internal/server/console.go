@@ -39,8 +39,8 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pageFactor multiplies the memory that a console page reserves per byte of the request. A page needs more memory than an
-// API call, because its HTML contains several escaped copies of each key. The size limit for a page's request body is the
+// pageFactor multiplies memoryPerByte for a console page. A page needs more memory than an API call, because
+// its HTML contains several escaped copies of each key. The size limit for a page's request body is the
 // API's limit divided by pageFactor.
 const pageFactor = 4
 

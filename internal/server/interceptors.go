@@ -307,7 +307,7 @@ func statuses(logger *slog.Logger) step {
 	}
 }
 
-// deadline returns the interceptor that shortens a call's deadline to at most maxTimeout from now. A call without a
+// deadline returns the interceptor that shortens a unary call's deadline to at most maxTimeout from now. A call without a
 // deadline is left unchanged, because the service gives it the default timeout.
 func deadline(maxTimeout time.Duration) step {
 	return step{

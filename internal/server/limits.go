@@ -197,8 +197,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// A console page makes several API calls with one permit. So first release what the previous call has taken from the
-			// limits per cluster and per kind of call (shares.go).
+			// A console page makes several API calls with one permit. The previous call may still count against the limits for
+			// its cluster and its kind of call (see shares.go), so release that share first.
 			permit.endShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit

@@ -83,8 +83,8 @@ func (c Config) largestCall() int64 {
 // memory tracks and limits the total memory of all gRPC and REST calls, in bytes.
 type memory struct{ quota }
 
-// limitFor returns how high the total memory may go when a call of the given size is counted, in bytes. The last quarter
-// of the limit is reserved for small calls (see smallCall).
+// limitFor returns how much memory all calls together may use, if a call of the given size is among them. Both amounts are
+// in bytes. Only small calls may use the last quarter of m.max (see smallCall).
 func (m *memory) limitFor(call int64) int64 {
 	if call > smallCall {
 		return m.max - m.max/4
@@ -108,8 +108,8 @@ func (r *reservation) take(n int64) error {
 	return nil
 }
 
-// full returns the OVERLOADED error for a call that doesn't fit into the memory limit, or into a share of it. The error's
-// details get the cause, such as CALL_MEMORY, and its message begins with the text in problem.
+// full returns the OVERLOADED error for a call that is refused because the memory for calls, or a share of it, is used up.
+// The argument cause is a code for the error's details, such as CALL_MEMORY, and problem is the start of the message.
 func (r *reservation) full(cause, problem string) error {
 	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
 		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", problem, r.of.max, LimitMemory, r.orFewerKeys()))

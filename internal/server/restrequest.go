@@ -54,9 +54,9 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	return c.permit, err
 }
 
-// releasePermitEarly releases the permit of a call that was refused with RESOURCE_EXHAUSTED, before the response is
-// written. Otherwise clients that keep repeating such a call would crowd out the others. A console page keeps its permit,
-// which its later API calls need.
+// releasePermitEarly releases the call's [permit] without waiting for the response to be written. It is for calls that
+// fail with RESOURCE_EXHAUSTED, so that clients that keep retrying them don't crowd out other clients. A console page
+// keeps its permit, because the page may make more API calls.
 func (c *restCall) releasePermitEarly() {
 	if !c.isConsolePage {
 		c.permit.release()

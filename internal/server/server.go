@@ -78,8 +78,8 @@ type Config struct {
 	// Reading the documentation needs no token.
 	Reflection, Docs bool
 
-	// Console turns on the web pages for operators on the REST port. DefaultTimeout applies to calls that set no timeout,
-	// including the calls that those pages make.
+	// Console turns on the web pages for operators on the REST port. DefaultTimeout applies to calls that have neither a
+	// timeout nor a deadline. The web pages also use it as their default timeout.
 	Console        bool
 	DefaultTimeout time.Duration
 

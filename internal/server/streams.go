@@ -17,8 +17,9 @@ const streamsPerConnection = 16
 // can begin such a request without authentication, and then send it slowly.
 const checksPerConnection = 32
 
-// openStreams counts and limits the open health and reflection streams of each connection. It identifies a connection by
-// the client's address. A separate openStreams limits the health check requests that are still being read.
+// openStreams counts and limits the open streams of each connection, which it identifies by the client's
+// address. The server has one instance for health and reflection streams, and another for health check
+// requests that are still being read.
 type openStreams struct {
 	max int
 	mu  sync.Mutex

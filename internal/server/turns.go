@@ -56,8 +56,8 @@ func (i *inspection) admit(ctx context.Context, c *clusterShare, req any, timeou
 		return err
 	}
 
-	// The call has no results while it waits, so free the memory that the admission interceptor reserved for them. The call
-	// reserves memory for them again when its turn comes (see memoryOf).
+	// Free the memory that the admission interceptor reserved for the results, because a waiting call has no results yet.
+	// The call reserves memory again when its turn comes (see memoryOf).
 	if find, ok := req.(*coordsvcv1.FindCoordinatorsRequest); ok {
 		i.memory.shrink(max(0, i.memory.taken-memoryPerKey*int64(len(find.GetKeys()))))
 	}
