@@ -126,8 +126,9 @@ func (q redactingExporter) ExportSpans(ctx context.Context, spans []sdktrace.Rea
 // refusedStatus finds the HTTP status in an error of the exporter.
 var refusedStatus = regexp.MustCompile(`^traces export: failed to send to \S+: ([45][0-9][0-9]) `)
 
-// deliveryError describes err in a text that is safe to log. It never quotes the collector's HTTP response, except for the
-// status code. A certificate error may include names from the collector's certificate.
+// deliveryError converts an error from exporting spans into an error that is safe to log. The result includes nothing from
+// the collector's HTTP response except the status code. It can, however, include names from the collector's TLS
+// certificate.
 func deliveryError(err error) error {
 	var ours safeError
 	var network *net.OpError
