@@ -111,8 +111,8 @@ func isRow(key string) bool {
 // them.
 var headers = []string{"group", "groups", "group-id", "consumer-group", "transactional-id", "key", "keys"}
 
-// isHeader reports whether a line looks like a table header. That includes an upper-case line such as "GROUP TOPIC
-// PARTITION", whose columns are separated by single spaces.
+// isHeader reports whether a line is one of the column titles in headers. In an upper-case line such as "GROUP TOPIC
+// PARTITION", only the first word has to match.
 func isHeader(key string) bool {
 	if first, _, more := strings.Cut(key, " "); more && key == strings.ToUpper(key) {
 		key = first
