@@ -74,8 +74,8 @@ func topics[T any](c *codec, list *[]T, fields func(*T)) {
 	structs(c, "Topics", minTopic, list, fields)
 }
 
-// atMost makes a decoder reject the next array if the array has more than limit elements. The argument format is the error
-// message, with a %d for the array's length and another for the limit.
+// atMost makes decoding fail if the next array has more than limit elements. The error message comes from format, which
+// needs one %d for the array's length and another for the limit.
 func (c *codec) atMost(field string, size, limit int, format string) {
 	if !c.decoding {
 		return
@@ -142,8 +142,8 @@ func (c *codec) nullArray(field string) {
 	}
 }
 
-// isNull reports whether a nullable array is null, and if so, encodes or decodes the null. Otherwise the caller must
-// handle the array itself. An encoder takes the answer from *p, and a decoder stores it there.
+// isNull handles the null case of a nullable array. When encoding, *p says whether the array is null. When decoding,
+// isNull sets *p from the input. It returns *p, and if that is false, the caller must still encode or decode the array.
 func (c *codec) isNull(field string, size int, p *bool) bool {
 	if c.decoding {
 		*p = c.r.peekArray(field, size) == null

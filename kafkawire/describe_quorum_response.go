@@ -109,8 +109,8 @@ func (m *DescribeQuorumResponse) fields(c *codec) {
 			m.Partition.fields(c)
 		})
 	})
-	// The Nodes field is on the wire only from v2 on. The encoder validates all fields before it writes any (c.checking),
-	// and it validates Nodes in every version. So a string that is too long is always an error.
+	// Nodes is sent only from v2 on. But the encoder validates it in every version, so that an overlong string
+	// is always an error.
 	if c.version >= 2 || c.checking() {
 		structs(c, "Nodes", minQuorumNode, &m.Nodes, func(n *QuorumNode) { n.fields(c) })
 	}

@@ -38,7 +38,8 @@ const (
 )
 
 // groups encodes or decodes the array Groups in the response of DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe
-// or StreamsGroupDescribe. It runs the callback for each group, with that group's assignment in s.
+// or StreamsGroupDescribe. The callback handles the fields of one group, and uses s for the members' subscriptions and
+// assignments.
 func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
 	// By default, decoded strings point into one copy of the whole message. Copy each string separately here, so that
 	// the members' metadata and assignments, which can be large, don't stay in memory.

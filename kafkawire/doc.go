@@ -26,9 +26,9 @@
 // it has, and other large responses store their many short lists in shared allocations.
 //
 // Decoders don't trust their input. They never read past the end of the slice, and reject a length that the remaining
-// bytes can't hold. A [DecodeError] names the invalid field and its offset. Encoders validate each message, and leave the
-// caller's buffer unchanged on error. That matters because a broker closes the connection if it can't parse a request,
-// which fails all other requests in flight.
+// bytes can't hold. A [DecodeError] names the invalid field and its offset. Encoders validate each message, because a
+// broker that can't parse a request closes the connection, and all other requests in flight then fail. If a message is
+// invalid, the caller's buffer stays unchanged.
 //
 // The messages are not generated. Each message lists its fields once, in an unexported method that both Encode and
 // Decode call, so the two directions cannot disagree. The exception is FindCoordinator, which is faster with separate
@@ -51,10 +51,10 @@ package kafkawire
 // header.go). In the body of a flexible version, every struct ends in tagged fields, and the length of a string or an
 // array is encoded as a uvarint with the value length+1.
 //
-// A message lists its body in a method named fields, with one call of the codec for each field (see codec.go and the
-// other codec_*.go files). Only the headers and FindCoordinator have separate code for each direction, because every
-// lookup needs them and the codec would slow them down. So for a new version of FindCoordinator, make the changes of
-// steps 2.3 to 2.5 below in check(), Encode() and Decode().
+// Most messages have a method named fields, which both encodes and decodes the body. It calls the codec once for each
+// field (see codec.go and the other codec_*.go files). The headers and FindCoordinator don't use the codec, because it
+// would slow down every lookup. So for a new version of FindCoordinator, do steps 2.3 to 2.5 below in check(), Encode()
+// and Decode().
 //
 // To add a version of a message:
 // 1. Raise its version range in the table of api.go, and set its first flexible version if it gets one
@@ -77,8 +77,8 @@ package kafkawire
 // 3. Add a row and a sample to messages_test.go, so that the tests of bad input cover the API, and a
 //    line for each message to fuzz_test.go. Then follow steps 3 and 4 of "To add a version of a message"
 //
-// The four responses that describe groups keep only a summary of the members' subscriptions and assignments. The code in
-// group_assignment.go encodes and decodes those lists.
+// The four responses that describe groups don't keep each member's subscription and assignment, but only a summary.
+// group_assignment.go converts between that summary and the wire format.
 //
 // To add an error code, append a row to the table in error_code.go and to testdata/error_codes.tsv. Add a constant only
 // if some code acts on that error.

@@ -64,9 +64,8 @@ const minCoordinator = 1 + 4 + 1 + 4 + 2 + 1 + 1
 // APIKey returns [APIKeyFindCoordinator].
 func (*FindCoordinatorResponse) APIKey() APIKey { return APIKeyFindCoordinator }
 
-// Unlike other messages, this response doesn't use a codec and a fields method, but calls the checker, the writer and
-// the reader directly. Every lookup decodes it, and the codec would take about 10% longer for a response with one
-// coordinator.
+// Like [FindCoordinatorRequest], this response has no fields method for a codec, but calls the checker, the writer and the
+// reader directly. Every lookup decodes this response, and a codec would take about 10% longer for one coordinator.
 
 func (m *FindCoordinatorResponse) check(v Version) error {
 	c := checker{message: "FindCoordinatorResponse", version: v}

@@ -229,9 +229,9 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions encodes or decodes an array of partition numbers, and returns the highest plus one, or 0 if there are
-// none. Decoding adds the array's length to *count, and encoding writes *count consecutive numbers. If kept != nil, the
-// numbers are collected in *kept.
+// countPartitions encodes or decodes an array of partition numbers. Encoding writes *count consecutive numbers, starting
+// at first. Decoding adds the array's length to *count. If kept is not nil, the numbers are collected in *kept. The result
+// is the highest number plus one, or 0 for an empty array.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {
