@@ -36,8 +36,8 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach runs f concurrently for each of the brokers, as part of the background check k, and returns when all have
-// finished. If that takes too long (see checkTimeout), the callers that wait for k stop waiting, while f keeps running.
+// forEach runs f concurrently for each of the brokers, and returns when all have finished. If that takes too long (see
+// checkTimeout), forEach closes k.done early, so that a slow broker doesn't hold up those who wait for the check k.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
 		// Wait longer if an ACL hides the brokers' ids. The pool may then have to infer an id from the keys that the broker
@@ -65,10 +65,11 @@ func (k *check) wait(ctx context.Context) {
 	}
 }
 
-// CheckBootstrap checks whether the bootstrap addresses belong to different clusters, which [Cluster.AddressProblems] then
-// shows. It tries each address once, and then calls [Cluster.CheckBrokerLists], which may take a few seconds. It returns
-// early if ctx ends, and immediately if there is only one address. Once a broker has responded, silent addresses get about
-// half a second, or longer on a slow link or if an ACL hides the brokers' ids. Later calls don't wait for them again.
+// CheckBootstrap checks whether the bootstrap addresses belong to different clusters. It tries each address once, and then
+// calls [Cluster.CheckBrokerLists], which may take a few seconds. It returns early if ctx ends, and immediately if there
+// is only one address. Once a broker has responded, CheckBootstrap waits about half a second for the other addresses, or
+// longer on a slow link or if an ACL hides the brokers' ids. Later calls don't repeat that wait. [Cluster.AddressProblems]
+// shows the result.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBootstrap()
@@ -127,8 +128,9 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
 // cluster id. [identity.verify] calls it.
 //
-// A response from another cluster is recorded only as the first check of a bootstrap address. If the address changes
-// clusters later, [identity.verify] rejects its connections, and the regular visits (visits.go) report the change.
+// It ignores a response from another cluster, unless addr is a bootstrap address that has not been checked yet. If a
+// bootstrap address moves to another cluster later, [identity.verify] rejects its connections, and the regular checks in
+// visits.go report the move.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)

@@ -23,8 +23,8 @@ import (
 // cluster is a clone of the other, and the pool is not allowed to read the broker configs.
 
 const (
-	// compareAgainAfter is the pause before the pool repeats a comparison that failed or found different clusters. If it
-	// found just one cluster, askAgainAfter normally applies instead.
+	// compareAgainAfter is the pause before the pool repeats a [comparison] that failed or found different clusters. After a
+	// comparison that found just one cluster, the pause is normally askAgainAfter.
 	compareAgainAfter = 10 * time.Second
 	compareTimeout    = 5 * time.Second
 	// comparePause is the pause between two reads of the topics, which gives a new topic time to reach all brokers.
@@ -50,9 +50,10 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists checks whether bootstrap addresses whose broker lists don't overlap lead to different clusters.
-// [Cluster.AddressProblems] then shows the result. If there are no such addresses, it returns immediately. Otherwise it
-// waits for their first comparison, but not for later repeats. It is the last step of [Cluster.CheckBootstrap].
+// CheckBrokerLists is the last step of [Cluster.CheckBootstrap]. If two bootstrap addresses have returned broker lists
+// that don't overlap, it checks whether they lead to different clusters. Otherwise it returns immediately. The pool
+// repeats this check in the background, but CheckBrokerLists waits only for the first result. [Cluster.AddressProblems]
+// then shows that result.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -60,9 +61,9 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists starts a background check of whether the bootstrap addresses lead to different clusters, if their
-// broker lists suggest so. Callers shouldn't wait for the periodic repeats, so it returns the first check of these
-// addresses, or nil if there is none. The caller holds c.mu.
+// checkBrokerLists starts a background [comparison] of the bootstrap addresses if they seem to lead to different clusters.
+// The comparison is repeated periodically, but callers should wait only for the first run. So the result is always that
+// first run, or nil if there is none. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -130,8 +131,8 @@ func (c *Cluster) compare(suspects []*broker) {
 
 	m.problem = problem
 	if problem == nil && c.IDsPaused() {
-		// The comparison may have missed a difference, because the pool reads no broker configs during the pause (see
-		// IDsPaused). Compare the addresses again when the pause ends.
+		// While [Cluster.IDsPaused] is true, the pool reads no broker configs, so the comparison may have missed a difference.
+		// Repeat it when that pause ends.
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
@@ -173,8 +174,8 @@ func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*Addr
 type profile struct {
 	addr, clusterID string
 	brokers         brokerList
-	// readListeners sets these fields to the broker's node id and the addresses of its listeners. The list stays empty
-	// unless the broker returns its configs.
+	// readListeners sets these two fields. They hold the broker's node id and the addresses of its listeners. If coordsvc
+	// can't read the broker's configs, listeners stays empty.
 	node      int32
 	listeners []string
 	// readTopics sets these fields:
@@ -275,15 +276,15 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether the list's address for p.node is one of that broker's own listeners. If so, the list may come
-// from the same cluster, through another listener.
+// advertises looks up p's node id in a broker list, and reports whether the address there is one of p.listeners. If so,
+// the list may describe p's own cluster, as seen through another listener.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether the other profile seems to know a different broker under p's node id: it lists that id at an
-// address that p's broker doesn't advertise. This counts only if p's own list has an advertised address for the id.
-// Otherwise a proxy is probably rewriting addresses.
+// contradicts reports whether the two profiles seem to mean different brokers by the id p.node. That is the case if both
+// broker lists have the id, but only p's list gives an address from p.listeners. If neither list gives such an address,
+// the result is false, because a proxy is probably rewriting addresses.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
@@ -304,9 +305,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// The broker lists share no address, which suggests two clusters, or two listeners of one cluster. Two listeners would
-	// have a node id in common. They would also report a cluster id, because Kafka versions without one allow only one
-	// listener per security protocol.
+	// The broker lists share no address. That is a sign of two clusters, unless the lists could come from two listeners of
+	// one cluster. In that case they would have a node id in common, and both profiles would have a cluster id: Kafka
+	// versions without cluster ids allow only one listener per security protocol.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -166,9 +166,8 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// With discovery off, count only addresses that have an open connection. In that mode the pool clears
-		// its stored cluster ids only if a broker asks it to rebootstrap, so the other ids may date from before
-		// the cluster was recreated.
+		// With discovery off, skip addresses that have no open connection, because their cluster ids may date from before the
+		// cluster was recreated. In that mode the pool clears the stored ids only if a broker asks it to rebootstrap.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}

@@ -22,9 +22,8 @@ import (
 //  3. A broker serves only the groups that it coordinates. So the pool finds a group that the broker serves, and gets the
 //     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
-// askAgainAfter is how long the pool waits to ask for a broker's id in the same way again, after Kafka has refused the
-// request. It is long because Kafka logs each denial. It is also the usual pause after a [comparison] has found just one
-// cluster (see compareAgainAfter).
+// askAgainAfter is how long the pool avoids one of the methods above after Kafka has refused it. The pause is long because
+// Kafka logs each denial. The pool also normally waits this long to repeat a [comparison] that found only one cluster.
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool stops asking for broker ids after a failure that may be temporary.
@@ -59,8 +58,8 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expectedID int32) (int
 	return c.noteID(l, node), nil
 }
 
-// noteID records and returns the id of the broker on the lease's connection. If node is NoNode, it returns any id that the
-// pool already knows from an open connection to the same address.
+// noteID records that the lease's connection leads to the given node, and returns that id. If node is NoNode, it returns
+// the id that the pool has learned from another open connection to the same address, if there is one.
 func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()

@@ -18,8 +18,8 @@ const (
 	// a partition has moved, the old leader may still serve the partition, but already name the new leader as the
 	// coordinator. identifyBy would then mistake the old leader for the new one. The pause gives the move time to finish.
 	settlePause = 500 * time.Millisecond
-	// inferredFor is how much longer the pool may keep a connection that seems to lead to the wrong broker. The broker's id
-	// was only inferred from the keys that it serves, so the pool soon checks it again on a new connection.
+	// inferredFor limits the remaining lifetime of a connection that seems to lead to the wrong broker. The pool has only
+	// inferred that broker's id from its keys, so it should soon check the id again on a new connection.
 	inferredFor = time.Minute
 )
 
@@ -96,13 +96,13 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	return second, err
 }
 
-// probeKeys tries to find out the id of the broker at the other end of the connection. It asks which of the keys (group
-// ids or transactional ids) the broker coordinates, and then sends it FindCoordinator for those. The broker should name
-// itself in the response.
+// probeKeys tries to find out the id of the broker at the other end of the connection. It first asks which
+// of the keys (group ids or transactional ids) this broker coordinates. FindCoordinator for those keys
+// should then return the broker's own id.
 //
-// probeKeys probes 1 key, then 2, then 4 and so on, and stops early if it finds the expected id. Starting small saves
-// requests if the address is right. It also means that the broker logs only one line if an ACL denies all keys, because
-// any error code other than NOT_COORDINATOR ends the search.
+// probeKeys tries 1 key, then 2, then 4 and so on, and stops early if it finds the expected id. Starting small saves
+// requests if the address is right. It also keeps the broker's log short: Kafka logs every key that an ACL denies, and
+// probeKeys gives up after the first response with a denial.
 func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32
@@ -146,9 +146,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 	return seen, nil
 }
 
-// coordinators returns the node id of each key's coordinator, or NoNode for a key whose lookup returns an error code.
-// Pass only keys that the broker is known to serve. Otherwise __consumer_offsets or __transaction_state may not exist
-// yet, and the lookup would create that topic.
+// coordinators returns the node id of each key's coordinator, or NoNode for a key whose lookup returns an error code. Pass
+// only keys that the broker is known to serve, which proves that their internal topic exists. If that topic were missing,
+// the lookup would make Kafka create it.
 func (l *Lease) coordinators(ctx context.Context, t kafkawire.KeyType, keys []string) ([]int32, error) {
 	if len(keys) == 0 {
 		return nil, nil

@@ -129,8 +129,8 @@ func (c *Cluster) forLog(b *broker, err error) error {
 	return errors.New(cause)
 }
 
-// released updates the broker's health when cn comes back to the pool, if the broker has shown that it will serve the
-// connection (see [kafkaconn.Conn.Accepted]).
+// released is called when cn comes back to the pool. If the broker has accepted cn (see [kafkaconn.Conn.Accepted]),
+// released records that the broker works.
 func (b *broker) released(cn *conn) {
 	if cn.Accepted() {
 		b.health.accept()

@@ -79,8 +79,8 @@ func (c *Cluster) runHandshake(b *broker) {
 	}
 }
 
-// logCertificate logs a warning if a new connection fails because the broker's certificate can't be verified, while older
-// connections are still open. [broker.logConnectFailure] doesn't warn about a broker that still has working connections.
+// logCertificate logs a warning if a dial fails to verify the broker's certificate while older connections are still open.
+// It is needed because [broker.logConnectFailure] doesn't warn about a broker that has working connections.
 func (b *broker) logCertificate(err error, now int64) {
 	isDue := b.certificateLoggedAt == 0 || now-b.certificateLoggedAt > int64(warnOfCertificateEvery)
 	if isDue && b.open() > 0 && kafkaconn.FailedVerification(err) {

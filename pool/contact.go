@@ -30,9 +30,9 @@ type Contact struct {
 	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
 	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].
 	LastRefused time.Time
-	// DialError is set only if the last dial failed. It holds the broker's latest error, which may come from a
-	// request after that dial. If the field Worked is false, a connection that the broker closes without
-	// responding counts as a failed dial.
+	// DialError is the broker's latest error if the last dial failed, and nil otherwise. The error may come from a request
+	// after that dial. While the field Worked is false, a dial also counts as failed if the broker closes the connection
+	// without responding.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool

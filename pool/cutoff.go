@@ -11,8 +11,9 @@ import (
 // that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
 // [Cluster.rank]).
 //
-// A bootstrap address that looks cut off is pinged until the lists agree or a dial fails (see [Cluster.keepsWarm]). The
-// reason is that our copy of its list may just be old, and still include a broker that has since left the cluster.
+// A bootstrap address may look cut off only because the pool's copy of its broker list is old, and includes a broker that
+// has since left the cluster. So the pool keeps pinging such an address until the lists agree or a dial fails (see
+// [Cluster.keepsWarm]).
 
 // A peerList is the broker list from one broker's Metadata response. For each broker B, the pool keeps a peerList that
 // came from a different broker. If that list omits B, then B may be cut off from the cluster.

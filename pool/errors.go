@@ -39,9 +39,9 @@ const (
 	Timeout = kafkaconn.Timeout
 	// Unsupported means that the broker does not offer the API or the version.
 	Unsupported = kafkaconn.Unsupported
-	// Exhausted means that no connection became free in time, or that too many callers are waiting. A low-priority caller
-	// (see [Yielding]) also gets this error if the pool takes away that caller's connection for somebody else's lookup, or
-	// if the caller's [Admit] function forbids reading a large response into memory.
+	// Exhausted means that no connection became free in time, or that too many callers are waiting. A low-priority request
+	// (see [Yielding]) also fails with Exhausted if the pool aborts it to free a connection, or if the [Admit] function
+	// refuses its large response.
 	Exhausted = kafkaconn.Exhausted
 	// Closed means that the pool is closed.
 	Closed = kafkaconn.Closed

@@ -38,8 +38,8 @@ import (
 //   - The connection was closed on an API that isn't needed to find coordinators, which a proxy may be blocking.
 //   - The request may be slow even on a healthy broker (see kinds.go), and the connection wasn't lost.
 //
-// A series of times in the table gives the backoff after the first, second and further consecutive failures, with up to
-// 20% jitter. The row "a response has been due for 0.5 s" uses half of the request timeout instead, if that is shorter.
+// Times such as "1 s, 2 s, ... 30 s" are backoffs: the wait doubles with each consecutive failure until it reaches the
+// last value, and has up to 20% jitter. The table's 0.5 s becomes half of the request timeout, if that is shorter.
 
 // These are the backoffs from the table above.
 var (
@@ -55,8 +55,9 @@ const (
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunUnlessResolved is how long [Cluster.Shun] has no effect on a broker that has just returned a coordinator. Such a
-	// broker works, and probably failed on other keys only because their coordinators weren't available yet.
+	// shunUnlessResolved is a grace period that starts whenever a broker returns a coordinator. During it, [Cluster.Shun]
+	// skips the broker. That broker works, and probably failed on other keys only because their coordinators weren't
+	// available yet.
 	shunUnlessResolved = time.Second
 )
 

@@ -29,9 +29,10 @@ type identity struct {
 // the cluster. Generation takes no lock.
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
-// MaySwitch reports whether the pool may be about to switch to another cluster, which a retried request could then reach.
-// A switch can happen when the pool starts over from the bootstrap addresses, which it does at a broker's request or after
-// 15 seconds of silence. If the cluster id is known, MaySwitch is true after half that silence. It takes no lock.
+// MaySwitch reports whether the pool may be about to switch to another cluster. The pool can switch when it starts over
+// from the bootstrap addresses, either at a broker's request or after 15 seconds without any response. MaySwitch is true
+// from then until the pool finds a cluster. If the cluster id is known, it is already true after 7.5 seconds without a
+// response, because a retried request could reach the new cluster. It takes no lock.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2

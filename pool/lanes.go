@@ -39,8 +39,8 @@ func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
 }
 
 // newZooKeeperLane returns the lane (a one-at-a-time queue) for requests that need ZooKeeper. All brokers share this lane.
-// isCommand is true if coordsvc runs as a one-off command, not as a server. The lane's errors then don't advise trying
-// again, because each run would block another broker thread while ZooKeeper is down.
+// isCommand is true if coordsvc runs as a one-off command, not as a server. The lane's errors don't suggest rerunning such
+// a command, because each run would block one more broker thread while ZooKeeper is down.
 func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
@@ -73,16 +73,16 @@ type oneHandlerKey struct{}
 // OneHandler returns a context whose requests block at most one of the brokers' request handler threads while ZooKeeper is
 // down. It is for background work. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. So after any such loss,
-// the pool refuses this context's requests that need ZooKeeper. It does so for firstPause, or indefinitely if the lost
-// request was already slow (see slowAfter). It stops early if another caller finds that ZooKeeper works, or if the
-// affected broker leaves the cluster.
+// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. After any such loss,
+// requests that use this context and need ZooKeeper are refused for 30 seconds (firstPause). If the lost request was
+// already slow (see slowAfter), they are refused with no time limit. In both cases, they are allowed again as soon as
+// another caller finds that ZooKeeper works, or the affected broker leaves the cluster.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }
 
-// WaitsForZooKeeper reports whether a request from this pool is probably blocking a broker's thread while it waits for
-// ZooKeeper.
+// WaitsForZooKeeper reports whether a broker's thread is probably blocked on ZooKeeper because of a request
+// from this pool.
 func (c *Cluster) WaitsForZooKeeper() bool {
 	ln := c.zooKeeper
 	ln.mu.Lock()

@@ -21,10 +21,10 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns a FindCoordinator request that may be blocking a broker thread, or nil if there is none.
-// Because of such a request, the pool may pause all other requests that need ZooKeeper. A request counts only if it was
-// sent after [Lease.ExpectZooKeeper], and then was abandoned by its sender or lost its connection. Repeated connection
-// losses make the pause longer, and a lost request is then no longer returned.
+// UnansweredLookup returns a FindCoordinator request that may be blocking a broker thread, or nil if there is none. This
+// is a request that was sent after [Lease.ExpectZooKeeper], and whose sender gave up or whose connection was lost. The
+// pool may pause all other requests that need ZooKeeper because of it. If the pool has extended that pause after repeated
+// connection losses, UnansweredLookup doesn't return the lost request.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -38,8 +38,8 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 }
 
 // ForgetLookup tells the pool that a request from [Cluster.UnansweredLookup] is not blocking a broker thread, so requests
-// that need ZooKeeper may resume. FindCoordinator blocks a thread only while the broker is creating an internal topic,
-// such as __consumer_offsets. So call ForgetLookup only if the broker at lookup.Addr reports that this topic exists.
+// that need ZooKeeper may resume. Call it only if the broker at lookup.Addr reports that the internal topic for
+// lookup.KeyType exists. That is enough, because FindCoordinator blocks a thread only while the broker creates this topic.
 func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -55,8 +55,9 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the lane may be paused because a FindCoordinator request lost its connection. A pause
-// that repeated losses have extended beyond firstPause doesn't count. The caller holds ln.mu.
+// pausesForLookup reports whether the lane's last lost request was a FindCoordinator, which could be why the lane is
+// refusing requests. It returns false once repeated connection losses have made the pause longer than firstPause. The
+// caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

@@ -29,8 +29,8 @@ const (
 	// request gets extra time (see [lane.isSlow]).
 	slowAfter = 300 * time.Millisecond
 	// overdueAfter is how long a request may go unanswered before the callers behind it in its lane get an error. Large
-	// requests and slow links get extra time (see [lane.startTimer]). If a request doesn't need ZooKeeper, it may just be
-	// large, so it is never overdue while its own caller is still waiting.
+	// requests and slow links get extra time (see [lane.startTimer]). A request that doesn't need ZooKeeper becomes overdue
+	// only after its own caller has given up, because its size alone could explain the delay.
 	overdueAfter = time.Second
 	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
 	// multiplies the pause by pauseFactor, until a response shows that the cause is gone. The pause grows this fast
@@ -40,9 +40,9 @@ const (
 	pauseFactor = 4
 )
 
-// An OverdueError means that the pool is holding back a request, because a similar one has gone unanswered for too long or
-// has lost its connection. The unanswered request gets this error too, if it times out and ZooKeeper is the likely cause.
-// The error is wrapped in an [Error] whose Kind is [Timeout].
+// An OverdueError means that the pool is holding back a request, because an earlier, similar request has gone unanswered
+// for too long or has lost its connection. The pool also returns it for a request that was sent and timed out, if
+// ZooKeeper is the likely cause. The error is wrapped in an [Error] whose Kind is [Timeout].
 type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take.
@@ -277,9 +277,9 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	return false
 }
 
-// forget stops the lane from holding back requests because of b, which has left the cluster. A blocked
-// thread on b no longer matters. Requests that need ZooKeeper can safely resume too, because Kafka could not
-// have removed b if ZooKeeper were down.
+// forget is called when b has left the cluster. If the lane's last request went to b, that request no longer holds back
+// others, because a blocked thread on b doesn't matter anymore. This is safe even for requests that need ZooKeeper: Kafka
+// could not have removed b if ZooKeeper were down.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

@@ -32,9 +32,9 @@ func (c *Cluster) giveWay(ctx context.Context) {
 	<-c.givingWay
 }
 
-// mayPace reports whether the pool may delay a low-priority caller's dial (see [Yielding]) by up to lateAfter, in the hope
-// that a busy connection becomes free. With a slow link or a short AcquireTimeout it may not, because too little time
-// would remain for the dial.
+// mayPace reports whether the pool is allowed to delay a dial for want by up to lateAfter, in the hope that a busy
+// connection becomes free. Only low-priority callers (see [Yielding]) are delayed, and only if enough time would remain
+// for the dial. That rules out a slow link or a short AcquireTimeout.
 func (c *Cluster) mayPace(want *Want) bool {
 	return want.yields && c.DialTime() < hedgeAfter && c.cfg.AcquireTimeout >= 2*lateAfter
 }

@@ -139,9 +139,9 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	}
 }
 
-// giveUp ends a wait for a connection after a timeout or the end of ctx, and returns the waiter's result. It returns false
-// if the wait must go on: while low-priority callers are at their shared connection limit, they wait until ctx ends (see
-// [Yielding]).
+// giveUp ends w's wait for a connection after a timeout or the end of ctx, and returns w's result. It returns false if w
+// must keep waiting. That happens if ctx hasn't ended and w is held up by the connection limit for low-priority callers
+// (see [Yielding]).
 func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -326,9 +326,9 @@ func (c *Cluster) handOut(node int32) {
 	}
 }
 
-// dialForWaiters tries to keep one dial running for each caller that is waiting for a connection. A dial that has taken
-// longer than hedgeAfter doesn't count, because another broker may be quicker. A connection that is re-authenticating does
-// count, because it will soon be free.
+// dialForWaiters starts dials, so that each waiting caller has a connection on the way, if possible. A connection that is
+// re-authenticating counts as on the way, because it will soon be free. A dial that has taken longer than hedgeAfter does
+// not, because another broker may be quicker.
 func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
 	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
@@ -467,9 +467,8 @@ func (c *Cluster) noBrokerError(want *Want) error {
 // maySupport reports whether an unconnected broker might support version v of FindCoordinator. During a dial, the answer
 // is yes. Otherwise the broker's last connection decides. The caller holds c.mu.
 //
-// If the pool has never connected to b, the answer is yes only if b looks like a member of the cluster that
-// is simply down. It doesn't look like one after a TLS or SASL error, for example, or if discovery has found
-// other brokers but not b.
+// If the pool has never connected to b, the answer is yes only if b seems to be a broker of this cluster that is down. A
+// TLS or SASL error rules that out, and so does a broker list from Metadata that omits b.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true

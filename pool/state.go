@@ -90,8 +90,9 @@ type discovery struct {
 	// asked lists the addresses that recent refreshes have asked. The next refresh prefers another address, so that the
 	// brokers take turns.
 	asked []string
-	// omittedBy is the address of a broker whose Metadata left out working brokers. The field omitted holds their addresses.
-	// The pool keeps them until they stop responding, or until a second broker leaves them out too.
+	// omittedBy is the address whose Metadata response the pool used last, if the pool kept working brokers that the
+	// response left out. The field omitted lists their addresses. The pool keeps such a broker until it stops responding, or
+	// until a response from another address leaves it out too.
 	omittedBy string
 	omitted   []string
 }

@@ -102,8 +102,9 @@ func (c *Cluster) Status() ClusterStatus {
 }
 
 // Brokers returns the status of each discovered broker, and of each bootstrap address that no broker advertises. Such an
-// address is mainly a fallback for when no discovered broker is reachable, and may be another name for one of them. If
-// brokers share an address, they all show its state, but its connections are counted only for the first broker.
+// address may be another name for a discovered broker, and is mainly a fallback for when no discovered broker is
+// reachable. Brokers that share an address all show the state of that address, but only the first of them shows the
+// connection counts.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()

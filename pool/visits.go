@@ -158,9 +158,9 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited checks the cluster id on a connection that [Cluster.visit] has opened to a bootstrap address. It records
-// the broker list only if the address's cluster was not known yet, because a load balancer may lead to a broker whose list
-// is out of date.
+// checkVisited checks that a connection from [Cluster.visit] leads to the expected cluster. Once the pool knows which
+// cluster is at this bootstrap address, checkVisited ignores the broker list in the response, because a load balancer may
+// pick a broker whose list is out of date.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata

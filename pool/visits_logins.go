@@ -16,8 +16,9 @@ import (
 // because a new password may not have reached Kafka yet. It grows if the next try is refused too. Visits go straight to
 // the longest pause if no login at the address has ever worked, or if a token endpoint, a KDC or AWS refused the login.
 //
-// A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure.
-// With these pauses, even the visits of two coordsvc instances together stay below that limit.
+// A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure. The
+// second pause is long enough for that reset, and begins after only two failures. That leaves room for the failures of a
+// second coordsvc instance.
 const (
 	firstLoginPause  = 2 * time.Minute
 	secondLoginPause = 32 * time.Minute
@@ -79,8 +80,8 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	return true
 }
 
-// loginSucceeded records a successful login at b. Since the credentials evidently work, it may also resume the paused
-// visits to other addresses. A visit is a regular check of a bootstrap address. The caller holds c.mu.
+// loginSucceeded records a successful login at b. The success may show that credentials refused earlier work now. In that
+// case, it also ends the login pauses at other addresses (see [logins.beginPause]). The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}

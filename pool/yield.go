@@ -92,8 +92,8 @@ func (c *Cluster) yieldingWaiters() (first *list.Element, count int) {
 
 var errPreempted = kafkaconn.Advise(errors.New("the connection was taken over for lookups, which have priority"), "raise pool.max-connections-per-broker")
 
-// preemptFor tries to free a connection for w by aborting the exchange of a low-priority caller (see [Yielding]). It picks
-// a broker where all connections are in use, but none by a caller of normal priority. The caller holds c.mu.
+// preemptFor tries to free a connection for w by aborting the request of a low-priority caller (see [Yielding]). It does
+// so only at a broker whose connections are all held by low-priority callers or by the pool itself. The caller holds c.mu.
 func (c *Cluster) preemptFor(w *waiter) {
 	if !w.want.mayPreempt || w.want.yields || w.served {
 		return
