@@ -17,8 +17,8 @@ import (
 // link, it adds twice the duration of its last successful dial, but no more than DialTimeout.
 const nextAddressAfter = 250 * time.Millisecond
 
-// resolve looks up the host, and returns its IP addresses as host:port, in the order in which to dial them. The address in
-// d.preferred comes first. That is the one that worked last time, or the next one if the login or Config.Check failed.
+// resolve looks up the host, and returns its IP addresses as host:port, in the order in which to dial them. If d.preferred
+// is among them, it comes first. That is normally the address that worked last time.
 func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
 	addresses, err := dns.Resolve(ctx, d.cfg.LookupHost, d.target)
 	if err != nil {

@@ -27,9 +27,9 @@ func AdmitOf(ctx context.Context) Admit {
 	return admit
 }
 
-// admit reserves memory for the next response, if that response is large. It reads the response's size, asks the context's
-// [Admit] function for the memory, and then allocates the buffer. If the size exceeds the given limit, admit reserves
-// nothing, and the frameReader rejects the response later.
+// admit reads the size of the next response. If the response is large, admit gets memory for it from the context's [Admit]
+// function, and allocates the buffer. A response larger than limit gets no memory, and the frameReader rejects it later.
+// Call decoded once the raw bytes are no longer needed.
 func (c *Conn) admit(resp kafkawire.Response, v kafkawire.Version, limit int) (decoded func(), err error) {
 	err = c.in.fill(sizeLength)
 	c.unanswered = c.in.buffered() == 0

@@ -13,9 +13,9 @@ import (
 // a paused broker and a load balancer without a backend all look just like such an old broker, so only a response can
 // prove that a broker is old.
 
-// GuessedFor is how long the Dialer normally remembers a guess that a server is older than Kafka 0.10 (see
-// [negotiation.guess]). It also limits the lifetime of a connection that relies on the guess (see [Versions.Guessed]), so
-// a single mistake lasts for at most twice this time.
+// GuessedFor limits the harm of wrongly guessing that a server is older than Kafka 0.10 (see [negotiation.guess]). The
+// Dialer normally remembers the guess for this long, and a connection that relies on the guess expires at this age (see
+// [Versions.Guessed]). So one wrong guess has an effect for at most twice GuessedFor.
 const GuessedFor = 20 * time.Second
 
 var (
@@ -27,12 +27,13 @@ var (
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge finds out whether a server that has not responded to ApiVersions is really older than Kafka 0.10, and if so,
-// returns noAPIVersions. A newer server gets a second chance with ApiVersions v0, and if that works, the result is 0.
+// proveAge checks the age of a server that has not responded to ApiVersions. It returns noAPIVersions if the
+// server is older than Kafka 0.10. If the server is newer, proveAge tries ApiVersions again in v0, and
+// returns that version if it works.
 //
-// proveAge sends Metadata v0 to check that the server is up, and then v1, whose response shows whether the server is old
-// (see ageProof). It needs both, because an old server may close the connection on v1, and so seem to be down. It doesn't
-// use FindCoordinator, which could create a topic.
+// proveAge sends two Metadata requests. Version 0 checks that the server is up, and version 1 shows whether it is old (see
+// ageProof). Version 1 alone is not enough, because an old server may close the connection on it, and so seem to be down.
+// FindCoordinator would be an unsafe test, because it can create a topic.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
@@ -68,9 +69,10 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess returns the pseudo-version to remember for a server that seems older than Kafka 0.10. The choice decides how soon
-// the Dialer negotiates again, which is normally after GuessedFor. A server that seemed old last time too, and that lets
-// requests time out, is remembered for longer, because each negotiation with it delays lookups by seconds.
+// guess returns the pseudo-version for a server that seems older than Kafka 0.10. That is normally
+// guessedNoAPIVersions, which the Dialer forgets after GuessedFor. If a request has timed out and the server
+// seemed old last time too, it is noAPIVersions. The Dialer remembers that one longer, because each
+// negotiation with such a server delays lookups by seconds.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		return noAPIVersions
@@ -78,8 +80,8 @@ func (n *negotiation) guess() kafkawire.Version {
 	return guessedNoAPIVersions
 }
 
-// An ageProof is the response to a Metadata v1 request without topics. It shows whether the broker is older than Kafka
-// 0.10, and so lacks ApiVersions: such a broker doesn't know v1, and responds in the v0 format.
+// An ageProof is the response to a Metadata v1 request that asks for no topics. If the response has the v0 format, the
+// broker is older than Kafka 0.10, and so doesn't support ApiVersions.
 type ageProof struct {
 	kafkawire.MetadataResponse
 

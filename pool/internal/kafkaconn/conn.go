@@ -119,8 +119,9 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited returns when the latest wait for a response began and, if a read or write failed, how long the wait had lasted by
-// then. Time during which the broker was throttling the connection doesn't count as waiting.
+// Waited returns two values. since is when the latest wait for a response began. silence is how long the wait had lasted
+// when a read or write failed, or 0 if none has failed. If the broker throttles the connection, the wait begins when the
+// throttling ends.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because

@@ -211,8 +211,8 @@ func kindOfCode(code kafkawire.ErrorCode) ErrorKind {
 	}
 }
 
-// WantsRebootstrap reports whether a broker said that the client is connected to the wrong cluster or
-// node (KIP-1102, KIP-1242).
+// WantsRebootstrap reports whether err is REBOOTSTRAP_REQUIRED, which tells a client to start over from its bootstrap
+// addresses (KIP-1102). A broker sends it, for example, if the client has reached the wrong cluster or node (KIP-1242).
 func WantsRebootstrap(err error) bool {
 	var e *CodeError
 	return errors.As(err, &e) && e.Code == kafkawire.ErrRebootstrapRequired

@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// maxInFlight limits the total bytes of pipelined requests. A broker reads the next request only after it has written
-// the previous response, so a client that writes without reading can block forever. This many bytes fit into the
-// kernel's send buffer and the broker's receive buffer (socket.receive.buffer.bytes, 100 KiB). A single request may be
-// larger, because the broker reads it completely.
+// maxInFlight limits the total bytes of pipelined requests, to prevent a deadlock. A broker stops reading while it writes
+// a response, so the client's next write could block forever. The limit is small enough for the requests to fit into the
+// kernel's send buffer and the broker's receive buffer (socket.receive.buffer.bytes, 100 KiB). A single request may exceed
+// the limit, because the broker reads all of it before responding.
 const maxInFlight = 64 << 10
 
 // exchange holds the progress of one call of [Conn.Exchange].

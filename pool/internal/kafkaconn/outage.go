@@ -22,8 +22,8 @@ func (e *LoginOutageError) Unwrap() error { return e.Err }
 // IsLoginOutage reports whether err's chain has a [LoginOutageError].
 func IsLoginOutage(err error) bool { return errors.As(err, new(*LoginOutageError)) }
 
-// adviseOnLogin adds advice to an error that occurred while getting the credentials. For a [LoginOutageError] or a DNS
-// failure, it replaces the given advice with more specific advice.
+// adviseOnLogin takes an error from getting the credentials, and adds a hint on how to fix it. A [LoginOutageError] and a
+// DNS failure each have their own hint. Any other error gets the given advice.
 func adviseOnLogin(err error, advice string) error {
 	if outage, ok := errors.AsType[*LoginOutageError](err); ok {
 		advice = "retry, and if the error persists, check that " + outage.Service + " is up and that coordsvc can reach it"

@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file retries a refused or lost connection, because one such failure doesn't prove that the broker is down. The
-// retry is immediate, so that a real outage is still reported quickly. For the same reason, there is none after a timeout,
-// or if the Dialer's previous Connect failed too. A retry never repeats a SASL login. These rules don't apply to the
-// fallbacks of a [negotiation].
+// This file retries a refused or lost connection, because one such failure doesn't prove that the broker is down. A real
+// outage must still be reported quickly. So the Dialer retries at once, and doesn't retry after a timeout or if its
+// previous Connect failed too. A retry never repeats a SASL login. A [negotiation] also reconnects to try older requests,
+// but has its own rules for that.
 
 // open dials and does the TLS handshake. If the connection is refused or closed, it tries once more if takeRetry allows
 // that.

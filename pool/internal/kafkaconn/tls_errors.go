@@ -233,10 +233,9 @@ func certificateNames(cert *x509.Certificate) string {
 	return printable(strings.Join(names, ", "), shown*maxHostName)
 }
 
-// isAlert reports whether err is a TLS alert, either received from the broker or raised by our side, for example for a
-// record that can't be decrypted. It checks net.OpError.Op, because package tls does not export the type of these errors.
-// In TLS 1.3 the broker checks the client certificate after the handshake, so the broker's alert arrives in place of the
-// first response.
+// isAlert reports whether err is a TLS alert from the broker or from our own side. It checks net.OpError.Op, because
+// package tls doesn't export the type of these errors. An alert can also come after the handshake. For example, with TLS
+// 1.3, a broker that rejects the client certificate sends an alert instead of its first response.
 func isAlert(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error")

@@ -17,9 +17,8 @@ type Versions struct {
 	// Metadata v0 and FindCoordinator v0. That allows only lookups of groups, because such a broker would mistake a
 	// transactional id for a group id.
 	Assumed bool
-	// Guessed reports that the broker is treated as older than Kafka 0.10 without proof: it merely failed to answer newer
-	// requests. The connection must then be replaced after [GuessedFor]. A repeated guess may count as proof (see
-	// [negotiation.guess]).
+	// Guessed reports that the broker only seems older than Kafka 0.10, because it didn't answer newer requests. The
+	// connection must then be replaced after [GuessedFor]. A repeated guess may count as certain (see [negotiation.guess]).
 	Guessed bool
 	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or "4.4 or later". It
 	// is "" if no release matches.
