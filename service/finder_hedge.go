@@ -26,8 +26,9 @@ import "time"
 const (
 	minHedge = 250 * time.Millisecond
 	maxHedge = time.Second
-	// minExchange is the minimum timeout of an ordinary batch, unless RequestTimeout is shorter. It applies even if the
-	// calls have less time left, because a timeout makes the pool close the connection, which may well be healthy.
+	// minExchange is the minimum timeout of a batch, even if its calls have less time left. The reason is that a timeout
+	// makes the pool close the connection, which may well be healthy. RequestTimeout and [pending.isolate] can still shorten
+	// the timeout.
 	minExchange = time.Second
 )
 
@@ -100,8 +101,9 @@ func (b *batch) hedgeIfDue() {
 	b.sendElsewhere()
 }
 
-// sendElsewhere queues the unanswered lookups again, for another broker. It queues copies, because a new call can join a
-// queued lookup, and must not get the response to a request that was sent before it began. The caller holds Finder.mu.
+// sendElsewhere queues copies of the unanswered lookups, so that another broker gets them. The originals can't be queued,
+// because their request is already in flight. A new call could join one, and get a result that is older than the call. The
+// caller holds Finder.mu.
 func (b *batch) sendElsewhere() {
 	p := b.p
 	brokers := p.f.cluster.Known()

@@ -100,8 +100,8 @@ func (p *pending) isolate(b *batch) {
 	}
 }
 
-// mergeHeldCalls adds to l the calls that [pending.isolate] held back while l was in flight as a suspect (a key that may
-// be breaking its requests). The caller holds Finder.mu.
+// mergeHeldCalls makes the lookup l also serve the calls that [pending.isolate] held back while l was in flight. The
+// caller holds Finder.mu.
 func (p *pending) mergeHeldCalls(l *lookup) {
 	if !l.held {
 		return
@@ -114,8 +114,7 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 }
 
 // stopHolding queues an ordinary lookup for the calls that [pending.isolate] held back while l was in flight. Call it if l
-// won't be retried as a suspect (a key that may be breaking its requests), or those calls would never be served. The
-// caller holds Finder.mu.
+// won't be retried in isolation, or those calls may never be served. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false

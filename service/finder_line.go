@@ -98,9 +98,9 @@ func (n *line) first() *lookup {
 	return nil
 }
 
-// take removes and returns up to limit lookups for a batch to the given broker, skipping those that have already tried it.
-// The two queues take turns to supply a batch. Its size is also capped by maxBatchBytes, and by the limit of any lookup in
-// it whose requests keep getting lost (see suspicion.atMost).
+// take removes and returns up to limit lookups for the next batch to a broker. They come from the queue whose turn it is.
+// take skips lookups that have already tried this broker, and stops once the keys add up to maxBatchBytes. A key whose
+// requests keep getting lost goes only into a smaller batch (see suspicion.atMost).
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil
@@ -135,8 +135,8 @@ func (n *line) take(limit int, broker string) []*lookup {
 	return taken
 }
 
-// replaceFront replaces queue[:count] with the entries of newFront. It works in place, because copying a queue of
-// 100,000 keys would cost more than sending the batch.
+// replaceFront replaces queue[:count] with newFront, which must not be longer, and returns the resulting queue. It works
+// in place, because copying a queue of 100,000 keys would cost more than sending a batch.
 func replaceFront(queue []*lookup, count int, newFront []*lookup) []*lookup {
 	clear(queue[:count]) // the array must not keep these lookups in memory
 	queue = queue[count-len(newFront):]

@@ -27,8 +27,8 @@ type Tracer interface {
 	// Traced reports whether the call with this context is traced. The Finder keeps only the contexts of traced calls,
 	// and passes them to the Batch method.
 	Traced(ctx context.Context) bool
-	// Batch begins the span of a batch. calls holds the contexts of the traced calls that are waiting for the batch,
-	// and is never empty. The returned context is derived from ctx, and the function done ends the span.
+	// Batch begins the span of a batch. calls holds the contexts of the traced calls that are waiting for the batch: at
+	// least one, and at most 100. The returned context is derived from ctx, and the function done ends the span.
 	Batch(ctx context.Context, calls []context.Context, t kafkawire.KeyType, keys int) (batch context.Context, done func([]Result))
 	// Exchange begins a child span of a batch's span, for sending requests to a broker and reading the responses. The
 	// returned function ends the child span.

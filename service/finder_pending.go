@@ -53,8 +53,8 @@ func newPending(f *Finder, t kafkawire.KeyType) *pending {
 	}
 }
 
-// add queues the keys of a call. If a key is already queued, the call shares that lookup. It never shares a lookup that
-// a batch has taken, because the response could be older than the call. The caller holds Finder.mu.
+// add queues a lookup for each key of a call, or lets the call share a lookup that is already queued. A call never joins a
+// lookup that is in flight, because the response could be older than the call. The caller holds Finder.mu.
 func (p *pending) add(c *call) {
 	spare := make([]lookup, len(c.results)) // one allocation for all keys, although some may not need theirs
 	long := len(c.results) > longCall
@@ -114,8 +114,8 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues retries after a pause. A new call for one of these keys normally gets its own lookup, so the pause
-// doesn't delay it. [pending.isolate] makes an exception for keys that may be breaking their requests.
+// addLater queues retries after a pause. A new call for one of these keys doesn't have to wait for the pause, unless
+// [pending.isolate] is holding back the calls for that key.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -128,8 +128,9 @@ func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	})
 }
 
-// dispatch starts batches for the queued keys. It starts an ordinary batch only after the previous one has taken its keys.
-// Batches of suspects (keys that may have broken a request) run one at a time. The caller holds Finder.mu.
+// dispatch starts batches for the queued keys. Ordinary batches can overlap, but the next one starts only after the
+// previous one has taken its keys from the queue. Batches of suspects (keys that may have broken a request) run one at a
+// time. The caller holds Finder.mu.
 func (p *pending) dispatch() {
 	if p.f.closed {
 		return
@@ -152,9 +153,9 @@ func (p *pending) startBatch(from *line) {
 	p.f.work.Go(func() { p.send(from) })
 }
 
-// gather may delay a new batch, either so that more keys can join, or to back off after repeated failures (see
-// [isolation.pause]). It returns the addresses that the batch should avoid, which are those of the brokers that the first
-// key in the queue has already tried.
+// gather may delay a new batch, either so that more keys can join, or to back off after repeated failures
+// (see [isolation.pause]). It returns the broker addresses already tried for the first key in the queue, so
+// that the batch can avoid them.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()

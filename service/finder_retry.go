@@ -84,8 +84,8 @@ func brokerFailed(e *LookupError) bool {
 	return e.Reason == ReasonNotAKafkaBroker || e.Reason == ReasonTLSFailed || e.Reason == ReasonSASLFailed
 }
 
-// maxRechecks returns how many times to ask again after an error that is not retriable. A few such errors may come from
-// the broker or the connection and not from the key, so another attempt may still succeed.
+// maxRechecks returns how many times to retry a key although its error is not retriable. The result is usually 0. But some
+// errors can be the fault of one broker or one connection, so another attempt may succeed.
 func maxRechecks(e *LookupError, brokers int) int {
 	unknownError := e.Kafka && e.Code == kafkawire.ErrUnknownServerError
 	switch {
@@ -115,8 +115,8 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	return next
 }
 
-// again returns a copy of the lookup for another batch, with the calls that are still waiting. Unless addr is "", it is
-// added to the brokers that the copy avoids. Once all brokers have been tried, the copy avoids only addr.
+// again returns a copy of the lookup for another batch, with the calls that are still waiting. addr is the broker that was
+// just tried, or "". The copy avoids all brokers tried so far, or only addr if that would leave no broker to ask.
 func (l *lookup) again(addr string, brokerCount int) *lookup {
 	next := *l
 	next.slots = nil

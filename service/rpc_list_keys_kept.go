@@ -21,8 +21,9 @@ const (
 // Each list of keys (a listing) is stored in a slot with a random id. Callers with the same selection (key type, brokers
 // and partitions) share a slot, which holds their newest listing. Complete and incomplete listings are kept apart.
 //
-// A later page never comes from an older listing than the first page did. That is because it can use only the slots in its
-// page token, and ListKeys adds a slot to the token only after a fresh read from Kafka for that caller.
+// The listing for a later page is never older than the listing for the first page. To ensure this, a page can use only the
+// slots named in its page token. ListKeys adds a slot to a caller's token only after it has read a fresh listing from
+// Kafka for that caller.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first

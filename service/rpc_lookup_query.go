@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
 	// broker's address. The response then gets a warning.
 	//
-	// The warning uses this field instead of checking the brokers again. A later check could find a newly cut-off broker,
-	// and an ordinary lookup would then warn without having retried first (see replaceIfStale).
+	// The address is saved here so that the warning agrees with replaceIfStale. A separate, later check could find a newly
+	// cut-off broker, and warn about a lookup that was never retried.
 	staleSource string
 }
 

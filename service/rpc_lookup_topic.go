@@ -78,8 +78,8 @@ func (s *CoordinatorService) refuse(q *query, e *LookupError, denied map[string]
 	return results
 }
 
-// topicAbsent returns the error for a key if coordsvc can't find the key's internal topic. The advice names a permission
-// only if an ACL may be hiding the topic.
+// topicAbsent returns the error for a key whose internal topic coordsvc can't find. If mayBeHidden is true, the error also
+// advises granting coordsvc permission to describe the topic.
 func (s *CoordinatorService) topicAbsent(mayBeHidden bool) *LookupError {
 	e := failure(ReasonTopicMissing, "")
 	e.Do = "let a Kafka client use a key of this type first, or repeat the lookup without read-only"

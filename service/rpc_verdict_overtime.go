@@ -22,9 +22,9 @@ func endOfOvertime(timeout time.Duration) time.Time {
 // withOvertime returns the context for the last check of the cluster before a verdict is returned (LookAgain). That check
 // may run after the RPC's timeout. Call withOvertime when the RPC begins.
 //
-// The context expires at the given end time, or shortly before the caller's deadline if that is earlier. Its
-// safety margin is half the usual one (see withMargin), so that the last check still has time after the
-// RPC's other requests have timed out.
+// The context expires at the time "end" or shortly before the caller's deadline, whichever comes first. Its margin before
+// that deadline is half the usual one (see withMargin), so that the last check still has time after the RPC's other
+// requests have timed out.
 func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
 	limit := time.Until(end)
 	if deadline, ok := caller.Deadline(); ok {
