@@ -30,15 +30,15 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators handles the keys with the finding PartitionsChanged, whose lookups may have named an unexpected
-// coordinator. It asks that coordinator whether it serves the key, and stores the answer in [Explanation.AtCoordinator].
+// askOtherCoordinators checks the keys whose coordinator is not the leader that coordsvc expected (PartitionsChanged). It
+// asks each key's coordinator whether it serves the key anyway, and stores the answer in [Explanation.AtCoordinator].
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
 		asked[n].Finding = e.Finding
 		if e.Finding == PartitionsChanged && e.Found.Err == nil {
-			// Don't copy e.Partition. That is the partition that coordsvc computed for the key, and this coordinator hashes the
-			// key to a different partition.
+			// Don't copy e.Partition. The coordinator that the lookup named doesn't lead that partition, so it probably keeps
+			// the key in another one.
 			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found}
 		}
 	}
@@ -94,8 +94,8 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 }
 
 // askShareCoordinator checks whether a share coordinator serves the partitions of the keys. The real keys may name topics
-// that don't exist, so it asks about made-up keys that hash to the same partitions. The request needs CLUSTER_ACTION,
-// which coordsvc must have, or FindCoordinator would have failed for these keys.
+// that don't exist, so it asks about made-up keys that hash to the same partitions. The request needs no extra ACL: it
+// requires CLUSTER_ACTION, and so did the FindCoordinator request that found the coordinator.
 func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, view *View, node int32, all []*Explanation) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {

@@ -78,9 +78,9 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
-// judgeMembers marks as Awaited the members that a rebalance is waiting for, mainly those that must give up partitions. It
-// recognizes them by an old member epoch, because some Kafka versions don't report these partitions. Members that are
-// gaining partitions are marked only as a last resort, because their epoch is old anyway until their next heartbeat.
+// judgeMembers marks as Awaited the members that a rebalance is waiting for, mainly those that must give up partitions.
+// Some Kafka versions don't report these partitions, so it looks for members that still have an old epoch. A member that
+// is gaining partitions normally has an old epoch until its next heartbeat, so it is marked only as a last resort.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"

@@ -13,8 +13,8 @@ import (
 // committed offsets only to see whether they advance, and never returns them to the caller.
 
 const (
-	// maxOffsetChecks is the most keys that a call may have for its groups to be checked for pending offsets. The limit
-	// exists because each group needs its own requests, which compete with heartbeats for the broker's threads.
+	// maxOffsetChecks limits the check for pending offsets: a call with more keys than this skips the check. Each group
+	// would need its own requests, which compete with heartbeats for the broker's threads.
 	maxOffsetChecks = 500
 	// maxNamedPartitions limits how many partitions the first OffsetFetch request for a group lists. Above the limit, the
 	// request asks for all committed offsets instead.
@@ -24,9 +24,9 @@ const (
 
 var tooManyGroups = Cause{Text: fmt.Sprintf("explain at most %d groups in one call", maxOffsetChecks)}
 
-// needsOffsetCheck reports whether to check a group for offsets that are pending in an open transaction. It skips a group
-// whose commits may be hanging on an unresponsive in-sync follower. From Kafka 4.0 on, OffsetFetch would wait for those
-// commits, and would delay the requests of other calls.
+// needsOffsetCheck reports whether to check a group for offsets that are pending in an open transaction. It returns false
+// if an in-sync follower of the group's partition may be dead, because offset commits may then hang. From Kafka 4.0 on,
+// the check's OffsetFetch request would wait for those commits, and would delay other calls.
 func (e *Explanation) needsOffsetCheck(view *View) bool {
 	d := e.Description
 	if e.Finding != Serving || d == nil || d.State == "" {
@@ -79,9 +79,9 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch sends one OffsetFetch request per group, and returns the groups that are still suspect. A group stays suspect if
-// it got no response, or if the function keep accepts one of its partitions. fetch stores the accepted partitions in h,
-// each with the offset that keep returned.
+// fetch sends one OffsetFetch request per group, and returns the groups that may still be stuck. It calls keep for each
+// partition in a response. If keep returns true, fetch stores the partition in h, with the offset that keep returned. The
+// result has the groups with such a partition, and the groups for which no response arrived.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {

@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// This file finds partitions that have no owner, which means that they are assigned to no member of a group. In a classic
-// consumer group, a client assigns the partitions, and Kafka doesn't check that it has assigned them all. But a healthy
-// group is also Stable with unassigned partitions between the two rounds of a cooperative rebalance. So a partition is
-// reported only if it has no owner in several checks in a row.
+// This file finds partitions without an owner, that is, partitions that a group has assigned to none of its members. That
+// can happen in a classic consumer group, where a client computes the assignment and Kafka doesn't check that it is
+// complete. coordsvc reports such a partition only after several checks in a row, because even a healthy, Stable group has
+// unassigned partitions between the two rounds of a cooperative rebalance.
 
 // Unowned counts the partitions that aren't assigned to any member that subscribes to their topic. The other fields hint
 // at the cause.

@@ -59,9 +59,9 @@ func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, 
 	}
 }
 
-// closest returns, for each key, the other name in the lists that is the fewest typos away, or "" if none is close. It
-// considers only names that maySee accepts. It also returns how many names it searched. If ctx ends during a long search,
-// it gives up and returns no names.
+// closest returns the most similar name in lists for each key, or "" if no name is within a few typos. It skips the key
+// itself and the names that maySee rejects. The second result is how many names it went through. If ctx ends during a long
+// search, closest returns no names.
 func closest(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {

@@ -19,8 +19,8 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// internalDefault calls readDefault with an internal topic, so that it needn't wait for the list of user topics. It
-// returns the zero value if no internal topic inherits the default min.insync.replicas.
+// internalDefault returns the highest default min.insync.replicas of all brokers, or the zero value if no internal topic
+// inherits that default. It gives readDefault an internal topic to avoid waiting for the list of user topics.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -29,9 +29,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. It prefers the values from beginOwnDefaults,
-// and asks the remaining brokers for the configs of the given topic, which must not override the default. That fallback is
-// slow with ZooKeeper, where coordsvc sends only one such request at a time.
+// readDefault returns the highest default min.insync.replicas of all brokers. If beginOwnDefaults got no value from a
+// broker, readDefault asks that broker for the configs of the given topic, which must inherit the default. With ZooKeeper
+// this fallback is slow, because coordsvc asks only one broker at a time.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32

@@ -19,8 +19,9 @@ type Visibility struct {
 	Hidden []string
 	// Unlisted says why coordsvc could not find out which topics are hidden. If it is set, Hidden is not known.
 	Unlisted Cause
-	// Likely is a guess that no topic is hidden, and is set only along with Unlisted. The guess is made only if coordsvc may
-	// describe a topic with a random name, because then it would take a DENY ACL for specific topics to hide one.
+	// Likely reports that probably no topic is hidden, although coordsvc could not make sure (Unlisted says why). It is set
+	// only if coordsvc is allowed to describe a topic with a random name. With such broad access, it would take a DENY ACL
+	// to hide a topic.
 	Likely bool
 	// NoACLs reports that the brokers don't support Kafka's ACL APIs. Such brokers might still hide topics through another
 	// kind of authorization. NoACLs is set only if Unlisted is set too.
@@ -51,8 +52,9 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess estimates whether ACLs hide topics on a broker, for use when coordsvc can't find out for certain. It goes by
-// whether coordsvc may describe a topic with a random name. err is the error of that test.
+// guess returns the Visibility to use when coordsvc could not find out which of a broker's topics are hidden.
+// mayDescribeRandom and err are the result of asking for a topic with a random name. If coordsvc may describe such a
+// topic, ACLs probably hide nothing (see [Visibility.Likely]).
 func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic

@@ -22,8 +22,8 @@ type storedTopics struct {
 
 // storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list.
 //
-// Concurrent calls share one DescribeLogDirs request, so the response may have been compared with another call's snapshot.
-// If that snapshot is older than s, it may still list a topic that a new ACL now hides, so the request is repeated.
+// Concurrent calls share one DescribeLogDirs request, so the result may be based on an older snapshot than s. Such a
+// result can miss a topic that a new ACL has since hidden from Metadata, so storedTopicsNotIn then asks the broker again.
 func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt

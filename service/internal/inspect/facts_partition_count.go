@@ -10,11 +10,11 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A broker reads the partition count of an internal topic only when it starts. If the count has changed since then, a
-// restart makes the broker hash keys to different partitions, which don't contain their offsets or transaction state.
-// Kafka doesn't report the count that a broker uses, so we detect a change by its symptom. We hash some keys with the
-// current count, and expect each key's coordinator to be the leader of the resulting partition. A broker that still uses
-// the old count returns a different coordinator for some of the keys.
+// A broker reads the partition count of an internal topic only when it starts. If the count changes, a restarted broker
+// hashes keys to other partitions, where it won't find the keys' offsets or transaction state. Kafka doesn't report which
+// count a broker uses, so coordsvc hashes some keys with the current count, and asks each broker for their coordinators.
+// Each coordinator should be the leader of the key's partition. A broker that still uses the old count names another
+// broker for some keys.
 
 // A Resize says whether the partition count of an internal topic has changed since the brokers started. If so, restarting
 // a broker would make it hash the topic's keys to other partitions.
@@ -70,8 +70,9 @@ func (i *Inspector) checkResize(ctx context.Context, view *View, topic *Topic, l
 	return r
 }
 
-// compareCoordinators looks up s.keys at one broker, and sets s.changed if a key's coordinator is not the leader of its
-// partition. A second lookup must confirm the mismatch, because a new leader can look like a changed partition count.
+// compareCoordinators sets s.changed if the given broker seems to use an old partition count. The sign is a key whose
+// coordinator is not the leader of the key's partition. A leader change can cause the same mismatch, so
+// compareCoordinators confirms a mismatch with a second lookup.
 func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, node int32) error {
 	found, err := askNode(ctx, i.cluster, node, s.lookUpAll(&i.learned().mayProbe[s.keyType]))
 	if err != nil {
@@ -129,9 +130,9 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a function that looks up all of s.keys at one broker. Kafka logs every denial, so the
-// function tries a single key first, unless *allowed says that the ACLs seem to permit these lookups. It
-// updates *allowed after the full lookup.
+// lookUpAll returns a function that looks up all of s.keys at one broker. Kafka logs every denied key, so the function
+// first tests the ACLs with a single key. It skips that test if *allowed is true, and after the full lookup it records in
+// *allowed whether Kafka granted access.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -179,9 +180,9 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether the lookup result for one of s.keys contradicts every given copy of the topic. A result should
-// name the leader of the key's partition, or say "not available" if there is no leader. Other errors are ignored.
-// disagrees returns false if no key got a coordinator, because the broker is then probably just starting.
+// disagrees reports whether some key's coordinator in found differs from the leader of that key's partition, in every
+// given copy of the topic. COORDINATOR_NOT_AVAILABLE matches a partition without a leader, and other errors are ignored.
+// If no key has a coordinator, the result is false, because the broker is probably just starting.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false
@@ -199,9 +200,10 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	return false
 }
 
-// confirm repeats a lookup whose coordinators didn't match the partitions' leaders, to rule out that a leader had just
-// changed. It reads the topic before and after the new lookup, on the same connection, and sets Resize.Changed only if the
-// lookup contradicts both copies. Resize.Topic is the last copy that it read.
+// confirm checks whether the partition count has really changed, after a lookup has disagreed with the
+// partitions' leaders. To rule out a mere change of leader, it reads the topic, repeats the lookup, and
+// reads the topic again, all on one connection. Resize.Changed is set if the lookup contradicts both copies
+// of the topic, and Resize.Topic is the latest copy.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

@@ -93,9 +93,9 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
-// askLeaders asks the leaders of a topic's partitions, in parallel, whether they serve them as coordinators. It skips the
-// brokers in "except". Answers and failures go into topic.Responses. The returned Cause is set only if the check isn't
-// possible, for example because coordsvc lacks a permission.
+// askLeaders asks each partition leader of the topic, in parallel, whether it acts as the coordinator for its partitions.
+// It skips the brokers in "except", and records answers and failures in topic.Responses. The returned Cause is set only if
+// the check isn't possible, for example because coordsvc lacks a permission.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)
@@ -115,9 +115,9 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic removes false alarms about a topic whose partition count has changed. It drops the results of our probes,
-// because a broker uses the old count until it restarts, and may reject keys that were made up for the new one. It also
-// drops reports that a transaction coordinator is loading, because these may persist after such a change.
+// discardTopic drops the results that could be false alarms after an internal topic's partition count has changed. Brokers
+// use the old count until they restart, so they may reject the probe keys that coordsvc made up for the new count. A
+// transaction coordinator may also keep reporting that it is loading.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {

@@ -123,8 +123,8 @@ const (
 	// brokers if possible.
 	requestsInFlight = 6
 
-	// With ZooKeeper, a request for topic configs should keep a broker thread busy for about zooKeeperHold. The number of
-	// topics per request starts at firstFromZooKeeper, and nextSize never lowers it below that.
+	// With ZooKeeper, coordsvc sizes each DescribeConfigs request to keep a broker thread busy for about zooKeeperHold.
+	// firstFromZooKeeper is the initial and the smallest batch size, in topics (see nextSize).
 	firstFromZooKeeper = 100
 	zooKeeperHold      = 300 * time.Millisecond
 )
@@ -215,9 +215,9 @@ func nextSize(size int, worked time.Duration) int {
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted rechecks the topics that the map "read" marks as deleted, and updates their entries. A new topic can look
-// deleted to a broker that hasn't heard of it yet. So confirmDeleted asks the broker that supplied the snapshot s, which
-// lists these topics.
+// confirmDeleted checks again each topic that is marked as deleted in the map "read", and updates its entry. The topic may
+// just be new, and unknown to the broker that was asked for its configs. So confirmDeleted asks the broker whose Metadata
+// listed the topic in the snapshot s.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

@@ -172,8 +172,8 @@ func (t *Topic) leads(node int32) bool {
 	return slices.ContainsFunc(t.Partitions, func(p partitions.Partition) bool { return p.Leader == node })
 }
 
-// list returns the keys of type t that one broker coordinates. Concurrent calls may share the request to the broker, but
-// the result never comes from a request that was sent before began.
+// list returns the keys of type t that one broker coordinates. Concurrent calls may share one request to the broker. To
+// keep the result fresh, a call shares only a request that was sent after the given time.
 func (i *Inspector) list(ctx context.Context, t kafkawire.KeyType, node int32, began time.Time) (*keyList, error) {
 	ask := listGroups
 	if t == kafkawire.KeyTypeTransaction {

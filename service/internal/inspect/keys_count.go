@@ -65,9 +65,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// Check whether ACLs hide keys, unless a leader has allowed our request about a made-up transactional id. In that case,
-	// coordsvc can probably see all ids. Read only the responses of the given nodes, because other goroutines may still be
-	// storing the rest.
+	// Check whether ACLs hide keys. Skip that check if a leader has accepted a made-up transactional id, because coordsvc
+	// can then probably see all ids. Look only at the leaders in nodes, because other goroutines may still be storing the
+	// responses of other brokers.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
@@ -84,8 +84,8 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 	}
 }
 
-// Count returns the number of keys in each partition of the topic, by partition index. Its argument holds the key lists
-// that the topic's leaders returned. The gaps describe the keys that could not be counted, and why.
+// Count returns the number of keys in each partition of the topic, by partition index. It counts the keys that the
+// partitions' leaders have listed. Each returned [Gap] says what could not be counted or checked, and why.
 func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	keys = make(map[int32]uint32, len(t.Partitions))
 	incomplete := map[Cause][]int32{}
@@ -145,8 +145,8 @@ func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	return []Gap{t.keysGap("in "+t.Names(indexes), why)}
 }
 
-// HiddenKeys returns gaps for the keys of the topic that ACLs or an old Kafka version may hide from coordsvc. It returns
-// nil if it finds no sign of hidden keys, which doesn't prove that there are none.
+// HiddenKeys checks whether ACLs or an old Kafka version may hide some of the topic's keys from coordsvc, and returns a
+// [Gap] for each possible cause. A nil result doesn't prove that all keys are visible.
 func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []Gap {
 	switch {
 	case topic.State == Missing, view.SeesAllGroups && topic.KeyType == kafkawire.KeyTypeGroup:
@@ -181,8 +181,8 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 	return topic.keysGap("that ACLs may hide", missing(describeCluster))
 }
 
-// keysGap returns a gap for keys of the topic that coordsvc could not list. The qualifier says which keys these are.
-// For example, with the qualifier "of broker 2", the gap's Fact is "groups of broker 2" for __consumer_offsets.
+// keysGap returns a [Gap] which says that coordsvc could not list some of the topic's keys. The qualifier says which ones.
+// For example, for __consumer_offsets, the qualifier "of broker 2" gives the Fact "groups of broker 2" in the result.
 func (t *Topic) keysGap(qualifier string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
 		cause.Text += "; try again with a longer --timeout"

@@ -62,8 +62,8 @@ func selects(list []int32, n int32) bool {
 	return found || len(list) == 0
 }
 
-// coordinators returns the brokers that ListKeys must ask: the leaders of the topic's partitions, or all brokers if the
-// partitions are unknown. The given node ids and partition indexes narrow the result. An empty list is no restriction.
+// coordinators returns the brokers that ListKeys must ask. These are the leaders of the topic's partitions, or all brokers
+// if the partitions are unknown. The arguments brokers and indexes, unless empty, filter them by node id and by partition.
 func (t *Topic) coordinators(view *View, brokers, indexes []int32) []int32 {
 	nodes := t.Leaders()
 	if t.Size() == 0 {

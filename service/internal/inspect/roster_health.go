@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// BrokerStates returns a view without topics, whose [View.Evidence] has the state of each broker, such as up or down. To
-// stay quick in an outage, its roll call asks only brokers to which the pool has an open connection. It also tries briefly
-// to connect to brokers that Metadata omits (see [Inspector.VisitMissing]).
+// BrokerStates finds out the state of each broker, such as up or down, and returns the states in the [View.Evidence] of a
+// view without topics. To stay quick in an outage, the [rollCall] skips brokers without an open connection. BrokerStates
+// does try briefly to connect to brokers that Metadata omits (see [Inspector.VisitMissing]).
 func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, error) {
 	connections := map[int32]pool.BrokerState{}
 	unreachable := map[int32]error{}

@@ -103,9 +103,9 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 // broker learns that it is the leader.
 const refusalTimeout = 2 * time.Second
 
-// askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. It
-// retries rejected partitions for up to refusalTimeout. It returns the cause if it got no usable answer, and whether it
-// had to retry.
+// askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
+// the broker rejects a partition, askLeader may retry for up to refusalTimeout. The result late reports whether it
+// retried. The returned Cause is set only if askLeader got no usable answer.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -200,8 +200,8 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// The silence could hide a refusal to serve the partitions, so record that coordsvc could not check them. That isn't
-		// needed if a failed follower explains the silence: the leader answers only after its earlier writes are committed.
+		// A leader that doesn't respond may not be serving the partitions, so record that coordsvc could not check them. Skip
+		// that if a follower has failed, which explains the delay: the leader responds only after its earlier writes commit.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -242,10 +242,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation avoids a false alarm while a broker creates the share coordinator's partitions, which can
-// take seconds. If all the partitions that the broker refuses or is loading are new, it marks them as
-// [partitions.CannotTell], and returns a Cause. New means in the first leader epoch: such a partition
-// started out empty, so loading it can't have failed.
+// allowForCreation avoids a false alarm while a broker creates the share coordinator's partitions, which can take seconds.
+// If all partitions that the broker refuses or is loading are in their first leader epoch, allowForCreation marks them as
+// [partitions.CannotTell] and returns the reason. Such partitions started out empty, so loading them can't have failed.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
@@ -289,11 +288,11 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership finds out why a broker has refused the partitions with the given indexes, and named another coordinator
-// for them. It reads that broker's own Metadata, and updates t.Responses:
+// checkLeadership handles the partitions (indexes) for which a broker has refused a key and named another coordinator. It
+// checks in that broker's own Metadata who leads each partition, and records the result in t.Responses:
 //
 //   - If the broker no longer leads the partition, or if Metadata can't be read, the entry becomes HasLeft.
-//   - If the broker still leads the partition, the broker must be hashing keys with an old partition count (see
+//   - If the broker still leads the partition, we conclude that it hashes keys with an old partition count (see
 //     facts_partition_count.go). The refusal then proves nothing, so the entry becomes NotAsked.
 func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) error {
 	if indexes == nil {
@@ -337,9 +336,9 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns, for each of the given partitions, a key that hashes to it and that no real client uses. The indexes
-// must be sorted. If Metadata left out partitions, t.Size() is too small, and some indexes may have no such key. Those get
-// probeKey, which may hash elsewhere.
+// madeUpKeys returns one key for each partition number in indexes, which must be sorted. Each key hashes to its partition,
+// and no real client uses it. If Metadata left out partitions, madeUpKeys may find no key for some numbers. It then uses
+// probeKey, which may hash to another partition.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
 	keys := fill(make([]string, len(indexes)), probeKey)

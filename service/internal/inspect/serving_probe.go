@@ -24,13 +24,12 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 }
 
 // shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions. The wait is
-// longer on a slow network. A distant deadline lengthens it too, but only to a third of the remaining time, because the
-// call has other requests to send.
+// longer on a slow network. Unless a follower has failed, the wait is at least a third of the call's remaining time. The
+// rest is left for the call's other requests.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
-	// A share coordinator confirms that it serves a partition only after its pending commits finish. While a
-	// follower is down, those commits hang, so a confirmation is unlikely to arrive. A refusal would arrive at
-	// once, so a short wait is enough.
+	// Wait only briefly if a follower has failed. A share coordinator that doesn't serve the partition says so at once. One
+	// that does serve it responds only after its pending commits finish, and those hang while the follower is down.
 	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}
@@ -39,11 +38,12 @@ func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) tim
 	return max(enough*3/2, time.Until(deadline)/3)
 }
 
-// probeShares asks a broker whether it serves the share keys, like [pool.Lease.Probe]. The keys must all name the same
-// existing topic.
+// probeShares is like [pool.Lease.Probe], but for share keys. It asks a broker whether it coordinates the keys, and
+// returns one error code per key. All keys must refer to the same topic, and that topic must exist.
 //
-// A timeout or other error doesn't mean that the broker is unhealthy. Before it responds about a key that it serves, it
-// waits for earlier writes to the partition to commit, without blocking a thread. It refuses other keys immediately.
+// A timeout or other error doesn't mean that the broker is unhealthy. A broker that serves a key responds only after
+// earlier writes to the key's partition have committed. This wait blocks no broker thread. A broker that doesn't serve the
+// key refuses it immediately.
 func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout time.Duration) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
@@ -99,8 +99,8 @@ func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int
 	}
 }
 
-// likeEmpty is a transactional id with the same hash as the empty id, so it belongs to the same partition. [probe] sends it
-// instead of the empty id, which brokers reject whether they lead that partition or not.
+// likeEmpty is the transactional id that [probe] sends in place of the empty id, which every broker rejects. The two ids
+// have the same hash, so they belong to the same partition.
 const likeEmpty = "f5a5a608"
 
 // probeKey is a key that no real client uses. coordsvc asks about it to test whether a broker serves a partition.

@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// This file keeps lookups from blocking all of a broker's request handler threads while ZooKeeper is down. A lookup makes
-// the broker create a missing internal topic, so each retry would leave another thread waiting for ZooKeeper. A call that
-// may create the topic in ZooKeeper therefore first looks up just one key, the "trial key". The pool sends only one such
-// request at a time.
+// This file keeps lookups from blocking all of a broker's request handler threads while ZooKeeper is down.
+// If an internal topic is missing, a lookup makes the broker create it, so each retry would leave another
+// thread waiting for ZooKeeper. When there is such a risk, a call first looks up just one key, the "trial
+// key". The pool sends these trial lookups one at a time.
 
 // trialKeyTimeout is how long CheckCreation waits for the lookup of the trial key, before it reads Metadata to see whether
 // the internal topic exists. Metadata is only the fallback, because its response can be megabytes long.
@@ -54,9 +54,9 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup makes the pool stop waiting for an unanswered lookup if the internal topic now exists. A lookup blocks a
-// broker thread only until ZooKeeper has created that topic, so the response must have been lost. We ask the broker that
-// received the lookup, because brokers learn of a new topic at different times.
+// checkLostLookup makes the pool stop waiting for an unanswered lookup if the internal topic now exists. Once that topic
+// exists, the lookup can no longer be blocking a broker thread, so we conclude that its response was lost. We ask the
+// broker that received the lookup, because brokers learn of a new topic at different times.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -79,9 +79,8 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 // test is a real lookup, normally of just the first key. It is skipped if a lookup can't cause such a wait (see
 // [Inspector.MayCreateTopic]).
 //
-// It returns true if the caller can look up the keys without the risk of blocking a broker thread, even if the test met an
-// unrelated error. Otherwise it returns false with the error that points to the risk. The test takes at most half of the
-// time that is left in ctx.
+// The result harmless is true if the caller can look up the keys without the risk of blocking a broker thread. If it is
+// false, err says why. If it is true, err can be ignored. The test takes at most half of the time that is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

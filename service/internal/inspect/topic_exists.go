@@ -33,9 +33,8 @@ type Absence struct {
 // topic is known to exist. It returns an Absence if the topic is missing, or if coordsvc can't tell. The error wraps
 // [kafkawire.ErrKeyType] if the brokers do not support the key type.
 //
-// Once TopicAbsent has found that a topic exists, later calls normally return nil without sending a request (see
-// [Inspector.learned]). That saves the most with old brokers, for which the check must request Metadata for all topics.
-// Such a response can be megabytes long.
+// TopicAbsent remembers that a topic exists (see [Inspector.learned]), so later calls normally send no request. This
+// matters most with old brokers, where the check needs Metadata for all topics, which can be megabytes long.
 func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	known := i.learned()
 	if known.seen[t].Load() {
@@ -130,8 +129,9 @@ const minConfirmWait = 500 * time.Millisecond
 // checkMissing double-checks the internal topics that Metadata reports as unknown. Some Kafka-compatible servers don't
 // show these topics but serve their keys anyway, so checkMissing asks the brokers whether they serve any key.
 //
-// This check runs often, because a cluster that has never used transactions has no __transaction_state. One slow broker
-// should not delay all those calls, so once checkMissing has a conclusive answer, it waits only briefly for the others.
+// This check runs often, because a cluster that has never used transactions has no __transaction_state. One
+// slow broker should not delay all those calls. So once the answer is clear, checkMissing waits only briefly
+// for the remaining brokers.
 func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	nodes := view.quickerThan(max(minConfirmWait, 3*view.latency().request))
 	wait := max(minConfirmWait, 6*view.latency().request) // this check may queue behind the call's other requests
@@ -182,8 +182,9 @@ type keySearch struct {
 // probesPerRound is how many keys probeUntil sends to a broker before it checks whether it can stop early.
 const probesPerRound = 100
 
-// anyServes looks for signs that an internal topic exists: a node serves or is loading one of the given keys, or lists any
-// key of its own. It asks about all the keys rather than a sample, because ACLs and leaders differ by key.
+// anyServes asks the nodes for proof that an internal topic exists. The topic exists if a node serves or is loading one of
+// the given keys, or if the node's list of groups or transactions isn't empty. anyServes asks about all the given keys
+// rather than a sample, because ACLs and leaders differ by key.
 //
 // anyServes calls onConclusive as soon as it knows enough, so that the caller can stop waiting for slow brokers. Any of
 // these is enough:
@@ -237,9 +238,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a request that asks one broker about the keys, probesPerRound at a time. If the broker serves or is
-// loading a key, the request sets *serves, which also ends the probing of the other brokers. Its result maps each key that
-// Kafka denied to the error code.
+// probeUntil returns a request that checks whether a broker serves or is loading any of the keys. If so, the request sets
+// *serves. It asks about probesPerRound keys at a time, and stops once *serves is set, even by a request to another
+// broker. The request returns the keys that Kafka denied, each with its error code.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

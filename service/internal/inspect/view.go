@@ -285,8 +285,8 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 }
 
 // findMissing changes the state of Hidden topics to Missing if they don't exist. On old brokers, denied and missing topics
-// look the same in Metadata. DescribeConfigs can tell them apart, because Kafka checks the permission first. That request
-// never creates a topic.
+// look the same in Metadata. So findMissing sends DescribeConfigs, which returns a different error for each case and never
+// creates a topic.
 func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	if !view.needsExistenceCheck {
 		return nil
@@ -300,8 +300,9 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	return view.noteConfigsFailure(err)
 }
 
-// noteConfigsFailure handles the error of a request for topic configs, and returns it if the call must fail. In the two
-// cases below, and after a timeout that ZooKeeper has probably caused, it records the cause in the view and returns nil.
+// noteConfigsFailure returns err if a failed request for topic configs must fail the whole call. Otherwise it records the
+// cause in the view and returns nil. The call can go on after a timeout that ZooKeeper has probably caused, and in the two
+// cases below.
 //
 //   - A broker still hasn't answered an earlier request, usually because ZooKeeper is down.
 //   - The connection was closed, perhaps by a proxy that blocks this API.
@@ -338,8 +339,8 @@ func (view *View) topics() []*Topic {
 	return list
 }
 
-// names returns the topics in the given state whose configs coordsvc should request. It leaves out those for which Kafka
-// has recently denied that request.
+// names returns the names of the topics in the given state, for a DescribeConfigs request. It omits a topic if Kafka has
+// recently denied access to that topic's configs.
 func (view *View) names(state TopicState) (names []string) {
 	for i := range view.Topics {
 		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {
@@ -352,8 +353,8 @@ func (view *View) names(state TopicState) (names []string) {
 // addSettings adds the topic configs to a view. While the request is in flight, addSettings calls whileWaiting, which may
 // change the view.
 //
-// ctx must carry the call's own deadline, not that of a read that several calls share. The request hangs if ZooKeeper is
-// down, and must then give up early enough for the call to report the outage.
+// The request hangs if ZooKeeper is down, so addSettings stops waiting early enough to report the outage (see
+// [describeInTime]). For that to work, ctx must have the deadline of this call, and not one that several calls share.
 func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting func()) error {
 	if view.Redpanda {
 		whileWaiting()

@@ -61,8 +61,8 @@ func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *V
 	return askAt(ctx, cluster, want, ask)
 }
 
-// Unidentified returns a gap for the nodes whose addresses coordsvc could not verify because it lacks DESCRIBE_CONFIGS
-// on CLUSTER. Such an address may lead to another broker. The result is nil if there are no such nodes.
+// Unidentified returns a [Gap] that lists the nodes with unverified addresses, which may lead to the wrong broker. It does
+// so only if coordsvc lacks DESCRIBE_CONFIGS on CLUSTER. Otherwise, or if there are no such nodes, it returns nil.
 func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 	if !i.cluster.IDsDenied() {
 		return nil
@@ -80,12 +80,12 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified discards responses from unverified addresses, which may lead to the wrong broker. It forgets which
-// partitions were refused there, and marks the brokers that seemed to respond as not checked. It acts only while the pool
-// has paused verifying addresses (see [pool.Cluster.IDsPaused]).
+// distrustUnidentified discards responses that may have come from the wrong broker, while the pool has paused verifying
+// addresses (see [pool.Cluster.IDsPaused]). If a broker's address is unverified, it marks the partitions that the broker
+// refused to serve as not reached. If the broker seemed to respond, it marks the broker as not checked.
 //
-// Some Kafka-compatible servers never answer the request for a broker id. So if the pool has verified no broker at all,
-// only the brokers that refused a partition are marked.
+// If no address at all is verified, the cluster may be a Kafka-compatible system that never answers the request for a
+// broker id. In that case, a broker is marked as not checked only if it has refused a partition.
 func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
@@ -128,9 +128,9 @@ func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// findAddressProblem checks whether the node's address leads to another broker. It identifies that broker from a few of
-// the keys in list, which must have come from that address (see [pool.Lease.Identify]). It returns nil if the address is
-// right, or if it can't tell.
+// findAddressProblem returns a problem if the node's address leads to another broker, and nil if the address is right or
+// the check is inconclusive. Pass the keys that were listed at that address. The coordinator of those keys shows which
+// broker is really there (see [pool.Lease.Identify]).
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -142,8 +142,8 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// Don't check a list that is already known to be incomplete. The exception is a broker that doesn't serve some of its
-	// partitions, because that is a typical sign that coordsvc reached the wrong one.
+	// A list that is already marked as incomplete needs no check, unless the cause is that the broker refuses partitions
+	// that it should serve. Such refusals are a typical sign that coordsvc has reached the wrong broker.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -156,9 +156,8 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals checks whether the keys that a coordinator seems to reject were really sent to another broker, because the
-// coordinator's address is wrong. If so, it marks each of these keys as Unreachable. The argument node is the
-// coordinator's id.
+// checkRefusals double-checks the keys that their coordinator, the given node, seems to have rejected. If the node's
+// address leads to another broker, the rejections came from that broker, so checkRefusals marks the keys as Unreachable.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
@@ -182,9 +181,10 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists discards a broker's list of keys, and marks it incomplete, if another broker returned the same list.
-// Both addresses then lead to one broker. It spares the leader of the first key's partition. checkList can miss such a
-// wrong address if coordsvc isn't authorized to describe the keys.
+// dropDuplicateLists looks for brokers that returned the same list of keys, which shows that their addresses
+// lead to one broker. It discards the extra lists and marks them incomplete, but keeps the list from the
+// leader of the first key's partition. This is a backup for checkList, which can miss a wrong address if
+// coordsvc isn't authorized to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

@@ -22,8 +22,8 @@ type viewPlan struct {
 	// It runs again if currentView has to read the view a second time.
 	complete func(context.Context, *View) error
 	quorum   quorumUse
-	// askAll makes currentView ask every broker for its broker list. Otherwise, unless there is a sign of a fault, it asks
-	// only a random few, plus those that viewPlan.concerned returns.
+	// askAll makes currentView ask every broker for its broker list. By default, currentView asks the brokers from
+	// viewPlan.concerned and a few random ones, and asks the rest only if it sees a sign of a fault.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
 	// rollWait is how long currentView waits for a broker to return its broker list. Zero means minSilence.
@@ -93,8 +93,9 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned gets an up-to-date view, from the roll call if possible, and adds more facts to it with plan.complete.
-// plan.read may share another call's Metadata request, but only one that was sent after the given time.
+// readPlanned returns a view with the facts that plan.complete adds. It reuses the view of the [rollCall] if there is one,
+// and otherwise reads a new view. plan.read may share another call's Metadata request, but only if that request was sent
+// after the time "began".
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -145,9 +146,9 @@ func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes lets probeIfAllowed send all keys at once if the view shows that ACLs don't restrict coordsvc.
-// That saves a round trip. A probe (a request about made-up keys) otherwise starts with a single key,
-// because Kafka logs every key that it denies.
+// allowProbes records that ACLs allow probes (requests about made-up keys), if the view shows that coordsvc is
+// unrestricted. That saves a round trip in probeIfAllowed, which otherwise tries a single key first, because Kafka logs
+// every key that it denies.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

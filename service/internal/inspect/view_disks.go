@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// This file keeps a restart from looking like a failed disk. In a ZooKeeper cluster, both can leave a listed
-// broker with only offline replicas. So coordsvc blames the disk of such a broker only if its own Metadata
-// shows an offline replica too.
+// This file tells a restarting broker from one with a failed disk. With ZooKeeper, the two can look the same: Metadata
+// lists the broker, but all its replicas are offline. So coordsvc asks that broker directly, and blames the disk only if
+// the broker reports one of its own replicas as offline.
 
 // confirmDisks removes false reports of failed disks from the view. If a broker seems to be merely restarting, it is
 // removed from each partition's OnFailedDisk list.

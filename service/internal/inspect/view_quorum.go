@@ -102,15 +102,14 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 	}
 }
 
-// quickQuorum is the base timeout that quorumFor uses if the caller passes quorumIfQuick. To allow for a slow network,
-// quorumFor adds twice the duration of the call's first request.
+// quickQuorum is how long quorumFor waits for the state of the controller quorum when it is given quorumIfQuick. To allow
+// for a slow network, quorumFor adds twice the time that it took to get the [firstResponse].
 const quickQuorum = 200 * time.Millisecond
 
 // quorumFor reads the state of the controller quorum, in at most half of the remaining time. If coordsvc is known to lack
 // permission, or the cluster is Redpanda, it returns nil without asking. Pass quorumAlways to ask anyway.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
-	// DescribeQuorum needs DESCRIBE on CLUSTER. Listing all groups needs the same permission, so SeesAllGroups shows whether
-	// coordsvc has it.
+	// DescribeQuorum needs DESCRIBE on CLUSTER. SeesAllGroups is true if coordsvc is known to have that permission.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
 	if wouldBeDenied && use != quorumAlways {
 		return nil
@@ -145,9 +144,9 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		// Send the request again while there is no response, because the quorum may be fine: the broker may be cut off from
-		// the controllers, or a proxy may have lost the response. The intervals are short, so that even the last request has
-		// time to complete. The limit per broker leaves a connection free for other work.
+		// A missing response doesn't prove that the quorum is down: the broker may be cut off from the controllers, or a proxy
+		// may have lost the response. So send more copies of the request while waiting, early enough that even the last copy
+		// has time to complete. perBroker limits the copies, so that a connection stays free for other work.
 		const maxRequests, perBroker = 4, 2
 		requests := min(maxRequests, perBroker*max(1, len(sources)))
 		return askHedged(ctx, i.cluster, sources, requests, enough/maxRequests, i.quorumWait.timed(readQuorum))
@@ -175,9 +174,9 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum marks the check of the controller quorum as failed if it was skipped although some broker supports
-// DescribeQuorum. That can happen in a call that asked only brokers without this API. Call requireQuorum as late as
-// possible, because the pool may still be connecting to a broker that supports it.
+// requireQuorum turns a skipped check of the controller quorum into a failed check if any broker supports DescribeQuorum.
+// The check may have been skipped only because the brokers that were asked lack this API. Call requireQuorum as late as
+// possible, because the pool may still be connecting to a broker that has the API.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 	if wasSkipped && i.quorumDescribers() != nil {
@@ -196,9 +195,9 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
-// A quorumWait measures how long our requests for the state of the controller quorum have gone unanswered. The wait for a
-// connection doesn't count. Concurrent calls share the requests, and one call may wait through several of them. So the
-// clock keeps running if a request times out and the next follows soon.
+// A quorumWait measures how long the controller quorum has left our requests unanswered, not counting the initial wait for
+// a connection. The measurement continues if a request times out and another follows soon. That is needed because
+// concurrent calls share requests, and one call may have to wait through several requests in a row.
 type quorumWait struct {
 	mu           sync.Mutex
 	inFlight     int
@@ -256,8 +255,8 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 	return w.refusal
 }
 
-// isIdle reports whether no request is in flight. After a timeout, the result stays false for up to
-// minSilence. The caller holds w.mu.
+// isIdle reports whether the wait for a response is over. The wait lasts while any request is in flight. It also continues
+// for minSilence after a request times out, because another request may follow. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
 	return w.inFlight == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
 }

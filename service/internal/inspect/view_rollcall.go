@@ -62,8 +62,8 @@ type firstResponse struct {
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
-		// Remember right away that the cluster uses KRaft, so that concurrent lookups can skip [Inspector.CheckCreation]. Only
-		// ZooKeeper clusters need that check, and it can make a lookup queue for a connection twice.
+		// Record right away that the cluster uses KRaft, so that concurrent lookups can skip [Inspector.CheckCreation]. That
+		// check is needed only with ZooKeeper, and can make a lookup wait for a connection twice.
 		if !lease.UsesZooKeeper() {
 			i.learned().kraft.Store(true)
 		}
@@ -181,8 +181,8 @@ func (r *rollCall) isUnanimous() bool {
 	return true
 }
 
-// chooseSources sets r.sources to the brokers whose metadata is up to date, meaning that they have replied and that every
-// reply lists them. It also sets r.view from the call's first Metadata response, or to nil if that response may be stale.
+// chooseSources sets r.sources to the brokers whose metadata is up to date: those that have replied, and that no other
+// broker's list omits. It sets r.view to r.first.view, or to nil if the first Metadata response may be stale.
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 	r.view = nil

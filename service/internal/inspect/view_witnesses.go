@@ -50,8 +50,8 @@ func (plan viewPlan) concernedIn(view *View) partitions.Nodes {
 	return plan.concerned(view)
 }
 
-// showsFault reports whether the request for topic configs has failed, or a partition of the view is leaderless or
-// under-replicated.
+// showsFault reports whether the view has a sign of a fault: a partition is leaderless or under-replicated, or coordsvc
+// failed to read the topic configs.
 func (view *View) showsFault() bool {
 	isUnhealthy := func(p partitions.Partition) bool { return p.Leader < 0 || len(p.InSync) < len(p.Replicas) }
 	return view.configsFailure.Failed || slices.ContainsFunc(view.Topics, func(t Topic) bool { return slices.ContainsFunc(t.Partitions, isUnhealthy) })
