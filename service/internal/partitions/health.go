@@ -91,9 +91,9 @@ func (p *Partition) Blocking(e *Evidence) Nodes {
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }
 
-// onFailedDisks returns the replicas that are offline although their brokers are running. It skips a replica
-// that is in the ISR of a partition with a leader. With ZooKeeper, such a replica can still be listed as
-// offline from when its broker was down.
+// onFailedDisks returns the replicas that are offline although their brokers are running. If the partition
+// has a leader, replicas in the ISR don't count, because a ZooKeeper cluster can keep listing a replica as
+// offline after its broker has come back.
 func (p *Partition) onFailedDisks(running []int32) (nodes []int32) {
 	for _, node := range p.Offline {
 		works := p.Leader != kafkawire.NoNode && slices.Contains(p.InSync, node)

@@ -68,8 +68,9 @@ type Outage struct {
 	evidence    *Evidence
 }
 
-// Outage returns the nodes that are failing. The ignored nodes are those that the operator knows to be lost, and should
-// not be told to start. They are left out unless their state is BrokerSilent.
+// Outage returns the nodes that are failing. The argument "ignored" lists nodes that the operator knows to
+// be lost. Outage leaves them out, so that the advice doesn't say to start them. However, a broker in the
+// state BrokerSilent is always included.
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 	return Outage{
@@ -106,9 +107,9 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether [Outage.Advice] also covers stopped controllers, and brokers that are cut off
-// from the controllers. The advice may include them because an unresponsive broker is safe to restart only
-// after all other nodes are back.
+// CoversAll reports whether [Outage.Advice] also deals with any stopped controllers, and with any brokers that are cut off
+// from the controllers. It does so if the cluster is not frozen (see [Evidence.Frozen]) and a broker is unresponsive,
+// because all other nodes must be back before that broker is restarted.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to
@@ -129,8 +130,8 @@ func (o Outage) adviceWithoutQuorum() string {
 	return sequence(first, "Once the quorum is back,", o.repairs(failing.Without(voters)))
 }
 
-// repairs returns the sentences that tell the operator what to do about the given brokers. The advice to start the stopped
-// brokers comes first, because later sentences say what to do if such a broker is already running.
+// repairs returns the sentences that tell the operator what to do about the given brokers. "Start broker 2" must come
+// first, because a sentence such as "If broker 2 is already running, check its log" makes sense only after it.
 func (o Outage) repairs(brokers Nodes) string {
 	var steps []string
 	if stopped := o.evidence.Stopped(brokers.Where(o.Down.Has)); stopped != nil {
@@ -181,9 +182,9 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log, which shows that they
-// are not cut off from the controllers. If such a broker is missing from Metadata, it has probably just been unfenced, and
-// the other brokers don't know that yet.
+// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. This helps to explain
+// why a broker is missing from Metadata. If it keeps up, it is not cut off from the controllers. It has probably just been
+// unfenced, and the other brokers don't know that yet.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".

@@ -32,8 +32,8 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 	}
 }
 
-// These sentences end the advice about a changed partition count. ResizeManual links to the repair steps, and ResizeDoubt
-// explains a possible false alarm.
+// These sentences are part of the advice about a changed partition count. ResizeManual links to the repair steps, and
+// ResizeDoubt explains a possible false alarm.
 const (
 	ResizeManual = "The steps of the repair are at " + ResizePage + "."
 	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids can also make it look as if partitions were added. If you use such a proxy and nobody has added partitions, there is nothing to fix."
