@@ -6,8 +6,9 @@ import (
 	"sync"
 )
 
-// A call tracks the memory that one RPC or one periodic health check uses, both for its own Kafka responses and for the
-// results of shared reads. If a context doesn't come from [Memory.BeginCall], its *call is nil, and tracks nothing.
+// A call is the memory record of one RPC or one periodic health check. It covers the call's own Kafka
+// responses, and the results of the shared reads that the call uses. [Memory.BeginCall] creates it. A nil
+// *call is valid, and records nothing.
 type call struct {
 	Account
 	cancel context.CancelFunc
@@ -113,8 +114,8 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// Add the memory that this call already holds to Need, unless other calls hold memory too. Their presence changes the
-	// order of this call's reads, so the sum would not show what the call needs on its own.
+	// If no other call holds memory, Need also includes what this call already holds. Otherwise that sum could mislead,
+	// because a call that competes for memory does its reads in a different order than it would alone.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

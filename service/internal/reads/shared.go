@@ -15,9 +15,9 @@ import (
 // second read (see the field bypass). A call never gets the result of a read that started before the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared that keeps urgent calls, such as ok-to-stop, from waiting behind list calls (see [ForList]).
-	// Only maxLargeResults large results may be in use per ID, and a list call that waits for a hung broker can hold one for
-	// a long time.
+	// bypass is a second Shared, which urgent calls such as ok-to-stop use while a list call holds a large result for the
+	// same ID (see [ForList]). Without it, they could wait a long time: each ID allows only maxLargeResults large results,
+	// and a list call keeps its result while it waits for a hung broker.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -66,13 +66,13 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time that the result of a finished read stays available. A call may reach the read late,
-	// because it had to read something else first. It can still use the result if the call began before the read started.
+	// keepFor is the longest time that the result of a finished read stays available. The result is kept for calls that
+	// began before the read started, but were too busy with other requests to join it.
 	keepFor = 5 * time.Second
 
-	// maxLargeResults is how many large results may be in use at once for each ID of a [Shared]. It keeps them from piling
-	// up while calls wait for a hung broker. At the limit, new calls wait and share the next read. The limit drops to one if
-	// memory is tight, and applies separately to Shared.bypass.
+	// maxLargeResults is how many large results may be in use at once for each ID of a [Shared]. Without a limit, results
+	// would pile up in calls that are waiting for a hung broker. At the limit, new calls wait and share the next read. If
+	// memory is tight, only one large result is allowed. Shared.bypass counts its results separately.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
@@ -90,14 +90,13 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 type listKey struct{}
 
-// ForList marks a context as that of a list call (ListKeys or ListPartitions), which must not delay more urgent calls such
-// as ok-to-stop. While a list call holds a large result, those calls start a separate read instead of waiting for its
-// release (see Shared.bypass).
+// ForList marks ctx as belonging to a list call (ListKeys or ListPartitions). Such a call can hold a large result for a
+// long time. More urgent calls, such as ok-to-stop, then start a separate read instead of waiting (see Shared.bypass).
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
-// Get returns the result of a read from Kafka for id. If possible, it shares a read with other calls, so callers must not
-// modify the value. Otherwise it starts one with the given [Reader]. Get never uses a read that started before the given
-// time, which is usually the start of the calling RPC.
+// Get returns the result of a read from Kafka for id. It joins another call's read if it can, and otherwise starts one
+// with the given [Reader]. The value may be shared, so callers must not modify it. The argument "began" is usually the
+// start time of the calling RPC. Get never uses a read that started earlier.
 func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
 		of *Shared[ID, T]
@@ -133,8 +132,9 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 	return value, err
 }
 
-// noteWait records in ctx how long a call has waited for the shared read. If the read itself was held up by one thing,
-// such as memory, for at least half of that time, the wait is blamed on that. Otherwise its cause is [waits.SharedRead].
+// noteWait records in ctx how long a call has waited for the shared read, and why. The cause is normally
+// [waits.SharedRead]. But if the read had a wait of its own that was at least half as long, such as for memory, noteWait
+// records the cause of that wait instead.
 func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
@@ -145,8 +145,8 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	waits.Of(ctx).Add(w)
 }
 
-// leave drops one reference to a result. The last call to leave frees the result's memory and stops sharing it. A result
-// too small to be charged any memory stays available until [Shared.forget] drops it.
+// leave drops one reference to a result. When no references remain, it frees the result's memory and stops sharing the
+// result. But if no memory is charged for the result, sharing continues until [Shared.forget] ends it.
 func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,8 +186,9 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
-// join adds a call to the users of a read, and returns that read. To keep the result fresh, it picks a read that started
-// after the call began, or else one that has yet to start.
+// join returns the [sharedRead] whose result a call will get, and counts the call as one of its users. The result must be
+// fresh, so join picks the latest read only if it started after the call began. Otherwise it picks the next read, and
+// schedules one if necessary.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
