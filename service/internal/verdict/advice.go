@@ -40,9 +40,9 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the steps of r's advice, for a report that combines the given reasons. Reasons with the same remedy
-// get one text that lists all their --ignore flags, so that the report can drop the duplicates. If any reason advises
-// stopping fewer nodes, the text leaves the flags out.
+// stepsAmong returns the steps of r's advice, adapted to the other reasons in the same report. Reasons with the same
+// remedy get identical advice that lists all their --ignore flags, so that the report can print it just once. No flags are
+// listed if any reason advises stopping fewer nodes.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
@@ -68,8 +68,8 @@ func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 	return s.reasonFor(&t, failing.String()+" "+predicate, filter(failing, Partition.lacksListener).brokers(func(p Partition) []int32 { return p.ToStart() }))
 }
 
-// topicFailure builds a Reason for the failing partitions that t has counted, or returns nil if there are none. predicate
-// is the end of the message, such as "would go offline".
+// topicFailure returns a Reason with a message such as `3 partitions of topic "orders" would go offline`, where predicate
+// is "would go offline". It returns nil if t has counted no partitions.
 func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	if t.partitions == 0 {
 		return nil

@@ -35,8 +35,8 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether the verdict depends on topic configs that coordsvc could not read. cause is why the read
-// failed. Stopping a broker requires the configs, but the command is-whole can often do without them (see
+// needsConfigs reports whether the verdict depends on topic configs that coordsvc failed to read for the given cause. A
+// verdict on stopping brokers always depends on them. The verdict of `coordsvc is-whole` often doesn't (see
 // [inspect.Facts.HealthNeedsConfigs]).
 func (s *Stop) needsConfigs(cause inspect.Cause) bool {
 	if !s.whole {
@@ -66,8 +66,9 @@ func (s *Stop) unreadDoubts() (doubts []doubt) {
 	return doubts
 }
 
-// needsFact reports whether the verdict depends on a fact that one broker failed to return, and so must be Unknown. The
-// gap comes from [inspect.Facts.Unread]. A broker that doesn't respond at all is left to the rule brokerSilent.
+// needsFact reports whether the verdict must be Unknown because of gap, a fact that one broker failed to
+// return (see [inspect.Facts.Unread]). It returns false if that broker doesn't respond at all, because the
+// rule brokerSilent handles that case.
 func (s *Stop) needsFact(gap inspect.Gap) bool {
 	node := gap.Brokers[0]
 	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)

@@ -118,8 +118,9 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether a reassignment is stuck because node, which must be one of its new replicas, is not running.
-// This counts only for the command is-whole, and only if --ignore-broker doesn't name the node.
+// blocksMove reports whether a broker holds up a reassignment by not running. Call it for a broker that the reassignment
+// is adding as a replica. The result is false for ok-to-stop, for a broker in --ignore-broker, and for a broker that
+// coordsvc could not check.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
@@ -140,9 +141,8 @@ func (s *Stop) isGivenUp(p *placement) bool {
 	return left < len(p.Replicas) && left < p.needed()
 }
 
-// repairs reports whether the stop may be needed to repair the partition: a stopping broker has a replica of the partition
-// on a failed disk. The disk can't be repaired while the broker runs, so the verdict must not wait for the partition to
-// recover first.
+// repairs reports whether a stopping broker has a replica of p on a failed disk. That broker has to stop before its disk
+// can be repaired, so the verdict must not wait for p to recover first.
 func (s *Stop) repairs(p *placement) bool { return slices.ContainsFunc(p.OnFailedDisk, s.stops) }
 
 // An obstacle is a problem that waiting can't fix, such as a replication factor of 1, or too many brokers stopping

@@ -40,8 +40,9 @@ func (s *Stop) repairDisks(message string) *Reason {
 	}
 }
 
-// failedDisksOf returns the brokers whose failed disks must be repaired before the partition can recover. It normally
-// leaves out brokers in --ignore-broker, and brokers that are about to stop, since a repair requires a stop anyway.
+// failedDisksOf returns the brokers whose failed disks keep p from recovering. Brokers in --ignore-broker don't count.
+// Neither do stopping brokers, because the repair requires a stop anyway. But if the command is-whole reports p as
+// leaderless, every failed disk counts.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk

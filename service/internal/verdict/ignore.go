@@ -61,8 +61,8 @@ func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
 
-// noteIndispensable records the brokers that must come back although --ignore-broker lists them, because no other broker
-// could give p the leader that it needs (see [Stop.awaitsLeader]). It adds them to s.indispensable.
+// noteIndispensable handles a partition that needs a leader (see [Stop.awaitsLeader]). If --ignore-broker lists all the
+// brokers that should be started for p, it adds them to s.indispensable, so that the advice still says to start them.
 func (s *Stop) noteIndispensable(p *placement) {
 	if s.awaitsLeader(p) && partitions.NodesOf(p.ToStart()).Without(s.IgnoreBrokers) == nil {
 		s.indispensable = partitions.NodesOf(s.indispensable, p.ToStart())

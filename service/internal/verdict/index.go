@@ -75,8 +75,8 @@ func (j *Judge) addIfResilient(topic *inspect.UserTopic) bool {
 	return true
 }
 
-// isResilient reports whether all replicas of a partition are working and in sync, and their number is greater than
-// min.insync.replicas.
+// isResilient reports whether a partition has a leader and more replicas than min.insync.replicas, all of
+// them working and in sync.
 func (j *Judge) isResilient(p *partitions.Partition, minInSync int32) bool {
 	for _, node := range p.Replicas {
 		if !slices.Contains(p.InSync, node) || !j.runs(node) || j.failingBrokers.Has(node) {
@@ -103,8 +103,9 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, clusterSize int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addResilientTopics counts the stopping broker's resilient topics as checked. A topic is resilient if it can safely lose
-// any single broker. This shortcut applies only if exactly one broker stops, and [Judge.IndexByBroker] has run.
+// addResilientTopics adds the stopping broker's resilient topics to the totals of checked topics and partitions. A topic
+// is resilient if it can safely lose any single broker. The method does nothing unless [Judge.IndexByBroker] has been
+// called, only one broker stops, and that broker is running.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return
@@ -120,9 +121,9 @@ func (s *Stop) addResilientTopics() {
 	}
 }
 
-// concernedTopics yields the user topics that the verdict must check, which excludes those that addResilientTopics counts
-// as safe. Each comes with a slice of its partitions, which may include some that aren't on a stopping broker. The slice
-// is valid only until the next iteration.
+// concernedTopics yields each user topic that the verdict must check, with the positions of the partitions to check. These
+// may include partitions that aren't on a stopping broker. The slice is valid only until the next iteration. Topics that
+// addResilientTopics counts as safe are skipped.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

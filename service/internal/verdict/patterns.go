@@ -116,8 +116,9 @@ func stretch(matching []nameSet) {
 	}
 }
 
-// narrow applies one pattern character other than a star, and reports whether any name still matches. It keeps in
-// matching[n] only the names in having[n], whose next character fits. n is how many characters the stars have consumed.
+// narrow applies one pattern character other than a star, and reports whether any name still matches. Both slices are
+// indexed by how many characters the stars have consumed (see stretch). having[n] holds the names whose next character
+// fits the pattern character, and narrow removes all other names from matching[n].
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 	for n, names := range having[:len(matching)] {

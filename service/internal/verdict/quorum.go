@@ -45,9 +45,9 @@ func (s *Stop) maySkipQuorum() bool {
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority objects if the controller quorum has a leader but no majority, because Kafka then can't move partition
-// leaders. Call it only with --ignore-quorum, where it replaces the usual checks of the voters. It lets dedicated
-// controllers stop, because they host no partitions (see [Stop.skipsQuorum]).
+// lostMajority is the quorum check that still applies with --ignore-quorum. Call it only if that flag is set. It returns a
+// reason if the quorum has a leader but has already lost its majority, because Kafka then can't move partition leaders. It
+// returns nil if only dedicated controllers stop, because they host no partitions (see [Stop.skipsQuorum]).
 func (s *Stop) lostMajority() *Reason {
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil

@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// resizes returns, for each internal topic, whether its partition count has changed. It returns nil if the verdict doesn't
-// depend on that. A restart after such a change loses offsets or transaction state, so --ignore-topic, which accepts only
-// a temporary outage, doesn't apply here.
+// resizes returns the results of checking whether the partition counts of the internal topics have changed. It returns nil
+// with --ignore-partition-count, or if only dedicated controllers stop. --ignore-topic has no effect here, because it
+// accepts only a temporary outage, and a restart after such a change loses offsets or transaction state.
 func (s *Stop) resizes() []inspect.Resize {
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil
@@ -53,15 +53,15 @@ func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 	return gaps
 }
 
-// isDoubt reports whether the verdict's message should mention that a partition count could not be checked. That is useful
-// only if the operator can do something about it, by trying again or by granting an ACL. Any other cause is permanent, and
-// would clutter every message.
+// isDoubt reports whether a partition count that coordsvc could not check counts as a [doubt]. It does if the operator can
+// fix the cause, by trying again or by granting an ACL. Other causes are permanent, so mentioning them would clutter the
+// message of every verdict.
 func isDoubt(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }
 
-// resizeDoubts returns a [doubt] for each internal topic whose partition count coordsvc could not check, if the cause is a
-// failed request or a missing ACL. Only a failed request makes the verdict Unknown.
+// resizeDoubts returns a [doubt] for each internal topic whose partition count is unchecked because a request failed or an
+// ACL is missing. A missing ACL alone doesn't make the verdict Unknown.
 func (s *Stop) resizeDoubts() (doubts []doubt) {
 	for _, gap := range filter(s.resizeGaps(), isDoubt) {
 		doubts = append(doubts, doubt{gap, gap.Cause.Failed})

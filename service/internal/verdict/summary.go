@@ -213,8 +213,8 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the operator's next step. It normally comes from lead, the reason in the headline. If that problem will
-// pass by itself, the step may come from one that won't.
+// action returns the operator's next step. That is normally the action of lead, the reason in the headline. If waiting
+// would resolve lead, the step may instead come from a reason that waiting won't resolve.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {

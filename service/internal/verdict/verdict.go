@@ -88,8 +88,9 @@ type Reason struct {
 	steps       []string // the rule's own advice, split into steps so that the report can drop duplicates
 	explained   []int32  // brokers that could not be checked, for a cause that is already in Reason.effects
 
-	// The remaining fields are used to build the [Summary]: a short cause for the headline, the operator's next action, and
-	// the harmful effects as clauses. A rule may leave these three empty (see [Reason.complete] for the defaults).
+	// The remaining fields are used to build the [Summary]. The field cause is a short text for the headline, action is the
+	// operator's next step, and effects describes the harm in clauses. A rule may leave these three empty (see
+	// [Reason.complete] for the defaults).
 	cause, action string
 	effects       []string
 	toStart       []int32 // the brokers that are down, if this reason blames them
@@ -224,8 +225,9 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons that the report's message names. These are the worst faults (real problems in Kafka), or all
-// reasons if there is no fault. A fault tells the operator more than a fact that coordsvc could not check.
+// leading returns the reasons to name in the report's message. It prefers faults (real problems in Kafka), because they
+// tell the operator more than a check that coordsvc could not make. The result is the faults with the worst verdict, or
+// all reasons if there is no fault.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {
