@@ -41,8 +41,8 @@
 // on the command line and over REST, and coordsvc reaches Kafka through proxies that accept every connection. The drill
 // also makes four calls span the whole fault, by holding back their ListGroups responses until the broker is back.
 //
-// After the drill has repaired the faults, coordsvc must recover within two minutes. The limit is one minute if the faults
-// left Kafka healthy, as a slow link does.
+// After the drill has repaired the faults, coordsvc must recover within two minutes. After a fault that leaves Kafka
+// healthy, such as a slow link, the limit is one minute.
 //
 // # Wrong answers
 //
@@ -60,10 +60,10 @@
 //   - If Kafka has no fault, an UNKNOWN answer, an error or a refused stop must name the problem that coordsvc really has.
 //     A single cut connection is no such problem, because coordsvc must retry the request.
 //
-// A transient fault hits one of three brokers, while the witness (the drill's own Kafka client) keeps reading the ISRs
-// from the other two. SAFE is wrong if the broker to stop has the only in-sync replica of a partition, and "healthy" is
-// wrong if that partition is under-replicated. The drill allows one second of grace, because the ISR may shrink while
-// coordsvc's answer is on its way. That second starts once both of the other brokers report the shrunken ISR.
+// A transient fault hits one of three brokers. Meanwhile, the drill keeps reading one partition's ISR from the other two
+// brokers, and asks ok-to-stop about that partition's leader. Once both have reported for more than a second that only the
+// leader is in sync, SAFE and "healthy" are wrong answers until the ISR grows again. The drill allows that second because
+// the ISR may shrink while coordsvc's answer is on its way.
 //
 // A repetition of the transient fault counts only if it could have caught a wrong answer. That requires both of these:
 //   - Each polled command answered SAFE or "healthy" before the fault, and again after the repair.
