@@ -1,5 +1,5 @@
 // Package spelling parses names and values leniently. It accepts common variants, such as another letter case or quotes
-// around a value, and suggests the closest known name for an unknown one.
+// around a value, and suggests the closest known name for an unknown one. The package uses two terms:
 //
 //   - A slip is a single typo: one byte is inserted, deleted or changed, or two adjacent bytes are swapped.
 //   - A doubt is the text of a warning about a value that is valid, but looks like a mistake.
