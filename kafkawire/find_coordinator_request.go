@@ -32,7 +32,7 @@ type FindCoordinatorRequest struct {
 // APIKey returns [APIKeyFindCoordinator].
 func (*FindCoordinatorRequest) APIKey() APIKey { return APIKeyFindCoordinator }
 
-// Unlike other messages, this request doesn't use a codec and a fields method, but calls the checker, the writer and the
+// Unlike most messages, this request doesn't use a codec and a fields method, but calls the checker, the writer and the
 // reader directly. Every lookup encodes it, and the codec would need 60% more instructions for one key and 35% more for
 // 500 keys.
 
