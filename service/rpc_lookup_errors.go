@@ -26,7 +26,8 @@ type errorWriter struct {
 }
 
 // An errorOrigin pairs an error's Reason with the broker that returned the error. Once the error messages of a response
-// reach maxFullMessageBytes, keys with the same errorOrigin share one short message.
+// reach maxFullMessageBytes, keys with the same errorOrigin share one short message. The first key with each Reason always
+// gets a full message.
 type errorOrigin struct {
 	reason     Reason
 	answeredBy string
