@@ -114,8 +114,8 @@ func TestBulkLookupGivesUpAfterSeveralFailedCallsInARow(t *testing.T) {
 		"coordsvc: 3 calls in a row failed; the remaining 65 keys fail without a lookup\n", said.String())
 }
 
-// Keys that timed out are retried for as long as each call resolves some of them. This applies only to batches of at least
-// 100 keys, and only if the user didn't pass --timeout.
+// A bulk lookup retries the keys that timed out, until a call resolves no further key. It doesn't retry if the batch has
+// fewer than 100 keys, or if the user passed --timeout.
 func TestLargeBulkLookupRetriesTimedOutKeysAsLongAsItMakesProgress(t *testing.T) {
 	for _, c := range []struct {
 		keys   int

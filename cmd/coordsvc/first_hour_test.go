@@ -54,8 +54,8 @@ func TestCommandsWarnOfTooFewBrokersToCreateTheOffsetsTopic(t *testing.T) {
 	}
 }
 
-// The map Lagging lists the out-of-sync replicas by partition of __consumer_offsets. Broker 2 leads partition 43, which
-// stores the group billing-daily. Broker 1 leads partition 0.
+// In these layouts, broker 2 leads partition 43 of __consumer_offsets, which stores the group billing-daily. Broker 1
+// leads partition 0. A Lagging value of {43: {1, 3}} means that brokers 1 and 3 are out of sync in partition 43.
 func TestCommandsAdviseCheckingTheLeaderWhenSeveralOfItsFollowersLag(t *testing.T) {
 	t.Parallel()
 

@@ -108,7 +108,8 @@ func TestCLIUsesAProductionServerEvenIfTheEnvironmentAlsoSetsBrokers(t *testing.
 	})
 }
 
-// The documented repair steps pass --kafka-brokers "$BROKER", and the user may have forgotten to set that variable.
+// The documented repair steps pass --kafka-brokers "$BROKER", which is empty if the user forgot to set the variable. The
+// command must then fail with a usage error, and not fall back to COORDSVC_SERVER.
 func TestEmptyBrokersFlagDoesNotFallBackToTheEnvironment(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")

@@ -36,9 +36,8 @@ func TestLookupsOnlyModeNeedsACLsIfThePartitionsMetricIsEnabled(t *testing.T) {
 	})
 }
 
-// coordsvc sends DescribeAcls to find out whether Kafka has an authorizer. A metrics scrape skips that request, because
-// the broker might log a denial, and assumes that ACLs may hide topics. A later ListBrokers call must send the request,
-// and not reuse the scrape's assumption.
+// ListBrokers must find out that Kafka has no authorizer, even right after a metrics scrape. The scrape just assumes that
+// ACLs may hide topics, because asking with DescribeAcls could make the broker log a denial.
 func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)

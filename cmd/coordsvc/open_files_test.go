@@ -35,8 +35,8 @@ func (s *stage) failDials(errno syscall.Errno, addrs ...string) *atomic.Bool {
 	return isFailing
 }
 
-// startWithUnreadableQuorum starts a cluster whose controller quorum coordsvc can't read. As on a ZooKeeper cluster,
-// coordsvc then has to connect to a broker to know that it is up.
+// startWithUnreadableQuorum starts a cluster in which coordsvc lacks permission to describe the controller quorum. To find
+// out whether a broker is up, coordsvc must then connect to that broker, as it must on a ZooKeeper cluster.
 func (n network) startWithUnreadableQuorum(t *testing.T, brokers int32) *stage {
 	t.Helper()
 

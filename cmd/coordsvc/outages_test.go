@@ -183,7 +183,7 @@ func (n network) startOutage(t *testing.T, scene string) *outageStage {
 }
 
 // forgetIdle waits a second, and then makes the firewall silently drop the connections that were idle during that time. It
-// waits because, for up to a second after a response, the pool assumes that the connection is still alive.
+// waits because the pool assumes that a connection is alive for a second after each response.
 func (s *outageStage) forgetIdle() {
 	idleSince := time.Now()
 	time.Sleep(time.Second)
@@ -323,8 +323,8 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 	return append(texts, reasons...)
 }
 
-// decisionOf summarizes a response by calling q.decide. It adds a suffix if a ListPartitions response says that coordsvc
-// could not check whether some leaders serve their partitions.
+// decisionOf returns the short form of a response that the tests compare (see sceneRow.decision). For ListPartitions, it
+// appends ", serving not seen" if coordsvc could not check whether some leaders serve their partitions.
 func decisionOf(q question, resp proto.Message) string {
 	decision, _ := q.decide(resp)
 	list, _ := resp.(*coordsvcv1.ListPartitionsResponse)

@@ -25,8 +25,8 @@ func (c filteredConn) Write(frame []byte) (int, error) {
 	return c.Conn.Write(frame)
 }
 
-// withBlockedAPI returns a copy of the network that simulates a proxy, which closes a connection when it sees a request for
-// the given API.
+// withBlockedAPI returns a copy of the network in which a request for the given API closes its connection. This simulates
+// a proxy that blocks the API.
 func (n network) withBlockedAPI(api kafkawire.APIKey) network {
 	n.Dial = func(ctx context.Context, protocol, addr string) (net.Conn, error) {
 		conn, err := n.memory.DialContext(ctx, protocol, addr)

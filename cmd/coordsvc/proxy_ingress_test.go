@@ -19,8 +19,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// advertiseRoutes makes each broker advertise its own host name on the Ingress. As in Kafka, a broker also rejects a request
-// for another broker's configs, and the error reveals which broker received the request.
+// advertiseRoutes edits a broker's responses for a cluster behind an Ingress. Metadata lists broker N at kafka-N.test:443.
+// A DescribeConfigs request for another broker fails as in Kafka, with an error that names the broker that received it.
 func advertiseRoutes(node int32, resp kafkawire.Response) {
 	switch resp := resp.(type) {
 	case *kafkawire.MetadataResponse:

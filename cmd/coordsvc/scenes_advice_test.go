@@ -65,8 +65,9 @@ func (s *stage) verdict(t *testing.T, command string) gateAnswer {
 	return answer
 }
 
-// requireSuggestedFlagsWork reruns the command with each --ignore flag that the answer suggests. The flag must remove the
-// reasons whose advice mentions it, and --ignore-broker must remove all reasons that list brokers.
+// requireSuggestedFlagsWork checks the --ignore flags that an answer suggests, by rerunning the command with one flag at a
+// time. If the advice of a reason mentions the flag, that reason must be absent from the new answer. With --ignore-broker,
+// the reasons that list brokers must be absent too.
 func (s *stage) requireSuggestedFlagsWork(t *testing.T, command string, answer gateAnswer) {
 	for _, flag := range offeredFlag.FindAllString(answer.GetAdvice()+" "+answer.GetSummary().GetAction(), -1) {
 		var remaining []string

@@ -133,8 +133,8 @@ func TestConsoleExplainPageIsGreenOnlyIfTheGroupHasNoProblem(t *testing.T) {
 	}
 }
 
-// The dead broker refuses connections immediately, while the other brokers take a moment to respond. The console must not
-// mistake that moment for an outage of the whole cluster.
+// The dead broker has already refused a connection, but the other brokers have not responded yet. The console must wait
+// for them, and not conclude that the whole cluster is down.
 func TestConsoleWaitsForBrokersThatAreStillConnecting(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {

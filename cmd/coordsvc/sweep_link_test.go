@@ -119,8 +119,8 @@ func (s *stage) insertLink(misrouted int) *faultyLink {
 	return link
 }
 
-// set replaces the link's fault and resets its counters. It returns the requests that were sent since the previous call to
-// set, and how many of them failed. Connections that the old fault has silenced stay silent.
+// set replaces the link's fault, and resets the counters. It returns their old values: how many requests were sent, and
+// how many of them the old fault hit. Connections that the old fault has silenced stay silent.
 func (l *faultyLink) set(f fault) (sent requestCounts, hits int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

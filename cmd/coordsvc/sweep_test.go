@@ -55,9 +55,9 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultDuration is how long a fault stays active for a service. It is longer than all commands need, so a run with the
-// fault lasts as long as a run without it. That matters because some results depend on elapsed time. For example, coordsvc
-// reports a wrong address only after a broker has been unreachable for a while.
+// faultDuration is how long [playService] keeps a fault active. It is longer than the commands need in total, so runs with
+// and without a fault take equally long. Their results could otherwise differ, because coordsvc reports some problems,
+// such as a wrong address, only after a while.
 const faultDuration = 35 * time.Second
 
 // playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
@@ -111,8 +111,8 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets chooses at random what each run of TestSweep tests. The result maps each chosen target to a list of random
-// numbers, one for each run of that target. The first number seeds the choice of the target's faults.
+// drawTargets assigns each run of TestSweep to a random [sweepTarget]. It returns one random number per run, grouped by
+// target. TestSweep uses a target's first number as the seed for choosing its faults.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
@@ -148,7 +148,8 @@ func TestSweep(t *testing.T) {
 		}
 	})
 
-	// First check that fault injection works. A random fault may be harmless, but these faults must make the lookup fail.
+	// First check that fault injection works: if a fault hits every FindCoordinator request, the lookup must fail. The
+	// random faults below can't show that, because they may be harmless.
 	for _, how := range []faultKind{closed, silenced, cutShort} {
 		got := playCommand(t, "staging", "lookup billing-daily", fault{"FindCoordinator", how, 0, always, 0})
 		require.NotEqual(t, exitOK, got.during[0].code, "the link did not inject the fault %q", how)

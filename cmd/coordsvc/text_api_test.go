@@ -43,9 +43,9 @@ var branchValues = map[string][]string{
 	"KeyDescription.summary": {""},
 }
 
-// An unsafeTextAPI is a fake service that puts control characters into the strings of its responses and errors, except where
-// it picks a string from branchValues. Most other values are random, so that many responses together cover all branches of
-// the output code. It is not safe for concurrent use.
+// An unsafeTextAPI is a fake service that returns random responses and errors, to exercise all branches of the output
+// code. The strings that it generates contain control characters. Some fields may get a realistic string from branchValues
+// instead. An unsafeTextAPI is not safe for concurrent use.
 type unsafeTextAPI struct {
 	console.API
 
@@ -58,8 +58,8 @@ func fieldName(field protoreflect.FieldDescriptor) string {
 	return fmt.Sprintf("%s.%s", field.Parent().Name(), field.Name())
 }
 
-// text generates a string for a field. The string has three parts: a marker that identifies the field, then the unsafe
-// characters, and then the variant number.
+// text returns a string that contains the unsafe characters in a.odd. Its prefix, such as "F3F", identifies the field. The
+// variant is appended as a number, so that one field can have different strings.
 func (a *unsafeTextAPI) text(field string, variant int) string {
 	if !slices.Contains(a.fields, field) {
 		a.fields = append(a.fields, field)

@@ -70,7 +70,8 @@ func writeStatus(_ context.Context, _ *runtime.ServeMux, m runtime.Marshaler, w 
 	_ = m.NewEncoder(w).Encode(status.Convert(err).Proto())
 }
 
-// allClientCommands returns a command line for each command that calls a service, once for each of its output formats.
+// allClientCommands returns command lines for all commands that can call a coordsvc server. Each command appears once per
+// output format, and once more with --wait if it has that flag.
 func allClientCommands(t *testing.T) (questions [][]string) {
 	arguments := map[string][]string{"key": {"orders", "payments"}, "broker": {"1"}}
 	for _, command := range kong.Must(newCLI()).Model.Children {
@@ -183,8 +184,8 @@ func (c *textCheck) checkPage(pages http.Handler, path string) {
 }
 
 var (
-	// rawText matches an unescaped control character in a line. It also matches whitespace between two "~". The test data
-	// surrounds its tab with "~", because a table would turn an unescaped tab into ordinary spaces.
+	// rawText matches a control character that was printed without escaping. A table turns an unescaped tab into spaces, so
+	// the test data puts its tab between two tildes, and rawText also matches whitespace between tildes.
 	rawText   = regexp.MustCompile(`[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|~\s+~`)
 	fieldMark = regexp.MustCompile(`F(\d+)F[^%]`) // matches a field's marker, unless it is part of an escaped URL
 )

@@ -32,7 +32,7 @@ func TestCommandOutputMatchesTheGoldenTranscripts(t *testing.T) {
 	}
 }
 
-// commandsOf returns the commands in the parameter "first", followed by the rows' commands, without duplicates.
+// commandsOf returns the given commands, followed by each command in rows that is not yet in the list.
 func commandsOf(rows []sceneRow, first ...string) []string {
 	commands := first
 	for _, row := range rows {

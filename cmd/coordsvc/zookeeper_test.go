@@ -11,8 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// While ZooKeeper is down, each request for topic configs blocks a broker thread, so is-whole must send only one. In this
-// test the broker closes the connection after a second without responding, as real Kafka does after ten minutes.
+// While ZooKeeper is down, each request for topic configs blocks a broker thread. So "coordsvc is-whole" must not send
+// that request a second time. Real Kafka closes the connection after ten minutes without responding, and the stub broker
+// does so after a second.
 func TestHealthCommandDoesNotResendARequestThatMayBeStuckOnZooKeeper(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
