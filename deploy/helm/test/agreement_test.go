@@ -56,8 +56,8 @@ var choices = map[string][]any{
 	"shutdown.drain-timeout":              {"100ms", "99ms", "1h", "0s"},
 }
 
-// fullSettings is a valid config that turns on TLS, OAuth and authentication. Many settings are valid only if one of these
-// features is on. A test can add those settings to fullSettings without getting an error about a missing feature.
+// fullSettings is a valid config with TLS, OAuth and authentication turned on. Tests use it to try out the settings that
+// require one of these features.
 const fullSettings = `
 kafka:
   brokers: [a:9092]
@@ -125,10 +125,8 @@ func invalidValue(s *config.Setting) string {
 	return "a\tb"
 }
 
-// casesFor returns configs for testing how the setting s is validated. There are three kinds:
-//   - every config in bases, with a valid value for s
-//   - one config with an invalid value for s, unless s is a boolean or fits none of the bases
-//   - the configs in bases that mention s, with s removed
+// casesFor returns configs that test the validation of the setting s. It derives them from the valid configs in [bases],
+// by giving s a valid value, by giving it an invalid value, or by removing it.
 func casesFor(t *testing.T, service configLoader, s *config.Setting) (cases []string) {
 	t.Helper()
 	for _, base := range bases {
@@ -200,9 +198,9 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 // parentheses. A test removes these details, so that it checks each mistake only once.
 var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
 
-// The chart must render a few unusual but valid configs, and also configs that have as many settings as possible. To build
-// such a config, the test starts with an entry of the list "bases". It then adds each non-secret setting in turn, unless
-// coordsvc rejects the result.
+// The test renders two kinds of valid configs: a few handwritten ones with unusual values, and generated
+// ones with many settings. Each generated config starts as an entry of [bases], and gets every non-secret
+// setting that coordsvc lets the test add.
 func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{
@@ -239,8 +237,7 @@ func TestChartAcceptsTLSSettingsWhenBrokerAddressesAreInASecret(t *testing.T) {
 	render(t, helms["Helm 4"], "release", valuesArgs(t, values)...)
 }
 
-// A configLoader loads settings as coordsvc does at startup. Its value is the directory in which it writes the config
-// file.
+// A configLoader loads settings as coordsvc does at startup. Its value is the directory where it writes the config file.
 type configLoader string
 
 // mistakes returns the errors that coordsvc reports for the settings, each as "path: reason".

@@ -157,8 +157,7 @@ func TestExampleValuesInDocsRenderValidObjects(t *testing.T) {
 		for i, block := range values[section] {
 			t.Run(section+"/"+strconv.Itoa(i), func(t *testing.T) {
 				args := slices.Concat(kafka, valuesArgs(t, block))
-				// Don't combine the AWS and Kerberos examples with the values from kafkaSection, because those values configure a
-				// password login.
+				// The AWS and Kerberos examples have their own login, so render them without the password login from kafkaSection.
 				if strings.Contains(block, "AWS_MSK_IAM") || strings.Contains(block, "GSSAPI") {
 					args = valuesArgs(t, block)
 				}

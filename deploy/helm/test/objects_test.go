@@ -392,7 +392,8 @@ var settingPath = regexp.MustCompile(`(?:"|[^.a-z]config\.)((?:kafka|pool|lookup
 
 var settingWithDefault = regexp.MustCompile(`"([a-z]+\.[-.a-z]+)" "([^"]+)"`)
 
-// The templates repeat the paths and the defaults of some coordsvc settings, and these copies must match coordsvc's own.
+// The templates hard-code the names of some coordsvc settings, such as kafka.brokers, and some default values. Those
+// settings must exist in coordsvc, with the same defaults.
 func TestSettingNamesAndDefaultsInTemplatesMatchCoordsvc(t *testing.T) {
 	defaults := map[string]string{}
 	for s := range config.All() {

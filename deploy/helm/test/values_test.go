@@ -59,9 +59,8 @@ func TestChangingABooleanOrNumberValueAltersTheChartOutputOrIsRejected(t *testin
 					return
 				}
 				stderrs = append(stderrs, errs)
-				// The case also passes if Helm fails with an error that names the value's path. Schema errors write the path with
-				// slashes instead of dots. For a path like x.enabled, the error only has to name x, because the error may be about
-				// another value that x needs.
+				// Helm may reject the value, but the error must name its path: a.b, or a/b in a schema error. For x.enabled,
+				// naming x is enough, because enabling x can cause an error about another value that x needs.
 				group := strings.TrimSuffix(path, ".enabled")
 				if err != nil && (strings.Contains(errs, group) || strings.Contains(errs, strings.ReplaceAll(path, ".", "/"))) {
 					return
@@ -73,9 +72,9 @@ func TestChangingABooleanOrNumberValueAltersTheChartOutputOrIsRejected(t *testin
 	require.Greater(t, cases, 50)
 }
 
-// flippedValues returns a test value for each boolean and each number among the chart's values, by path. A boolean gets
-// the opposite of its default. A number gets 0, or 1 if values.yaml already sets it to 0. A null in values.yaml counts as
-// a number, except for topologySpreadConstraints.
+// flippedValues maps the path of each boolean or numeric chart value to the value to test. Booleans are inverted. Numbers
+// become 0, or 1 if values.yaml already has a 0. Values that are null in values.yaml are assumed to be numbers, except for
+// topologySpreadConstraints.
 func flippedValues(t *testing.T) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile(chart + "/values.yaml")
@@ -117,9 +116,9 @@ func flippedValues(t *testing.T) map[string]string {
 	return found
 }
 
-// This test sets each value of values.yaml to null, and each string or list also to empty. The chart must either render
-// valid objects, or fail with an error that names the value (under "config", the error may name any setting). No template
-// may crash.
+// The test sets each value in values.yaml to null in turn, and also tries "" for strings and [] for lists. The chart must
+// render valid objects, or fail with an error that names the value. No template may crash. For a value under "config", an
+// error about another setting in that section is also acceptable.
 func TestNullOrEmptyChartValueGivesValidObjectsOrAClearError(t *testing.T) {
 	text, err := os.ReadFile(chart + "/values.yaml")
 	require.NoError(t, err)
@@ -158,8 +157,8 @@ func TestNullOrEmptyChartValueGivesValidObjectsOrAClearError(t *testing.T) {
 				}
 
 				require.NotContains(t, errs, "executing", "a template crashed")
-				// Other values in the values file depend on the settings under "config", so the error may not name the emptied
-				// value. Accept an error about any setting under "config".
+				// Emptying a value under "config" can make another setting invalid, so accept an error about any
+				// setting under "config".
 				if path == "config" || strings.HasPrefix(path, "config.") {
 					require.Regexp(t, `\n(  - config\.|- at '/config/)`, errs)
 					return
