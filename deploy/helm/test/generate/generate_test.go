@@ -255,8 +255,8 @@ func (v *value) writeRows(t *testing.T, b *bytes.Buffer) {
 	}
 }
 
-// limits returns the content of files/limits.yaml, which has the minimum and maximum of each setting. The templates check
-// these ranges, because a JSON schema can't compare strings such as "5s" or "64KiB".
+// limits returns the content of files/limits.yaml: the minimum and maximum of each setting that has a range. The templates
+// check these ranges, because a JSON schema can't compare strings such as "5s" or "64KiB".
 func limits() []byte {
 	var b bytes.Buffer
 	b.WriteString("# Generated from the settings table. To change it: make generate\n")
