@@ -14,8 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// filled sets the fields of m and returns it. It uses reflection, so it also covers fields that are added later. In a oneof,
-// it sets only one member, whose index is the choice argument modulo the number of members.
+// filled sets the fields of m, except for "explanation", "warning" and "hint", and returns m. It uses
+// reflection, so it also covers fields that are added later. In a oneof, it sets only the member whose index
+// is "choice" modulo the number of members.
 func filled(m protoreflect.Message, choice int) protoreflect.Message {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
