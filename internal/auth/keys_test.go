@@ -9,7 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A valid token must not be refused just because the first fetch of the issuer's keys finishes during keySet.find.
+// The first fetch of the issuer's signing keys may finish while keySet.find is running. find must then use the fetched
+// keys, and not refuse the token.
 func TestSigningKeyLookupSucceedsWhenItRacesWithTheFirstJWKSFetch(t *testing.T) {
 	key := newKey(t, "one", jose.ES256)
 	keys := publicKeys{{Key: key.private.Public(), KeyID: key.id}}

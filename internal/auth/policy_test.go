@@ -163,8 +163,8 @@ func TestDenialMessageStaysShortWithHugeKeysAndCallerNames(t *testing.T) {
 	require.NoError(t, (&Authenticator{}).Authorize(Caller{}, "", group, []string{"x"}), "without a policy, everything is allowed")
 }
 
-// FuzzPolicy checks that any file is either rejected or yields a policy with complete rules. That policy must deny a caller
-// who has no name, and a caller to whom it grants no key prefix.
+// FuzzPolicy parses arbitrary policy files. If a file is accepted, each of its rules must have callers and key prefixes.
+// The policy must also deny a caller who has no name, or who has not been granted any key prefix.
 func FuzzPolicy(f *testing.F) {
 	f.Add(goodPolicy, "token:payments", "payments-a")
 	f.Add("rules: [{callers: ['*'], prefixes: ['']}]", "jwt:x", "")
