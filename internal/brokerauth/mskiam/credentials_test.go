@@ -161,8 +161,8 @@ const (
 	refusedRole = "arn:aws:iam::123456789012:role/refused"
 )
 
-// Concurrent logins share one request for credentials. The test also checks that the role's session name is fixed instead
-// of generated, because brokers don't let a connection change that name when it re-authenticates.
+// Concurrent logins must share one request for credentials. If that request assumes a role, it must use a fixed role
+// session name, because brokers don't let a connection re-authenticate under a different one.
 func TestRoleCredentialsAreFetchedOnceForAllConnections(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(token, []byte("jwt"), 0o600))
@@ -265,8 +265,8 @@ func TestOnlyTemporarySTSErrorsCountAsOutages(t *testing.T) {
 	}
 }
 
-// While STS doesn't respond, each connection waits only until its own deadline. When the response arrives, all
-// connections use it without a second request.
+// Two logins wait for the same STS response, and one of them times out. The other login must still succeed when the
+// response arrives, and STS must get only one request.
 func TestLoginKeepsWaitingForSTSAfterAnotherLoginTimesOut(t *testing.T) {
 	aws := startFakeAWS(t)
 	aws.hold = make(chan struct{})
