@@ -183,8 +183,8 @@ func TestPrintedConfigKeepsTheProtocolPrefixOfBrokerAddresses(t *testing.T) {
 	require.Equal(t, "PLAINTEXT://a:1,PLAINTEXT://b:1", entries[0].Value)
 }
 
-// A command that uses only one cluster sets Sources.OneCluster. An invalid value in a named cluster is then reported only
-// when that cluster is selected.
+// With Sources.OneCluster, Load doesn't report invalid values in the "clusters" section. Select reports them instead, and
+// only for the selected cluster.
 func TestInvalidSettingsOfOneClusterDoNotPreventSelectingAnother(t *testing.T) {
 	file := writeFile(t, "kafka: {brokers: 'SSL://k:1'}\nclusters: {a: {brokers: 'PLAINTEXT://a:1'}, b: {properties-file: /missing}, c: {brokers: 'c:1', sasl: {mechanism: PLAIN}}}")
 	_, err := Load(Sources{File: file})
