@@ -70,9 +70,9 @@ func TestSupportedClientConfigsAreAppliedWithoutAWarning(t *testing.T) {
 	}
 }
 
-// These configs of the Java client, librdkafka, Strimzi and the MSK IAM library affect authentication or certificate
-// checks. In each case, coordsvc doesn't support the config, its value, or its combination with the other configs. So
-// coordsvc must give a warning instead of ignoring the config silently.
+// Each case has a config that affects authentication or certificate checks, but that coordsvc can't apply as written.
+// coordsvc must give exactly one warning, which names the config. The configs come from the Java client, librdkafka,
+// Strimzi and the MSK IAM library.
 func TestEachUnsupportedSecurityConfigGetsOneWarning(t *testing.T) {
 	for start, lines := range map[string]string{
 		withTLS: `ssl.cipher.suites=A ssl.curves.list=A ssl.sigalgs.list=A ssl.provider=BCJSSE ssl.providers=fips security.providers=a.B
@@ -147,8 +147,8 @@ func TestConfigProviderErrorsHideAPathOrVariableNameThatMayBeASecret(t *testing.
 	}
 }
 
-// A suspicious password gets only a warning, because a real password can look like anything. coordsvc still uses the
-// password, and parses it as Kafka's clients do.
+// A value that looks like a mistake, such as a password in quotes, must cause a warning. coordsvc still uses such a
+// password, parsed as in Kafka's clients, because a real password can look like anything.
 func TestLikelyMistakesInAClientPropertiesFileCauseAWarning(t *testing.T) {
 	for _, tc := range []struct{ text, warning, password string }{
 		{withPlain + `sasl.password="hunter2"`, "line 3: sasl.password: the value has quotes around it", `"hunter2"`},
