@@ -190,8 +190,8 @@ func revocationCases() map[string]revocationCase {
 		"delta alone":             {lists: one(delta), want: "is a delta CRL"},
 		"revoked in the base":     {lists: [][]listChange{{revokes}, {delta, newer}}, want: revoked},
 		"revoked for some reason": {lists: plainAnd(withScope(onlyStolen), revokes), want: revoked},
-		// The certificate's distribution point is for only some revocation reasons, and OpenSSL rejects the certificate.
-		// coordsvc accepts it, because the CRL itself covers all certificates and all reasons.
+		// The certificate names a CRL distribution point that covers only some revocation reasons, but the CRL itself has no
+		// such restriction. coordsvc accepts the certificate, whereas OpenSSL rejects it.
 		"plain list, point for some reasons": {lists: one(), point: slices.Concat(atA, pointIfStolen)},
 	}
 }
