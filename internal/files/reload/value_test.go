@@ -91,8 +91,8 @@ func TestChangedFilesReplaceTheLoadedValueOnlyWhenTheyAreValid(t *testing.T) {
 	require.Same(t, inUse, v.Get())
 }
 
-// swap writes both files to a new directory and points the ..data symlink at it, as the kubelet does when it updates a
-// mounted Secret.
+// swap imitates how the kubelet updates a mounted Secret. It writes text to the files "a" and "b" in a new directory, and
+// then points the ..data symlink at that directory.
 func swap(t *testing.T, dir, version, text string) {
 	t.Helper()
 	require.NoError(t, os.Mkdir(filepath.Join(dir, version), 0o700))
@@ -122,8 +122,8 @@ func TestFilesAreReloadedAfterAKubernetesSymlinkSwap(t *testing.T) {
 	}
 }
 
-// Value.Check may read the files after one has been rewritten but before the other has. So it reads them again before it
-// reports an error.
+// When two files are replaced, Value.Check may see one new file and one old file, which don't match. It must then read
+// both files again instead of reporting an error.
 func TestReloadRetriesWhenTheFilesChangeWhileItReadsThem(t *testing.T) {
 	v, a, b := loadPair(t)
 	v.parse = func(contents [][]byte) (*pair, error) {
