@@ -432,8 +432,8 @@ func TestStalledRequestBodyTimesOut(t *testing.T) {
 		requireStatus(t, got, "REQUEST_TOO_SLOW", "within 500ms")
 	}
 
-	// These requests are refused because of their path or headers. net/http still tries to discard the stalled body before
-	// it responds, so the header timeout must end that wait.
+	// The server refuses these requests without reading their bodies, which never arrive in full. Before it sends the
+	// refusal, net/http waits for the rest of the body to discard it. The header timeout must end that wait.
 	for head, refusal := range map[string]string{
 		"POST /nothing HTTP/1.1\r\n":                                          "NOT_FOUND",
 		"POST /v1/coordinators:find HTTP/1.1\r\nContent-Type: text/plain\r\n": "UNSUPPORTED_MEDIA_TYPE",

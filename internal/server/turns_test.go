@@ -106,8 +106,8 @@ func TestOverloadedErrorSaysWhichLimitWasReached(t *testing.T) {
 	require.Equal(t, "CALLS", causeOf(newInFlight(0).enter()))
 }
 
-// An operator who sees the cause of an OVERLOADED error must find exactly one row for it in docs/errors.md, and exactly one
-// place in the code.
+// An OVERLOADED error names its cause. Each cause must have one row in docs/errors.md and one place in the code that
+// reports it, so that an operator can look it up.
 func TestDocumentedCausesOfTheOverloadedErrorMatchTheSourceCode(t *testing.T) {
 	page, err := os.ReadFile("../../docs/errors.md")
 	require.NoError(t, err)
