@@ -72,8 +72,7 @@ func TestDecodeRejectsMalformedBodies(t *testing.T) {
 	}
 }
 
-// Each body either departs from the schema in a harmless way, or contains data that this package skips. Decode must
-// accept both.
+// Decode must accept a body that departs from the schema in a harmless way, or that contains data that this package skips.
 func TestDecodeAcceptsUnusualButHarmlessBodies(t *testing.T) {
 	missing := Coordinator{NodeID: NoNode, Port: -1, ErrorCode: ErrCoordinatorNotAvailable}
 	for name, c := range map[string]struct {

@@ -766,9 +766,8 @@ func emptyIfNil(s *string) string {
 	return *s
 }
 
-// These fuzz targets decode arbitrary bytes with both kafkawire and kmsg. If both accept the bytes, the results must be
-// equal, except for an UNSUPPORTED_VERSION response with trailing bytes. If only kmsg accepts the bytes, kafkawire's error
-// must be in stricterErrors, or be about a count that overflows an int32.
+// These fuzz targets decode arbitrary bytes with both kafkawire and kmsg, and compare the results. checkAgainstKmsg
+// defines which differences are allowed. For example, kafkawire rejects some input that kmsg accepts (see stricterErrors).
 
 func FuzzFindCoordinatorAgainstKmsg(f *testing.F) {
 	fuzzAgainstKmsg(f, messageNamed(f, "FindCoordinatorRequest"), messageNamed(f, "FindCoordinatorResponse"))
@@ -831,8 +830,8 @@ func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 
 	switch {
 	case unsupported && theirErr == nil && len(theirs.AppendTo(nil)) < len(src):
-		// An UNSUPPORTED_VERSION response has trailing bytes. kmsg ignores them, whereas kafkawire distrusts the body and
-		// keeps only the error code.
+		// This input is an UNSUPPORTED_VERSION response with extra bytes at the end. kmsg ignores the extra bytes, whereas
+		// kafkawire discards everything except the error code.
 		require.NoError(t, err)
 		require.Equal(t, &APIVersionsResponse{ErrorCode: ErrUnsupportedVersion}, ours)
 	case err == nil && theirErr == nil:

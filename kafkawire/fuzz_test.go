@@ -10,9 +10,9 @@ import (
 )
 
 // Each decoder has a fuzz target, which takes a version and a body. The decoder must not panic, or allocate far more than
-// the size of the body. After an error, the message must be empty and the error's offset must be within the body. After a
-// success, encoding and decoding again must give the same message, apart from group assignments, unless Encode rejects
-// the message as unsupported.
+// the size of the body. If decoding fails, the message must be empty and the error's offset must be within the body.
+// Otherwise the message must survive being encoded and decoded again. That last check ignores group assignments, and skips
+// messages that Encode rejects as unsupported.
 //
 // Run the targets with -fuzzminimizetime 200x. Otherwise a short run spends most of its time minimizing inputs.
 
@@ -111,8 +111,8 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 // the runtime's counter is imprecise for small allocations. It still catches an unchecked length field, which allocates
 // megabytes.
 //
-// The counter covers the whole process, including the fuzzer's own goroutines. A decoder allocates the same amount each
-// time, so the test fails only if three attempts all exceed the limit.
+// The runtime also counts the allocations of other goroutines, such as the fuzzer's. So checkAllocation tries up to three
+// times before it fails. A faulty decoder would exceed the limit every time.
 func checkAllocation(t testing.TB, bytes int, decode func()) {
 	var grown uint64
 	for range 3 {
