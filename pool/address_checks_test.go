@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// withResolver makes the pool resolve host names by calling the given function. If the pool dials "kafka:9092" without
-// resolving it, the connection goes to 10.0.0.1.
+// withResolver replaces the pool's DNS resolver with lookup. Dialing the unresolved address "kafka:9092" also calls
+// lookup, but always goes to 10.0.0.1.
 func withResolver(network *kafkatest.Network, lookup func(context.Context) []string) func(*Config) {
 	return func(cfg *Config) {
 		cfg.Dial = func(ctx context.Context, n, addr string) (net.Conn, error) {
@@ -131,8 +131,8 @@ func TestDownBrokerWithTwoIPAddressesIsLoggedOnce(t *testing.T) {
 	})
 }
 
-// Several brokers may share an address, as they do behind a load balancer. If one broker hangs, a second connection may
-// reach a healthy broker, so the pool must not wait for the dial timeout.
+// A load balancer can put several brokers behind one address. If the broker on one connection hangs, a new connection may
+// reach a healthy broker. So the pool must dial again soon, instead of waiting for the dial timeout.
 func TestPoolDialsAgainWithinASecondWhenApiVersionsGetsNoResponse(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})

@@ -10,8 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// brokersDenyingConfigs starts three brokers that deny DescribeConfigs, so the pool has to find their node ids in another
-// way, such as with OffsetFetch. The given function chooses the error code of each OffsetFetch response.
+// brokersDenyingConfigs starts three brokers that deny DescribeConfigs. The pool then needs another request, such as
+// OffsetFetch, to learn a broker's node id. The function "code" returns the error code for an OffsetFetch response, given
+// the node ids of the responding broker and of the group's coordinator.
 func brokersDenyingConfigs(t *testing.T, network *kafkatest.Network, code func(node, coordinator int32) kafkawire.ErrorCode) []*kafkatest.Stub {
 	cfg := identifiableConfig(network)
 	cfg.APIs[kafkawire.APIKeyOffsetFetch] = kafkawire.Supported(kafkawire.APIKeyOffsetFetch)
@@ -91,8 +92,8 @@ func TestAddressLeadingToTheWrongBrokerIsDetectedWithoutDescribeConfigs(t *testi
 }
 
 func TestCoordinatorChangesAreNotMistakenForAWrongBrokerAddress(t *testing.T) {
-	// keeps makes broker 1 serve the groups that broker 2 coordinates, as if broker 1 had not yet noticed that the groups
-	// have moved. Broker 1 then looks like broker 2.
+	// keeps makes broker 1 answer OffsetFetch for broker 2's groups, as if they had just moved to broker 2 and broker 1 had
+	// not noticed yet. The pool could then mistake broker 1 for broker 2.
 	keeps := func(node, coordinator int32) kafkawire.ErrorCode { return serveOwnGroups(node+1, coordinator) }
 	for name, code := range map[string]func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode{
 		"leaders move": func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode {

@@ -501,8 +501,8 @@ func TestBrokerThatAnswersPingsButFailsLookupsIsAvoided(t *testing.T) {
 	})
 }
 
-// A broker restart makes four lookups fail at once. The pool must count them as one failure, and use the broker again as
-// soon as a new connection succeeds.
+// A broker restart makes four lookups fail at once. The pool must count them as one failure, or it would avoid the broker
+// for too long. Half a second later, the broker must get its usual share of the lookups again.
 func TestRestartedBrokerIsSoonUsedAgainDespiteSeveralFailedLookups(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})

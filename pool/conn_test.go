@@ -454,8 +454,8 @@ type badDecoder struct {
 
 func (badDecoder) Decode([]byte, kafkawire.Version) error { panic("no answer is expected here") }
 
-// An expiringConn is a connection that cancels a context during the nth call to SetDeadline, just before the new deadline
-// is set. It starts to count the calls when the test stores the context's cancel function in the field "end".
+// An expiringConn is a connection that cancels a context in the middle of a SetDeadline call, just before the deadline is
+// set. It does so in the nth call after the test has set the field "end" to the context's cancel function.
 type expiringConn struct {
 	net.Conn
 	end     func()

@@ -13,8 +13,8 @@ import (
 const (
 	// alias is a bootstrap address that no broker advertises. It leads to the first broker.
 	alias = "bootstrap:9092"
-	// noticeWithin is long enough for the pool to get Metadata from every broker, and to notice if the broker list in any
-	// response has changed.
+	// noticeWithin is how long a test waits for the pool to notice a change in the cluster. It is enough time to get
+	// Metadata from every broker.
 	noticeWithin = 3*refreshInterval + pingInterval
 )
 
@@ -43,8 +43,9 @@ func formCluster(stubs ...*kafkatest.Stub) {
 	}
 }
 
-// Broker 3 stops, but the last Metadata response from the bootstrap address still lists it. The bootstrap address leads to
-// broker 1. The pool must not conclude from that old response alone that broker 1 is cut off from the cluster.
+// The bootstrap address leads to broker 1. After broker 3 stops, the pool still has an old Metadata response
+// from that address, which lists broker 3. The pool must not take this outdated list as proof that broker 1
+// is cut off from the cluster.
 func TestBootstrapBrokerIsNotReportedAsIsolatedWhenAnotherBrokerStops(t *testing.T) {
 	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
 		stubs[2].Down()

@@ -321,8 +321,8 @@ func TestAllBrokersAreRediscoveredSoonAfterAFullOutage(t *testing.T) {
 	}
 }
 
-// A broker that is cut off from the cluster still lists itself, but returns stale coordinators. The pool therefore goes by
-// the Metadata of the other brokers.
+// A broker that is cut off from the cluster returns stale coordinators, but its own Metadata responses still list it as a
+// member. So the pool must drop that broker when the other brokers stop listing it.
 func TestPoolDropsABrokerMissingFromMetadataButKeepsItsBootstrapAddress(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
@@ -376,6 +376,7 @@ func TestPoolKeepsABrokerThatIsMissingFromOnlyOneBrokersMetadata(t *testing.T) {
 }
 
 // A broker that has just started returns an empty broker list. Kafka 0.8.2 keeps doing so until the cluster has a topic.
+// The pool must keep the bootstrap address, and soon ask for the list again.
 func TestMetadataWithAnEmptyBrokerListIsRetriedSoon(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})

@@ -209,9 +209,9 @@ func TestZooKeeperOutageSuspendsBackgroundRequestsUntilAUserRequestSucceeds(t *t
 	})
 }
 
-// A request loses its connection while the broker is waiting for ZooKeeper. The pool then refuses background requests that
-// need ZooKeeper, until a response proves that ZooKeeper works. An error for a topic is no such proof, because a broker
-// can reject a topic without asking ZooKeeper.
+// A connection is lost while its request is waiting for ZooKeeper. The pool then assumes that ZooKeeper is down, and
+// refuses background requests (see [OneHandler]) that need it. A response with a topic's configs ends that assumption. An
+// empty response or an error for the topic doesn't, because a broker can send those without asking ZooKeeper.
 func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,

@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// While a broker throttles a client, it reads no requests from the connection. The delay must be reported as a quota
-// error, even if the request is one that needs ZooKeeper.
+// A broker that throttles a client stops reading its requests, so the next request times out. The pool must blame the
+// quota for that timeout, although an unanswered DescribeConfigs request can also mean that ZooKeeper is down.
 func TestThrottledRequestIsNotMistakenForAZooKeeperOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const throttle = 5 * time.Second

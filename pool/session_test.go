@@ -129,8 +129,8 @@ func TestExtremeSASLSessionLifetimesDoNotCauseConstantLogins(t *testing.T) {
 	}
 }
 
-// The token changes to that of another user, so the broker rejects the re-authentication. Callers notice nothing, because
-// the pool opens a new connection. They get an error only once the broker rejects new logins too.
+// The pool's token is replaced with another user's token, so the broker rejects the re-authentication. Lookups must still
+// succeed, over a new connection. They must fail once the broker also rejects new logins.
 func TestConnectionIsReplacedIfReauthenticationIsRejected(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})

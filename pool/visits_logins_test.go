@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// startWithPassword starts a pool that logs in with SASL/PLAIN. Its bootstrap host names are "a" and "b".
-// startWithPassword then waits until the pool has closed its first connections to these hosts for being idle.
+// startWithPassword starts a pool that logs in with SASL/PLAIN, and has the bootstrap hosts "a" and "b". It returns after
+// the pool's first connections to these hosts have been closed as idle.
 func (m *movingNames) startWithPassword(t *testing.T, password func() (string, error)) *kafkatest.SASL {
 	t.Helper()
 

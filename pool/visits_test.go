@@ -89,8 +89,8 @@ func (m *movingNames) resolve(addr string) string {
 	return targets[turn%len(targets)]
 }
 
-// startPool starts a pool. Its bootstrap addresses are all the host names that the test has set up with the method point.
-// startPool returns before the pool's first periodic check of these addresses.
+// startPool starts a pool whose bootstrap addresses are the host names passed to [movingNames.point] so far. It then waits
+// 10 seconds, which is too short for the pool's first periodic check of these addresses.
 func (m *movingNames) startPool(t *testing.T, adjust ...func(*Config)) {
 	t.Helper()
 
@@ -122,8 +122,8 @@ func (m *movingNames) down() (hosts []string) {
 	return hosts
 }
 
-// requireNoProblemFor checks once per second that the pool is ready, sends lookups to the east cluster, and reports no
-// problem.
+// requireNoProblemFor makes one lookup per second for the duration d. Each lookup must go to the east cluster, and the
+// pool must stay ready and report no problem.
 func (m *movingNames) requireNoProblemFor(t *testing.T, d time.Duration) {
 	t.Helper()
 
@@ -206,9 +206,9 @@ func TestPoolDetectsThatManySlowBootstrapAddressesNowLeadToAnotherCluster(t *tes
 	})
 }
 
-// One periodic check that reaches another cluster is not enough to conclude that a bootstrap address has moved there. A
-// timeout just before that check must not count as confirmation. Here, the checks of the host name "b" cycle through three
-// outcomes: a timeout, the other cluster (west), and the pool's own cluster (east).
+// The pool reports a move to another cluster only if no bootstrap address still leads to its own cluster (east). Here "a"
+// has moved to west, and connections to "b" cycle through a timeout, west and east. Reaching west once doesn't prove that
+// "b" has moved too, and the timeout before it must not count as confirmation. So the pool must report no problem.
 func TestPoolToleratesATimeoutThenOneWrongClusterIDAtABootstrapAddress(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
@@ -309,8 +309,8 @@ func TestPoolIgnoresAStaleBrokerListWhenItRechecksABootstrapAddress(t *testing.T
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		// Wait until the pool has closed its first connections to the bootstrap addresses. A ping on one of those connections
-		// would fetch the current broker list. The test would then not notice if a bootstrap check had stored the stale list.
+		// Wait until the pool has closed its first connections to the bootstrap addresses. Otherwise a ping on one of them
+		// could hide a bug, by replacing a wrongly stored stale broker list with the current list.
 		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")

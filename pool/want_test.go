@@ -54,7 +54,8 @@ func TestPoolReturnsAConnectionToTheBrokerRequestedByNodeIDOrAddress(t *testing.
 	}
 }
 
-// A caller that asks for broker 2 waits until that broker's connection is free, even though broker 3 is idle.
+// One caller waits for broker 2, whose only connection is in use. Meanwhile, a caller that accepts any broker must still
+// get a connection. The first caller must get broker 2 in the end, and not the idle broker 3.
 func TestWaitingForOneBrokerDoesNotBlockCallersOfOtherBrokers(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
@@ -209,8 +210,8 @@ func TestRequestForAnUnsupportedAPIFailsAndKeepsTheConnection(t *testing.T) {
 	})
 }
 
-// The pool normally avoids a broker whose response is overdue, but here both brokers have an overdue response. Want.Avoid
-// lists the broker that was already tried, and the pool must still choose the other broker for the retry.
+// The pool normally avoids a broker whose response is overdue. Here both brokers are that slow, and the caller has already
+// tried one of them and lists it in Want.Avoid. The pool must choose the other one.
 func TestRetryGoesToAnUntriedBrokerEvenIfAllBrokersAreSlow(t *testing.T) {
 	for name, idle := range map[string]bool{"with idle connections": true, "with a dial": false} {
 		for tried := range 2 {
