@@ -66,7 +66,8 @@ func TestConnectionErrorsNameTheSettingThatSuppliedTheBrokerAddress(t *testing.T
 	}
 }
 
-// A SASL session of any length can expire while the coordsvc process is paused, so the error mentions that cause.
+// If the coordsvc process is paused, even a long SASL session can expire before coordsvc renews it. So the error must name
+// a pause as a possible cause.
 func TestReauthenticationErrorNamesAProcessPauseAsAPossibleCause(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{}) // this stub responds to SaslHandshake with ILLEGAL_SASL_STATE
 	cfg := testConfig()
