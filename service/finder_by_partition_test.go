@@ -153,8 +153,8 @@ func TestBulkLookupAsksKafkaAboutEveryKeyIfACLsAreEnabled(t *testing.T) {
 	})
 }
 
-// The brokers may use another hash function than Apache Kafka, or another partition count than Metadata reports. The
-// Finder then can't derive one key's coordinator from another key's.
+// The Finder can derive one key's coordinator from another's only if it knows how the brokers map keys to partitions. Here
+// the brokers use an unexpected hash function or partition count, so the Finder must send all 1,000 keys to Kafka.
 func TestLookupSendsEveryKeyToKafkaIfBrokersHashKeysInAnUnexpectedWay(t *testing.T) {
 	for name, partition := range map[string]func(string) int32{
 		"another hash function":    func(key string) int32 { return int32(len(key)+int(key[len(key)-1])) % partitionCount },

@@ -82,8 +82,8 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// Delay the response to the second request by 1 ms. Otherwise the first call, which waits for the same key, could
-				// get that response instead of the response to the first request.
+				// Both calls will wait for the same key, and the first call must get the old response (node 7). Delay the new
+				// response by 1 ms, so that the old one reaches the first call earlier.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)
@@ -274,8 +274,8 @@ func TestLookupReachesTheOnlyWorkingBrokerWhileAllOthersHang(t *testing.T) {
 	})
 }
 
-// The timeout error describes the broker's current state. It must not cite an old connection error from a restart of the
-// broker.
+// When a lookup times out, the error must say that the broker is connected and has not answered. It must not mention a
+// connection error that is left over from an earlier restart of the broker.
 func TestTimeoutErrorSaysThatTheBrokerIsConnectedButSilent(t *testing.T) {
 	inSimulation(t, 1, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		requireSilentBrokerError := func() {
@@ -405,8 +405,8 @@ func TestGroupWithoutCoordinatorShunsNoBroker(t *testing.T) {
 	})
 }
 
-// A new group has no coordinator for its first 50 ms, so the first broker returns an error and the retry succeeds
-// elsewhere. The pool must not avoid the first broker because of that.
+// Every broker returns COORDINATOR_NOT_AVAILABLE for a new group during the group's first 50 ms. That error doesn't mean
+// that the broker is faulty, so each of the three brokers must still get more than a fifth of the lookups.
 func TestBrokerKeepsGettingLookupsAfterBrieflyReturningCoordinatorNotAvailable(t *testing.T) {
 	t.Parallel()
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {

@@ -27,8 +27,8 @@ var badKeyReactions = []struct {
 	{"silent", kafkatest.Silent, service.ReasonDeadlineExceeded, 4 * time.Second},
 }
 
-// Brokers don't answer any request that contains the key "poison". Only that key fails, and other calls are delayed for a
-// limited time.
+// If a request contains the key "poison", the broker closes the connection or stays silent. Concurrent lookups of other
+// keys must still succeed, within the time limit given in badKeyReactions.
 func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"2.8.2", "4.4.0"} {
@@ -63,8 +63,8 @@ func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 func TestKeysThatBrokersNeverAnswerDoNotFailTheRestOfALookup(t *testing.T) {
 	for _, bad := range badKeyReactions {
 		for _, c := range []struct{ keys, bad int }{{64, 1}, {64, 3}, {64, 8}, {5000, 2}} {
-			// Skip the case of 8 bad keys that get no response. To find the bad keys, the Finder splits the 64 keys into 8
-			// batches. Here every batch would have a bad key and time out, so the Finder would need more than the call's 5 s.
+			// Skip this case, because it can't finish within the call's 5 s. The Finder would retry the 64 keys in 8 batches,
+			// one at a time. Each batch would contain a bad key, and so would have to time out.
 			if c.bad == 8 && bad.name == "silent" {
 				continue
 			}
@@ -120,8 +120,8 @@ func TestKeysThatMakeBrokersDisconnectDoNotFailOtherCallersLookups(t *testing.T)
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSimulation(t, 3, release, service.FinderConfig{}, func(r *rig) {
-				// Start with a successful lookup, because the pool backs off from dialing brokers that have never
-				// answered.
+				// Start with a successful lookup. If a broker keeps closing connections and has never returned a coordinator, the
+				// pool delays new dials to that broker.
 				r.requireFound(r.find(time.Second, "warm"))
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.At("poison", kafkatest.Hangup)))
 
@@ -190,9 +190,9 @@ func TestLookupFailsPromptlyIfBrokersAnswerWithHTTPAfterAReconnect(t *testing.T)
 	})
 }
 
-// The brokers close the connection on the first two requests. The Finder then suspects that one of the keys is the cause,
-// and retries with a short timeout. In fact the keys are fine, and the brokers are slow. The Finder must raise the timeout
-// and find all keys, even if its first retry gets a quick response.
+// After two closed connections, the Finder suspects that a key is the cause, and retries with a short timeout. Here the
+// keys are fine and the brokers are just slow, so the Finder must still find all keys. In half of the cases, the first
+// retry gets a quick response, which hides that the brokers are slow.
 func TestLookupSucceedsIfBrokersCloseTwoConnectionsAndThenRespondSlowly(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, takes := range []time.Duration{300 * time.Millisecond, 1500 * time.Millisecond} {
@@ -237,9 +237,9 @@ func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
 	}
 }
 
-// The first broker takes 1.5 s to send an invalid response, and the second broker doesn't respond. The Finder now suspects
-// that the key causes the failures, so it would normally wait only 0.25 s for the third response. Here it must wait
-// longer, because the first response has shown that the brokers are slow.
+// The first broker sends an invalid response after 1.5 s, and the second stays silent. After two such failures, the Finder
+// suspects the key, and normally gives the next broker only 0.25 s. But the first response showed that brokers can be
+// slow, so the Finder must wait the 1.5 s that the third broker takes.
 func TestLookupWaitsForASlowThirdBrokerAfterTwoBrokersFailed(t *testing.T) {
 	const takes = 1500 * time.Millisecond
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
@@ -259,8 +259,8 @@ func TestLookupWaitsForASlowThirdBrokerAfterTwoBrokersFailed(t *testing.T) {
 	})
 }
 
-// Every request with the key "poison" gets an HTTP response. Only that key may fail with NOT_A_KAFKA_BROKER, even if the
-// cluster has just one broker.
+// The brokers reply in HTTP instead of the Kafka protocol whenever a request contains the key "poison". That key must fail
+// with NOT_A_KAFKA_BROKER. The other keys must succeed, even if the cluster has just one broker.
 func TestNonKafkaResponseFailsOnlyTheKeyThatCausesIt(t *testing.T) {
 	nonsense := kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n"))
 	for _, release := range []string{"2.8.2", "4.4.0"} {

@@ -93,8 +93,8 @@ func TestLookupBatchTakesNoMoreKeysOnceItExceeds256KiB(t *testing.T) {
 	require.Len(t, n.take(500, ""), 9, "a batch ends with the key that takes it past 256 KiB")
 }
 
-// finderWithoutBatches returns a Finder that never starts a batch, so its keys stay queued. It also returns the Finder's
-// state for group lookups.
+// finderWithoutBatches returns a Finder, and the part of it that queues group keys. New group keys stay in the queue,
+// because the Finder starts no batch to send them to Kafka.
 func finderWithoutBatches(t *testing.T) (*Finder, *pending) {
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{"kafka-1.example:9092"}}) // dials nothing
 	require.NoError(t, err)

@@ -211,9 +211,9 @@ func tryAlone(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	return errors.Join(append(wrong, r.checkListBrokers(), r.close())...)
 }
 
-// accepts reports whether a key's outcome is acceptable. In a simulation, it must be the expected outcome. With real
-// sockets on a busy machine, a call can time out between two attempts. So there, any error is accepted if it is retriable,
-// or if the call took more than half of its timeout. An unexpected success is never accepted.
+// accepts reports whether got is an acceptable outcome for a key. In a simulation, got must equal want. With real sockets,
+// a busy machine can make a call time out between two attempts. So these tests also tolerate a retriable error, or any
+// error after more than half of the timeout.
 func (s *environment) accepts(got, want kafkatest.Outcome, took time.Duration) bool {
 	late := took > s.timeout/2 && got != kafkatest.Outcome{}
 	return got == want || !s.isSimulated() && (got.Retriable || late)
@@ -242,9 +242,9 @@ func (r *oddRig) limit(broker *kafkatest.OddBroker) time.Duration {
 	return r.promptLimit
 }
 
-// tryWithHealthyBrokers makes nine calls to a cluster with one misbehaving broker and two healthy brokers. In a simulation,
-// a key may fail only if the misbehaving broker returns a non-retriable Kafka error for that key. After any other fault,
-// the healthy brokers must answer.
+// tryWithHealthyBrokers makes nine calls to a cluster with one misbehaving broker and two healthy brokers, and returns an
+// error if a check fails. In simulated time, the only lookup failure that it accepts is a non-retriable Kafka error from
+// the misbehaving broker. With real sockets, any call may time out.
 func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBroker) error {
 	r := newOddRig(t, s, broker, 2)
 
@@ -343,9 +343,8 @@ func TestOddBrokersOnSockets(t *testing.T) {
 	require.Eventually(t, func() bool { return countOpenFiles(t) <= before }, 5*time.Second, 10*time.Millisecond, "file descriptors have leaked")
 }
 
-// tryOnSockets tests misbehaving brokers on real sockets, with at most atOnce cases in parallel. If hostile is true, it
-// tests a sample of the brokers that try to exhaust the client's memory (see isSampled). Otherwise it tests the brokers
-// that are not hostile, except the one that refuses connections.
+// tryOnSockets tests misbehaving brokers on real sockets, with at most atOnce cases in parallel. The argument hostile
+// selects either the brokers that try to exhaust the client's memory (only a sample; see isSampled) or the other kinds.
 func tryOnSockets(t *testing.T, hostile bool, atOnce int) {
 	turns := make(chan struct{}, atOnce)
 	var wg sync.WaitGroup
@@ -380,8 +379,8 @@ func countOpenFiles(t testing.TB) int {
 	return len(list)
 }
 
-// isSampled reports whether to test the hostile broker at this index of kafkatest.OddBrokers. Hostile brokers send huge
-// responses that take long to decode, so only every fifth index is tested, except under "make test-full-size".
+// isSampled reports whether the hostile broker at this index of kafkatest.OddBrokers is in the sample that some tests use.
+// Huge responses are slow to decode, so the sample has only every fifth index, except under "make test-full-size".
 func isSampled(index int) bool { return index%testenv.Size(5, 1) == 0 }
 
 // maxHeapGrowth is how many bytes of heap the responses of a hostile broker may use.

@@ -36,12 +36,12 @@ func (r *rig) findInBackground(wg *sync.WaitGroup, keys ...string) {
 // linger is how long a batch waits for more keys if the Finder is busy.
 const linger = 500 * time.Microsecond
 
-// lingerAbove is one of the Finder's conditions for delaying a batch to collect more keys: calls must be waiting for more
-// than this many keys.
+// lingerAbove is a threshold of the Finder. It delays a batch to collect more keys only if calls are waiting for more keys
+// than this.
 const lingerAbove = 16
 
-// waitHalfALinger sleeps for half of the linger time. When it returns, a batch that the Finder sends without delay has
-// gone out. A new batch that is waiting for more keys has not.
+// waitHalfALinger sleeps for half of [linger], the time for which a batch may wait for more keys. A test can then tell
+// whether the Finder has sent a new batch at once, or is holding it back.
 func (r *rig) waitHalfALinger() {
 	time.Sleep(linger / 2)
 	synctest.Wait()
@@ -83,8 +83,8 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 		check()
 		check()
 
-		// Slow responses make the Finder send the same keys twice. That must not leave its count of waiting keys too high.
-		// Otherwise the Finder would keep delaying batches, and the check below would fail.
+		// When responses are slow, the Finder sends the same keys twice. Repeat the check afterward: if the Finder still
+		// counted any of these keys as waiting, it would delay batches needlessly.
 		r.onLookup(kafkatest.After(2*time.Second, kafkatest.Default))
 		r.requireFound(r.find(10*time.Second, keysOf(50, "slow")...))
 		time.Sleep(10 * time.Second)
@@ -92,8 +92,8 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 	})
 }
 
-// A busy Finder delays a batch briefly to collect more keys. 17 pending lookups of the same key make the Finder busy, just
-// as 17 different keys do.
+// If calls are waiting for more than lingerAbove keys, the Finder may delay a batch briefly to collect more. Duplicates
+// count toward that number, even if all the keys are the same.
 func TestManyPendingLookupsOfOneKeyDelayTheNextBatch(t *testing.T) {
 	inSimulation(t, 2, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.warmConnections(3)

@@ -124,12 +124,13 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 	}
 }
 
-// One of three brokers takes 100 ms per key. If the Finder spread the 100 keys evenly over the 12 connections, each would
-// get up to 9 keys, and a call would take 920 ms, including the 20 ms round trip.
+// One of three brokers takes 100 ms per key, so the Finder must give that broker fewer keys than the others. An even split
+// would put up to 9 keys on each of the 12 connections, and a call would take over 900 ms.
 func TestLookupOf100KeysOnOldKafkaWaitsForOnlyAFewResponsesFromASlowBroker(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
-		// usualTime is how long a call takes if each connection to the slow broker gets only the minimum batch of 4 keys.
+		// usualTime is the expected duration of a call: the Finder should send only 4 keys, its minimum batch, over each
+		// connection to the slow broker.
 		usualTime = slowRoundTrip + 4*slowRequest
 	)
 

@@ -15,8 +15,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// A broker may deny every key once it considers the SASL session expired. So the Finder retries a denial that comes shortly
-// before the expiry. Here the retry uses a new connection with a fresh session, so its response is final.
+// A broker may return authorization errors just because the SASL session has expired. So the Finder retries
+// such an error if the session is close to its expiry. If a fresh session gets the error, the Finder must
+// report it without another retry.
 func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T) {
 	for name, test := range map[string]struct {
 		after  time.Duration // the time between the login and the lookup
@@ -74,9 +75,8 @@ func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T
 	}
 }
 
-// The broker has lost the SASL sessions of all open connections. On those connections, it answers each lookup with
-// ILLEGAL_SASL_STATE after a delay. A key gets only one retry after that error, so the retry must use a new connection.
-// That holds even for the first keys to fail, when the other old connections have not yet returned an error.
+// The broker answers lookups on all existing connections with ILLEGAL_SASL_STATE. The Finder retries a key only once after
+// that error, so it must retry on a new connection, and not on an old one that has yet to fail.
 func TestLookupSucceedsAfterABrokerLosesItsSASLSessions(t *testing.T) {
 	inSimulation(t, 1, "2.8.2", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(30*time.Millisecond, kafkatest.Default))

@@ -83,9 +83,8 @@ func TestAddressAdvertisedByTwoBrokersIsReportedAsAProblem(t *testing.T) {
 	require.False(t, verdict.GetWaitingHelps())
 }
 
-// Broker 2 returns the same groups as broker 1, as if both addresses led to the same broker. The identical lists are the
-// only sign of that problem here. coordsvc could also compare the broker ids in the brokers' configs, but the simulated
-// brokers don't report an id there.
+// Broker 2 returns the same groups as broker 1, as if both addresses led to one broker. ListKeys must notice that from the
+// lists alone, because the simulated brokers don't reveal their ids in their configs.
 func TestListKeysMarksItsResultIncompleteIfTwoBrokersListTheSameGroups(t *testing.T) {
 	var first []kafkawire.ListedGroup
 	listed := make(chan struct{})
@@ -106,7 +105,7 @@ func TestListKeysMarksItsResultIncompleteIfTwoBrokersListTheSameGroups(t *testin
 
 // serviceWithSwappedAddresses returns a service whose brokers 1 and 2 advertise each other's address. It also returns the
 // cluster's groups, team-0 to team-19. ACLs hide the broker configs, and allow OffsetFetch only for groups with the given
-// prefix. The brokers imitate a Kafka version before 4.4.
+// prefix. Unlike Kafka 4.4, the brokers don't check the broker id in an ApiVersions request.
 func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorService, groups []string) {
 	for n := range 20 {
 		groups = append(groups, "team-"+strconv.Itoa(n))

@@ -213,8 +213,8 @@ func TestAdviceForASlowBrokerIsToTryALongerTimeoutFirst(t *testing.T) {
 	}
 }
 
-// Concurrent calls occupy all connections to the slow broker, so some calls time out while they wait for a connection or
-// for a dial. Those calls must not conclude that the broker is unreachable.
+// Concurrent calls occupy all connections to a slow broker, so some calls time out before they get a connection. The
+// broker is still reachable, so every call must advise a longer timeout.
 func TestClusterHealthCheckAdvisesALongerTimeoutIfAllConnectionsAreBusy(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(30) {
@@ -351,8 +351,9 @@ func TestListBrokersReturnsQuicklyIfMetadataRequestsHang(t *testing.T) {
 	})
 }
 
-// One ListTransactions request to broker 2 is lost. The connection stays open, so coordsvc can't tell a lost response
-// from a blocked broker thread. To avoid blocking more threads, it doesn't repeat the request until coordsvc is restarted.
+// A ListTransactions request to broker 2 is lost, but the connection stays open. For all coordsvc knows, the request is
+// blocking a broker thread, so it doesn't risk sending another. Ten minutes later, ListKeys must still be incomplete, and
+// must advise restarting coordsvc.
 func TestListKeysAdvisesRestartingCoordsvcIfListTransactionsHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
@@ -376,8 +377,8 @@ func TestListKeysAdvisesRestartingCoordsvcIfListTransactionsHangs(t *testing.T) 
 	})
 }
 
-// Broker 2 refuses connections during the first round of calls, but is back before the second round. The second round
-// reads Metadata after the broker has returned, so it must trust the ISRs in that Metadata and report a healthy cluster.
+// While broker 2 refuses connections, the cluster is reported as unhealthy. Calls made 1.5 seconds after the broker
+// returns must report a healthy cluster again.
 func TestClusterIsHealthyAgainSoonAfterABrokerReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLink(t, democluster.Scene("staging"), time.Millisecond)

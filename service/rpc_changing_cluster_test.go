@@ -118,9 +118,9 @@ const (
 	changeAfter = 900 * time.Millisecond
 )
 
-// hold delays the responses of one kind (see kindOfResponse), and changes the cluster while they are delayed. The delay
-// starts with the first such response, and ends 4.5 seconds later for all of them. If the kind is brokerList, only one
-// response per broker is delayed. The returned channel receives the time of the change.
+// hold delays the responses of one kind (see [kindOfResponse]) until 4.5 seconds after the first of them, and calls change
+// during that delay. The returned channel receives the time of the change. For the kind brokerList, hold delays only one
+// response per broker, because new connections need that list too.
 func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time {
 	changedAt := make(chan time.Time, 1)
 	var until time.Time
@@ -158,8 +158,8 @@ var (
 	})
 )
 
-// temporaryFault returns a change that applies a fault to broker 2 for one second. The broker is back before the call
-// ends, and the only remaining sign of the fault is that it is missing from one ISR.
+// temporaryFault returns a function that applies a fault to broker 2 for one second. Afterward, broker 2 works again, but
+// is missing from one ISR. The fault is short enough to end while the test's call is still running.
 func temporaryFault(fault func(*link, int32)) func(*link) {
 	return func(l *link) {
 		fault(l, 2)
@@ -229,9 +229,9 @@ var (
 	longTimeout  = durationpb.New(30 * time.Second)
 )
 
-// TestClusterChangesDuringACall delays one kind of response at a time, and changes the cluster in the meantime. After a
-// harmless change, the result must still be safe or healthy. After a harmful change, the call must report a problem. It
-// may miss a harmful change only if it ends within setup.bound of that change.
+// TestClusterChangesDuringACall changes the cluster while a call waits for a delayed response from Kafka. It tries one
+// kind of response at a time. After a harmless change, the call must report no problem. After a harmful change, the call
+// must report a problem, unless the change is at most setup.bound old when the call ends.
 func TestClusterChangesDuringACall(t *testing.T) {
 	t.Parallel()
 	for _, setup := range []struct {
@@ -279,8 +279,8 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					answeredAt := time.Now()
 					age := answeredAt.Sub(<-changedAt)
 
-					// This case delays the Metadata responses that list the brokers. If only broker 2 responded in time, the call
-					// has no other broker to read Metadata from. So a fault on broker 2 may make the whole call fail.
+					// While the broker lists are delayed, broker 2 may be the only broker that has responded. A fault on broker 2
+					// then leaves the call with no broker to read Metadata from, so the test accepts an error.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return

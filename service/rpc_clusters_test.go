@@ -82,8 +82,8 @@ func TestLookupErrorsStartWithTheClusterName(t *testing.T) {
 	}
 }
 
-// Calls to a cluster that never responds must not use up the limit on calls in flight, because other clusters share that
-// limit.
+// All clusters share one limit on the calls in flight. A cluster that never responds must leave room for calls to the
+// other clusters.
 func TestUnresponsiveClusterUsesAtMostHalfOfTheInFlightLimit(t *testing.T) {
 	stuck, stub := serviceOver(t)
 	waiting := make(chan struct{}, 10)

@@ -40,9 +40,9 @@ func groupsOf(resp kafkawire.Response) (found []*kafkawire.DescribedGroup) {
 	return found
 }
 
-// withGroup returns a cluster with the group "g". Its members are app-0 on 10.0.0.0, app-1 on 10.0.0.1, and so on. The
-// first argument is the group type, such as "share". For a classic group, a slash and the protocol type follow, as in
-// "classic/connect".
+// withGroup returns the layout of a cluster with the group "g". The parameter kind is a group type such as "share", or
+// "classic/" and a protocol type, as in "classic/connect". The assignment's members get the client ids app-0, app-1 and so
+// on, and the hosts 10.0.0.0, 10.0.0.1 and so on.
 func withGroup(kind, state string, a kafkawire.GroupAssignment) democluster.Layout {
 	groupType, protocol, _ := strings.Cut(kind, "/")
 	return democluster.Layout{

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A broker sends a response and then hangs. The response arrives after an IsWhole call has begun, but doesn't prove that
-// the broker still works. So IsWhole must list a hang among the possible causes.
+// A broker hangs while its last response is still on the way. coordsvc receives that response during an IsWhole call, so
+// the broker seems to be working. IsWhole must still say that the broker may be hung.
 func TestDelayedResponseDoesNotHideAHungBrokerFromTheClusterHealthCheck(t *testing.T) {
 	for name, c := range map[string]struct {
 		roundTrip time.Duration

@@ -106,8 +106,8 @@ func TestHealthPollingRarelySendsUnauthorizedOrExpensiveRequests(t *testing.T) {
 	})
 }
 
-// A broker returns UNKNOWN_SERVER_ERROR when its ZooKeeper session has expired. Unlike a request that an ACL denies, the
-// failed request must be repeated at the next poll.
+// UNKNOWN_SERVER_ERROR can be temporary: a broker returns it when its ZooKeeper session has expired. So coordsvc must
+// repeat the failed DescribeConfigs request within 30 seconds, instead of treating the error like an ACL denial.
 func TestHealthPollingRetriesSoonAfterAnUnknownServerError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var recovered atomic.Bool

@@ -62,8 +62,8 @@ func newLink(t *testing.T, layout democluster.Layout, roundTrip time.Duration, w
 	return l
 }
 
-// service returns a service that has just started. By default, the service has the addresses of all brokers as bootstrap
-// addresses.
+// service starts a new CoordinatorService that reaches the brokers through the link. By default, all brokers are in its
+// bootstrap list.
 func (l *link) service(t *testing.T, changes ...func(*pool.Config)) *CoordinatorService {
 	cfg := pool.Config{Bootstrap: l.addrs, DiscoverBrokers: true, MaxAPIVersions: 3, Dial: l.dial}
 	for _, change := range changes {
@@ -212,8 +212,8 @@ func (c *linkConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// loses counts a request, and reports whether the link should drop it. It assumes that each write starts with a request
-// header.
+// loses reports whether the link should drop a request, and adds the request to the link's counters. The bytes must start
+// with the request's size and API key.
 func (l *link) loses(addr string, request []byte) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

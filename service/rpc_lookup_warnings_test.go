@@ -129,8 +129,8 @@ func TestLookupsAvoidABrokerOnlyWhileItIsFenced(t *testing.T) {
 				var fenced atomic.Bool
 				s := newLink(t, layoutWithFencedBroker2(&fenced), time.Millisecond).service(t, choice)
 
-				// sources makes lookups for 17 seconds, and returns the addresses that answered in the last 10. The first
-				// 7 seconds give the pool time to notice a change.
+				// The sources function looks up a key repeatedly for 17 seconds, and returns the addresses of the brokers that
+				// answered. It ignores the first 7 seconds, to give the pool time to notice a change.
 				sources := func() map[string]bool {
 					seen := map[string]bool{}
 					for n := range 170 {
@@ -158,9 +158,8 @@ func TestLookupsAvoidABrokerOnlyWhileItIsFenced(t *testing.T) {
 	}
 }
 
-// A lookup ends with two steps: replaceIfStale checks whether a result came from a broker with stale metadata, and respond
-// builds the response. In this test, the broker is fenced between these steps. By then it is too late to ask another
-// broker, and the response must have no warning.
+// The broker is fenced after replaceIfStale has accepted its result, but before respond builds the response. It is then
+// too late to ask another broker, and the response must not warn that the result is stale.
 func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool
@@ -205,8 +204,9 @@ func TestLookupWarnsIfOnlyAFencedBrokerIsReachable(t *testing.T) {
 	})
 }
 
-// The pool notices a fenced broker because the other brokers omit it from Metadata. In a large cluster, the pool normally
-// pings with ApiVersions instead of Metadata, so it has to rely on its periodic Metadata refresh.
+// Lookups must stop going to a fenced broker within 10 seconds, even with 150 brokers. The pool notices the fencing when
+// the other brokers omit that broker from Metadata. In a large cluster, this depends on the periodic Metadata refresh,
+// because pings normally use ApiVersions.
 func TestLookupsAvoidAFencedBrokerInALargeCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool

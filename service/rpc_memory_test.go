@@ -109,8 +109,8 @@ func listFirstPage(t *testing.T, s *CoordinatorService) (total uint32, reason st
 	return 0, info.GetReason()
 }
 
-// The call needs about 1.4 MB. Each of the three brokers returns a group list of 200 kB. After decoding, the three lists
-// take 1.2 MB in total. The remaining 200 kB hold the raw response that is being decoded.
+// The call needs about 1.4 MB of memory: 400 kB for each of the three brokers' decoded group lists, plus 200 kB for the
+// raw response that is being decoded.
 func TestCallFailsIfItsKafkaResponsesExceedTheMemoryLimit(t *testing.T) {
 	for memory, want := range map[int64]string{1_450_000: "", 1_300_000: "REQUEST_TOO_LARGE", 100_000: "REQUEST_TOO_LARGE"} {
 		synctest.Test(t, func(t *testing.T) {

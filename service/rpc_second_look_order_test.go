@@ -14,9 +14,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// newClusterWithBystander returns a cluster with an extra broker 4. That broker hosts only one topic, whose replicas are
-// on brokers 4 and 3. The test's call reads the cluster twice, to confirm its verdict. The first read takes one second.
-// The given delay takes effect just before that read ends, so it affects the second read.
+// newClusterWithBystander returns a cluster with an extra broker 4, which shares its only topic with broker 3. To confirm
+// a verdict, a call reads the cluster twice. Here the first read takes one second, and the delay function applies from
+// just before that read ends.
 func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) time.Duration) *changingCluster {
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
@@ -35,8 +35,8 @@ func broker4Hangs(node int32, _ string) time.Duration {
 	return 0
 }
 
-// broker4HangsOnISRRead returns the delay for each request. Broker 4 is the first to return its broker list, because the
-// other brokers are delayed. So coordsvc chooses broker 4 for reading the ISRs, and broker 4 hangs on that request.
+// broker4HangsOnISRRead returns response delays that make broker 4 hang only when it is asked for the ISRs. The other
+// brokers are slightly slow, so that broker 4 returns its broker list first and coordsvc chooses it for that request.
 func broker4HangsOnISRRead(node int32, kind string) time.Duration {
 	switch {
 	case node != 4:
