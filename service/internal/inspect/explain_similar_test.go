@@ -16,7 +16,8 @@ import (
 
 func seesAll(string) bool { return true }
 
-// numberedLists generates numbered group names from a format string, and spreads them over the lists of three brokers.
+// numberedLists returns three lists of groups, as if three brokers had responded to ListGroups. There are count groups in
+// total, with names such as orders-0 and orders-1 for the format "orders-%d".
 func numberedLists(format string, count int) []Keys {
 	lists := make([]Keys, 3)
 	for n := range count {

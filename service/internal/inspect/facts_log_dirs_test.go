@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// coordsvc finds the topics that ACLs hide by comparing DescribeLogDirs with a Metadata snapshot, and calls share the
-// result. Here an ACL starts hiding "salaries" between two snapshots. The call with the newer snapshot must not reuse the
-// result for the older one.
+// A topic that is in DescribeLogDirs but not in Metadata may be hidden by an ACL. Calls share their list of such topics.
+// Here "salaries" disappears between two Metadata snapshots. The list for the older snapshot is empty, so a call with the
+// newer snapshot must not reuse that list.
 func TestCachedDescribeLogDirsResultIsNotUsedWithNewerMetadata(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

@@ -13,9 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A request that several calls share stays in flight after the calls have timed out. Once the calls have ended, the
-// Metadata snapshot that they used no longer counts toward the memory limit. So the request must not prevent garbage
-// collection of the snapshot.
+// A shared Kafka request can stay in flight after its callers have timed out. It must not keep their Metadata snapshot in
+// memory, because the snapshot no longer counts toward the memory limit by then.
 func TestUnansweredRequestDoesNotKeepTheMetadataSnapshotInMemory(t *testing.T) {
 	for key, read := range map[kafkawire.APIKey]func(context.Context, *Inspector, *snapshot) error{
 		kafkawire.APIKeyDescribeLogDirs: func(ctx context.Context, i *Inspector, s *snapshot) error {

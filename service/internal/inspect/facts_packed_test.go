@@ -64,9 +64,8 @@ func TestMemorySavingMetadataDecoderReturnsTheSameTopicsAsTheRegularOne(t *testi
 	}
 }
 
-// Package reads estimates how much memory a response needs. Decoding Metadata into the compact form must
-// stay within that estimate. The test uses the worst case: topics with one partition and one replica need
-// the most memory per byte of the response.
+// Decoding a Metadata response into the compact form must not need more memory than [reads.Memory] estimates for it. The
+// test uses topics with one partition and one replica, because they need the most memory per byte of the response.
 func TestCompactMetadataDecodingAllocatesLittle(t *testing.T) {
 	for _, v := range []kafkawire.Version{1, 9, internalTopicsByName} {
 		for _, nameLength := range []int{5, 17, 33} {

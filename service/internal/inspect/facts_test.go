@@ -257,9 +257,9 @@ func TestNodeIDsAreFoundByHostNameOrAddress(t *testing.T) {
 	require.ErrorContains(t, f.CheckNode(9), "If node 9 is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
-// coordsvc reads the default min.insync.replicas from the configs of all brokers in parallel. If Kafka denies access to
-// the broker configs, coordsvc asks each broker for a topic's configs instead. With ZooKeeper, coordsvc requests topic
-// configs from one broker at a time, which takes too long for 30 brokers.
+// coordsvc reads the default min.insync.replicas from all 30 brokers in parallel, which is fast enough. If access to the
+// broker configs is denied, it falls back to a topic's configs. With ZooKeeper, that fallback queries one broker at a
+// time, so it times out, and the default must be reported as unchecked.
 func TestDefaultMinInSyncReplicasIsReportedAsUncheckedIfReadingItTimesOut(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
 		kafkawire.ErrNone:                       {},

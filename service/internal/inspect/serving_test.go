@@ -11,9 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Broker 2 is listed as the leader of a partition, but names broker 3 as the coordinator. The test covers two causes. If
-// the leadership has just moved, the partition must count as not checked. If broker 2 is still the leader, it is hashing
-// keys with a different partition count, and the partition must count as healthy.
+// Metadata lists broker 2 as a partition's leader, but broker 2 says that broker 3 is the coordinator. If the leader has
+// just changed, coordsvc must report the partition as not checked. If it hasn't, broker 2 is only hashing keys with a
+// different partition count, and coordsvc must report the partition as healthy.
 func TestHealthCheckDistinguishesALeaderChangeFromAWrongPartitionCount(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {

@@ -43,8 +43,9 @@ func TestBrokerIsNotDeclaredUnresponsiveTooEarlyOnASlowNetwork(t *testing.T) {
 	}
 }
 
-// While the controller quorum is down, brokers can disagree about the broker list. The pool may then drop a broker and add
-// it again during a single call.
+// While the controller quorum is down, brokers can disagree about the broker list. So during one call, the
+// pool may drop a broker and add it again. coordsvc must report that broker as down if it refuses
+// connections, and as not checked if it is running.
 func TestBrokerThatRejoinsThePoolDuringACallIsReportedDownOnlyIfUnreachable(t *testing.T) {
 	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
 		simulate(t, func(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Two requests to a coordinator time out. They occupy the pool's only connection to that broker, so the pool can't ping,
-// and in both subtests the broker has been silent for seconds at the end. coordsvc may then blame the coordinator only if
-// the broker responded to another request after the first timeout, which shows that the network works.
+// Two requests to a coordinator time out, which could be the fault of the coordinator or of the network. The pool can't
+// test the network with a ping, because the requests occupy its only connection to that broker. coordsvc must blame the
+// coordinator only if the broker has answered another request since the first timeout.
 func TestTimeoutsAreBlamedOnTheCoordinatorOnlyIfTheNetworkWorks(t *testing.T) {
 	for name, linkWorks := range map[string]bool{"a response between the probes": true, "no response": false} {
 		t.Run(name, func(t *testing.T) {
