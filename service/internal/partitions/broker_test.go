@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A condition is a real situation that broker 2 can be in, such as crashed or behind a firewall. It lists what coordsvc
-// may observe in that situation, and what coordsvc should conclude.
+// A condition is a test case that describes what has really happened to broker 2, such as a crash or a firewall that
+// blocks it. Its fields hold what coordsvc may observe, and the diagnosis that the test expects.
 type condition struct {
 	name    string
 	replies []Reply
@@ -89,8 +89,8 @@ func TestBrokerFailuresAreDiagnosedWithAStateACauseAndAdvice(t *testing.T) {
 	}
 }
 
-// If coordsvc can't read the controller quorum, different broker failures look the same and get the same advice. That
-// advice must be harmless for each of those failures.
+// Without the state of the controller quorum, coordsvc can't tell some broker conditions apart, such as a crash and a
+// firewall. Even then, it must not advise a restart that would be harmful in the broker's real condition.
 func TestNoHarmfulBrokerRestartIsAdvisedEvenIfTheQuorumStateIsUnknown(t *testing.T) {
 	for _, c := range conditions {
 		for _, reply := range c.replies {
