@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Concurrent calls must leave an eighth of the memory free for Kafka's responses. Of the 80 bytes, they may reserve 70,
-// so only seven of the ten calls succeed.
+// Concurrent calls must leave an eighth of the memory limit free for Kafka's responses. Here the limit is 80 bytes and
+// each call asks for 10, so only seven calls succeed.
 func TestConcurrentCallsLeaveAnEighthOfTheMemoryLimitFree(t *testing.T) {
 	m := NewMemory(80)
 	admitted := 0
@@ -35,8 +35,8 @@ func TestOneCallCanReserveTheWholeMemoryBudget(t *testing.T) {
 	}
 }
 
-// A MemoryError is permanent if Need > Max: a retry can't succeed. If no other call holds memory, Need is the refused
-// reservation plus what the call already holds. Otherwise Need is only the refused reservation.
+// A MemoryError with Need > Max tells the caller that a retry can't succeed. Here the limit is 80 bytes, and a call that
+// holds 10 bytes asks for more. Those 10 bytes count toward Need only if no other call holds memory.
 func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64
@@ -54,8 +54,9 @@ func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testi
 	}
 }
 
-// For one API call, coordsvc may send the same request to two brokers, and cancel the slower request. If that request is
-// canceled while it waits for memory, the call must go on. If the wait times out instead, the call must fail.
+// During a call, coordsvc may send the same request to two brokers and cancel the slower one. So a Kafka
+// request that is canceled while waiting for memory must not fail the whole call. A request that times out
+// while waiting must fail the call.
 func TestCancelingABrokerRequestThatWaitsForMemoryDoesNotFailTheAPICall(t *testing.T) {
 	const timeout = time.Second
 

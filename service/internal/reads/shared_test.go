@@ -30,8 +30,8 @@ func TestCacheFetchesAtOnceIfTheContextDisablesTheBatchingDelay(t *testing.T) {
 	})
 }
 
-// Calls may hold at most maxLargeResults large results for the same id at once, or only one if memory is tight. At that
-// limit, the next read can't start until a call ends and frees its result.
+// While calls hold maxLargeResults large results for one id, a new call for that id waits. If it times out, it fails with
+// a memory error. A retry succeeds after one of those calls has ended. If memory is tight, the limit is one large result.
 func TestNewReadFailsWhileOtherCallsHoldTheMaximumNumberOfLargeResults(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
@@ -117,8 +117,8 @@ func TestLimitOnLargeResultsAppliesSeparatelyToListingAndNonListingRPCs(t *testi
 	})
 }
 
-// Each read must run the callback that one of its own callers passed to Get. The callback of an earlier read may have
-// captured stale information, such as an old list of brokers.
+// Three overlapping calls to Get each start a new read, and each must get the result of its own callback. An earlier
+// call's callback could hold stale information, such as an old list of brokers.
 func TestCacheRefreshDoesNotReuseAnEarlierCallersFetchFunction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewShared[int, int](Unlimited())
