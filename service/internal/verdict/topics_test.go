@@ -121,9 +121,9 @@ func TestOkToStopSaysNotSafeIfAUserTopicWouldGoOfflineOrRejectWrites(t *testing.
 	})
 }
 
-// Tiered storage keeps its metadata in __remote_log_metadata, which Kafka doesn't mark as internal. --ignore-topic must
-// still treat it like an internal topic, which matches only patterns that start with two underscores. Otherwise "*" would
-// ignore the topic by accident.
+// The pattern "*" in --ignore-topic must not match an internal topic by accident, so only patterns that start with two
+// underscores match such topics. That rule must also cover tiered storage's __remote_log_metadata, although Kafka doesn't
+// mark it as internal.
 func TestOkToStopStillChecksTheRemoteLogMetadataTopicIfToldToIgnoreAllTopics(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"
@@ -233,8 +233,8 @@ func TestOkToStopChecksThatTheControllerQuorumWouldKeepAMajority(t *testing.T) {
 	})
 }
 
-// If stopping fewer brokers would avoid some of the damage, the advice must not suggest an --ignore flag. A user who
-// copied the flag would accept the avoidable damage too.
+// In each case, stopping fewer brokers would avoid some of the damage. The advice must not suggest an --ignore flag,
+// because a user who copied that flag would accept more damage than necessary.
 func TestAdviceForAnUnsafeStopOfTwoBrokersIsToStopFewerNotToAddIgnoreFlags(t *testing.T) {
 	const fewer = "Stop fewer brokers at the same time."
 	roomy := []change{noTopic, voters("189", ""), func(c *cluster) { c.view.Brokers = nodes("1235") }}
