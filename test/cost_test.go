@@ -95,8 +95,8 @@ func TestCostReportPrintsTheCPUTimePerRejectedCall(t *testing.T) {
 	var inside sync.WaitGroup
 	inside.Go(func() {
 		client := full.client(t)
-		// This server allows only one call in flight, and GetCoordinator must occupy that slot. Retry if the call is refused,
-		// because a ListBrokers call below may have the slot for a moment.
+		// This call never gets a response from the broker, so it fills the server's only slot for calls in flight. Retry if it
+		// is refused, because the ListBrokers call below may briefly hold the slot.
 		refused := true
 		for refused {
 			_, err := client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "k", Timeout: durationpb.New(30 * time.Second)})

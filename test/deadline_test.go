@@ -28,8 +28,9 @@ func TestPartialResultsArriveBeforeTheGRPCDeadline(t *testing.T) {
 	service := serve(t, []string{stub.Addr()})
 	service.ready(t)
 	client := service.client(t)
-	// The service responds 100 ms before the deadline. On a busy machine, the response may still arrive too late, so
-	// inTime retries. TestFindCoordinatorsStopsRetryingShortlyBeforeTheCallersDeadline in package service checks the exact times.
+	// inTime calls ask with a one-second deadline, and retries if the deadline is exceeded. The service responds only 100 ms
+	// before the deadline, which can be too late on a busy machine. The exact timing is checked in package service, by
+	// TestFindCoordinatorsStopsRetryingShortlyBeforeTheCallersDeadline.
 	inTime := func(ask func(context.Context) error) error {
 		var err error
 		for range 20 {

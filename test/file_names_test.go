@@ -23,8 +23,8 @@ var (
 	goFileName = regexp.MustCompile(`[\w/*.-]*[\w*]\.go(\.dev)?\b`)
 )
 
-// In a Go comment, a file name without a directory must refer to a file of the same package. Any other file name in a
-// comment or a Markdown document may omit its leading directories.
+// A Go file may be named by the end of its path, without the leading directories. But if a Go comment gives no directory
+// at all, the file must be in the same directory as the comment.
 func TestGoFilesNamedInCommentsAndDocumentsExist(t *testing.T) {
 	root := os.DirFS("..")
 	var files []string

@@ -76,8 +76,8 @@ func TestKafkaBrokerIsUnsafeToStopIfInternalTopicsHaveOneReplica(t *testing.T) {
 	}
 }
 
-// keysAreInTheirPartitions checks that coordsvc puts each key of hashes.tsv in the partition that the file lists. Kafka
-// must name that partition's leader as the coordinator, or explain would report PARTITIONS_CHANGED instead of SERVING.
+// keysAreInTheirPartitions checks that explain reports each key of hashes.tsv as SERVING, in the partition that the file
+// lists. SERVING also shows that Kafka names that partition's leader as the key's coordinator.
 func keysAreInTheirPartitions(t *testing.T, cluster *kafkatest.Cluster) {
 	table, err := os.ReadFile("../service/internal/partitions/testdata/hashes.tsv")
 	require.NoError(t, err)

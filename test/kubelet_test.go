@@ -172,7 +172,7 @@ func killSession(leader int) error {
 	return err
 }
 
-// requirePasses waits until the Pod would become ready.
+// requirePasses waits for the startup probe to end, and fails the test unless the probe passed.
 func (r *probeRun) requirePasses() {
 	r.t.Helper()
 	select {
@@ -183,8 +183,8 @@ func (r *probeRun) requirePasses() {
 	}
 }
 
-// requireWaitsFor waits until the text has appeared in the log the given number of additional times. It fails the test if
-// the probe ends first.
+// requireWaitsFor checks that the probe keeps running until the text has appeared in the log the given number of times.
+// Occurrences that are already in the log don't count.
 func (r *probeRun) requireWaitsFor(log *transcript, text string, times int) {
 	r.t.Helper()
 	want := log.count(text) + times

@@ -21,8 +21,8 @@ import (
 
 func TestListingManyGroupsFetchesThemFromKafkaOnlyOnce(t *testing.T) { listAndExplain(t, 10_000, 6, 4) }
 
-// This test limits the memory and the broker traffic that are needed to list and explain 100,000 groups. Run it with make
-// bench-rest.
+// The service must use less than 200 MiB of memory while many callers list and explain the groups of a cluster with
+// 100,000 groups. Run this test with make bench-rest.
 func TestCostOfListingAndExplainingGroupsIsUnder200MiBOfMemory(t *testing.T) {
 	onlyIfMeasuring(t)
 	require.Less(t, listAndExplain(t, 100_000, 100, 64), 200<<20)

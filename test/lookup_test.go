@@ -155,8 +155,8 @@ func TestKafkaLookups(t *testing.T) {
 		r := expectationsFor(t, version)
 		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers, Partitions: cmp.Or(r.partitions, kafkatest.FewPartitions)})
 		e := newEnvironment(t, r, cluster.Bootstrap())
-		// r.transaction is empty if the Kafka version supports transactions. On older versions, coordsvc can't tell whether
-		// an internal topic exists, so this subtest doesn't apply.
+		// Skip this subtest on Kafka versions that are too old for transactions, because there coordsvc can't tell whether an
+		// internal topic exists. r.transaction is the error expected from a TRANSACTION lookup, if any.
 		if r.transaction == "" {
 			t.Run("read-only commands create no topic", func(t *testing.T) { inspectCold(t, cluster) })
 		}
@@ -203,8 +203,8 @@ func askCold(t *testing.T, e *environment, cluster *kafkatest.Cluster) {
 		}
 		asked.Wait()
 
-		// If the lookups created an internal topic, wait until that topic is ready. e.want gets the expected results directly
-		// from one broker, which may not know the topic yet.
+		// The lookups may have just created an internal topic. Wait until it is ready, because the method e.want asks one
+		// broker directly for the expected results, and that broker may not know the topic yet.
 		if e.reason(keyType.api) == "" {
 			require.NoError(t, cluster.Warm(t.Context(), keyType.number))
 		}

@@ -72,9 +72,8 @@ func (o *oracle) watch(ctx context.Context) {
 	}
 }
 
-// record adds a broker's response to the history. If a key has a new coordinator, the exact time of the change is unknown,
-// so record assumes the earliest possible time. To find that time, it looks at when each live broker was last polled, and
-// takes the oldest of these times.
+// record adds a broker's response to the history. Polling doesn't show exactly when a key's coordinator changed, so record
+// assumes the earliest possible time. It takes the time of each live broker's last poll, and uses the oldest.
 func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -383,8 +382,8 @@ func (l *lossTest) countDials(t *testing.T) {
 	made := strings.Count(l.service.logged(), `"msg":"connected"`)
 	refused := strings.Count(l.service.logged(), `"msg":"cannot connect to the broker"`)
 	t.Logf("%d connections made, %d dials failed; brokers were down for %.0f s in total and came back %d times", made, refused, l.down.Seconds(), l.returns)
-	// The pool may open maxConnections connections to each broker at the start, and as many again to a broker that comes
-	// back. The factor of 2 allows each connection to be lost and replaced once.
+	// Each time a broker starts or comes back, the pool may open maxConnections connections to it. The factor of 2 allows
+	// each connection to be replaced once.
 	require.LessOrEqual(t, made, 2*maxConnections*(len(l.cluster.Brokers())+l.returns))
 	// The dial backoff starts at 100 ms and doubles up to 1 s, with 20% jitter. That allows four quick dials per outage,
 	// and then at most one dial every 0.8 s.

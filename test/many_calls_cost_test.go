@@ -70,8 +70,8 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 	return resp.StatusCode, text
 }
 
-// droppable is the margin, in bytes, by which the peak RSS may exceed a container's memory limit. Without a margin, a late
-// garbage collection would fail the tests. The margin is safe because the RSS includes the binary's code, which the kernel
+// droppable is the margin, in bytes, by which the peak RSS may exceed a container's memory limit. It keeps a late garbage
+// collection from failing the tests. The margin is safe because the RSS includes the program's code, which the kernel
 // evicts from memory before it kills a container. That code is about three times as large as the margin.
 const droppable = 8 << 20
 

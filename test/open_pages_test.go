@@ -41,8 +41,8 @@ func TestRESTCallsSucceedWhileConsolePagesWaitForAHungBroker(t *testing.T) {
 	var open sync.WaitGroup
 	defer open.Wait()
 	defer close(hang)
-	// Open the pages one after the other, so that they use as much memory as possible. Each page then holds its own copy of
-	// the group lists from the responsive brokers. Pages that were opened at the same time would share one copy.
+	// Open the pages one after the other, to use as much memory as possible. That way, each page holds its own copy of the
+	// brokers' group lists, whereas pages that are opened together would share one copy.
 	for n := range 10 {
 		open.Go(func() {
 			status, page := service.rest(t, "/console/keys?cluster=sick&timeout=30s", nil)

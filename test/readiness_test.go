@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// This test checks only that /readyz succeeds while callers keep the instance busy. Its latency is checked by
-// TestCostOfAReadinessProbeUnderLoadIsBelowOneSecondAtP99.
+// This test checks that /readyz succeeds while callers keep coordsvc busy.
+// TestCostOfAReadinessProbeUnderLoadIsBelowOneSecondAtP99 checks how quickly /readyz responds.
 func TestReadinessProbeSucceedsUnderLoad(t *testing.T) {
 	heavy(t)
 	probeUnderLoad(t)

@@ -87,9 +87,8 @@ func (in *incident) commitForStreams(topic string, offset int64) {
 	in.eventually("a commit", func() bool { return in.commitTo(in.t.Context(), topic, in.stopped.streams, offset) == nil })
 }
 
-// advanceStoppedGroups moves the offsets of the streams group and the share group on "orders" past the last record that
-// staleBroker has. The parameter cut is the topic's end offset from just after staleBroker stopped, so that broker's log
-// ends at or before cut.
+// advanceStoppedGroups gives the streams group and the share group an offset in "orders" that is beyond the end of
+// staleBroker's log. The caller passes an upper bound for that end as cut.
 func (in *incident) advanceStoppedGroups(cut int64) {
 	if in.stopped == nil {
 		return

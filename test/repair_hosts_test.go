@@ -11,8 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// A broker can be unreachable for a moment, for example during a long garbage collection. The repair still needs its
-// leader epochs, so check_hosts in docs/repairs.md must not accept a hosts.txt that omits it.
+// The repair in docs/repairs.md needs the leader epochs of each surviving broker, even one that is briefly
+// unreachable, for example during a long garbage collection. So the shell function check_hosts must fail if
+// hosts.txt leaves out such a broker.
 func TestRepairNeedsAHostForEachBrokerThatIsNotLost(t *testing.T) {
 	t.Parallel()
 	requirePrograms(t, "sh", "jq")

@@ -37,8 +37,8 @@ func (in *incident) saveTooLittle(hosts string) {
 	in.term.write("before.json", "{}") // simulates a leftover file, which the next run of the step must overwrite
 }
 
-// saveAfterElection runs after the leader election, and repeats the manual's step that saves the leader epochs. The epochs
-// that were saved before the election must not change.
+// saveAfterElection makes the mistake of saving the leader epochs again after the leader election. The manual's commands
+// must not change the file with the epochs from before the election.
 func (in *incident) saveAfterElection() {
 	saved := in.term.read("before.json")
 	require.Contains(in.t, saved, "orders-0")

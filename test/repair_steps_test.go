@@ -42,9 +42,9 @@ func (in *incident) followSteps(text string) {
 	}
 }
 
-// do performs one step of the manual. If the step's text contains one of the phrases below, it runs the matching action,
-// so the test stops or starts a client only where the manual says to. For any other step, it runs the step's shell
-// commands, which must exist.
+// do performs one step of the manual. It runs the action whose phrase appears in the step's text, so that the test stops
+// and starts clients only where the manual says to. If no phrase matches, it runs the step's shell commands, and fails the
+// test if there are none.
 func (in *incident) do(s step) {
 	in.t.Helper()
 	actions := map[string]func(step){

@@ -31,7 +31,8 @@ const (
 )
 
 // TestKafkaRepairs damages a cluster, and follows the steps of docs/repairs.md while producers and consumers are running.
-// Afterward, each consumer must have read every record that is in its topic.
+// Afterward, each consumer must have read every record that is in its topic. By default, the test only replaces a broker,
+// on the newest Kafka version. Run all repairs with make test-repairs.
 //
 // The shell function streams_offsets in docs/repairs.md exports the offsets of streams groups. It works around three limits
 // of Kafka's tools:
@@ -68,8 +69,8 @@ func TestKafkaRepairs(t *testing.T) {
 	}
 }
 
-// replaceBroker follows the documented repair for a permanently lost broker. It deliberately leaves all producers running,
-// although the manual says to stop some of them. replaceDisk and retireBroker stop those producers as documented.
+// replaceBroker follows the documented repair for a permanently lost broker, with one deliberate mistake: it doesn't stop
+// any producers. replaceDisk and retireBroker cover the case in which producers are stopped as the manual says.
 func replaceBroker(t *testing.T, version string) *incident {
 	in := newIncident(t, kafkatest.Options{Version: version})
 	in.takePartitionsOffline(in.loseBroker)
@@ -145,7 +146,8 @@ type incident struct {
 	// survivors are the records of "orders" that staleBroker received before it stopped. The repair must keep them.
 	survivors []string
 
-	// stopped describes the streams group and the share group. It is nil if the Kafka version has no streams groups.
+	// stopped describes the test's streams group and share group, which have no members. It is nil if the Kafka version
+	// doesn't support streams groups.
 	stopped *stoppedGroups
 	// forgetsProducers makes the test leave all producers running, although the manual says to stop some of them.
 	forgetsProducers bool
@@ -323,9 +325,9 @@ func (in *incident) changeLeaderAgain() {
 	in.awaitRecords(10)
 }
 
-// letProducersOvertake simulates an operator who pauses between two repair steps. It waits until each running producer has
-// written past the highest offset that a consumer of its topic had reached before the damage. The consumers' offsets are
-// then in range again, so they no longer reveal that the log was truncated.
+// letProducersOvertake simulates an operator who pauses between two repair steps. It waits until the running producers
+// have written past the offsets that the consumers had reached before the damage. After that, those offsets are in range
+// again, and no longer reveal that the log was truncated.
 func (in *incident) letProducersOvertake() {
 	for topic, p := range in.producers {
 		if p.running() && in.partition(topic).Leader >= 0 {

@@ -43,8 +43,8 @@ func (u *upgrade) stages() map[string]int32 {
 	return now
 }
 
-// check records a failure if a call failed, or if a result has the wrong API version. The last parameter has each broker's
-// stage at the start of the call.
+// check records a failure unless a lookup succeeded for all keys, with the right FindCoordinator version. The map "before"
+// holds each broker's upgrade stage, such as beforeUpgrade, at the time when the lookup began.
 func (u *upgrade) check(way string, keys []string, resp *coordsvcv1.FindCoordinatorsResponse, err error, before map[string]int32) {
 	if err != nil {
 		u.failures.add("%s: the call failed: %v", way, err)

@@ -52,8 +52,8 @@ func TestCommandsInSecurityDocsWork(t *testing.T) {
 	require.NotContains(t, got, "level=WARN msg=\"listening on a non-loopback")
 	require.NotContains(t, got, "level=WARN msg=\"every user")
 
-	// Python 3.13 and later verify certificates in strict mode, so the certificates from the documented steps must pass
-	// in that mode. As a control, verification must fail with tls.crt as the CA.
+	// The certificates from the documented steps must pass strict verification, which Python 3.13 and later use. As a
+	// control, verification must fail with the wrong CA file (tls.crt).
 	for ca, isValid := range map[string]bool{"ca.crt": true, "tls.crt": false} {
 		verify := exec.CommandContext(ctx, "openssl", "verify", "-x509_strict", "-CAfile", ca, "tls.crt", "client.crt")
 		verify.Dir = dir

@@ -26,9 +26,9 @@ const (
 	fastReplication = 1 << 30
 )
 
-// TestKafkaStartupProbe restarts brokers while a producer writes with acks=all. Like Kubernetes, it waits for the probe
-// from docs/startup-probe.md after each restart. The test takes minutes, so it does nothing unless the flag
-// -probe-versions lists Kafka versions. Run it with make test-probe.
+// TestKafkaStartupProbe tests the probe from docs/startup-probe.md by restarting brokers while a producer writes with
+// acks=all. The test takes minutes, so it does nothing unless the flag -probe-versions lists Kafka versions. Run it with
+// make test-probe.
 func TestKafkaStartupProbe(t *testing.T) {
 	for version := range strings.FieldsFuncSeq(*probeVersions, func(r rune) bool { return r == ',' }) {
 		t.Run(version, func(t *testing.T) {
@@ -135,8 +135,8 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	w.verify(t)
 }
 
-// rollWithPortCheck is the control experiment for rollWithProbe. It keeps only the script's last line, which waits for
-// the broker's port, and checks that a rolling restart then makes writes fail.
+// rollWithPortCheck is the control experiment for [rollWithProbe]. It uses a startup probe that waits only for the
+// broker's port, and checks that a rolling restart then makes writes fail.
 func rollWithPortCheck(t *testing.T, o operator) {
 	w := newWorkload(o, probeTopic)
 	broker := o.cluster.Broker(3)

@@ -127,7 +127,8 @@ func TestStartupProbeWaitsUntilTheBrokerPortIsOpen(t *testing.T) {
 	patient := probe.start(t)
 	patient.requireWaitsFor(&patient.output, refused, 20) // 20 refused connections take 1 s, far beyond the 100 ms timer
 
-	// A broker that loads its logs for longer than timeoutSeconds makes the kubelet kill the script and run it again.
+	// While the port is closed, the script must keep waiting until the kubelet kills it after timeoutSeconds. That happens
+	// in practice if a broker takes long to load its logs, and the kubelet then runs the script again.
 	probe.timeout = 5 * timer
 	require.ErrorIs(t, probe.attempt(t.Context(), new(transcript)), context.DeadlineExceeded)
 

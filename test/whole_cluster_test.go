@@ -173,16 +173,16 @@ func eachStateHasItsVerdict(t *testing.T, o operator) {
 		"the added replica must still lag")
 }
 
-// If min.insync.replicas exceeds the replica count, offset commits fail before Kafka 3.7. Later versions cap the config at
-// the replica count, so commits succeed. On both sides of that change, "coordsvc explain" must correctly report whether
-// commits work.
+// If min.insync.replicas exceeds the replica count, offset commits fail before Kafka 3.7. From 3.7 on they
+// succeed, because Kafka caps the config at the replica count. "coordsvc explain" must report COMMITS_FAIL
+// on 3.6.2, and SERVING on 3.7.0.
 func TestKafkaCommitFailureCausedByAnExcessiveMinISRIsReportedByExplain(t *testing.T) {
 	t.Parallel()
 	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			// Require 3.7.2, although the test starts 3.6.2 and 3.7.0. The Makefile's KAFKA_VERSIONS lists neither of these two
-			// versions, so requiring them would skip the test.
+			// RequireReal skips the test unless KAFKA_VERSIONS lists the given version. The Makefile lists neither 3.6.2 nor
+			// 3.7.0, so pass 3.7.2, which it does list.
 			kafkatest.RequireReal(t, "3.7.2")
 			o := newOperator(t, kafkatest.Start(t, kafkatest.Options{Version: version, Partitions: 1, Properties: map[string]string{minISRConfig: "2"}}))
 			code, text := o.run("lookup", "g1")
