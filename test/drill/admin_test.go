@@ -37,8 +37,8 @@ func administer[Response kmsg.Response](c *cluster, request kmsg.Request, check 
 	})
 }
 
-// errorUnless converts a Kafka error code to an error, but returns nil if the code is done.Code. Pass as done the error
-// that Kafka returns for a retry when an earlier attempt has already succeeded.
+// errorUnless converts a Kafka error code to an error, but treats done.Code as success. For example, TOPIC_ALREADY_EXISTS
+// counts as success for a retried CreateTopics request, because an earlier attempt may have created the topic.
 func errorUnless(done *kerr.Error, code int16) error {
 	if code == done.Code {
 		return nil

@@ -80,8 +80,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 			return fmt.Sprintf("broker %d is not starting", s.brokers[i])
 		}
 	case checkControllers:
-		// The quorum can look lost although it is up: a broker that is cut off can't reach it, and other brokers may
-		// still be waiting for a frozen controller.
+		// This advice is also acceptable if the quorum only appears to be down. It appears that way to a broker that is cut
+		// off from the controllers, or that is still waiting for a frozen controller.
 		looksLost := r.quorumIsLost() || len(r.cutOff())+len(r.frozen) > 0
 		if r.usesZooKeeper() || !looksLost {
 			return "no controller quorum is down"
@@ -95,8 +95,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 	return ""
 }
 
-// whyNoBrokerCanStart returns why starting a broker would fail now. It returns "" if the start would work, or if coordsvc
-// can't know that it would fail.
+// whyNoBrokerCanStart returns the reason why no broker can start at the moment, or "" if there is none. A reason counts
+// only if coordsvc could have known it.
 func (r *round) whyNoBrokerCanStart(b diagnosis) string {
 	// Only some commands can notice that ZooKeeper is down. Assume that coordsvc has noticed only if this
 	// answer mentions ZooKeeper.
@@ -133,8 +133,8 @@ func (s state) hasOneRemedy() bool {
 	return s.has(killController, startSlowly, suspendHandlers, slowBroker)
 }
 
-// requireRemedy checks that the first step in the advice of is-whole is the one that the injected fault calls for. A step
-// that merely does no harm is not enough. It checks only faults for which a single first step is right.
+// requireRemedy checks the first step in the advice of is-whole. The step must be the right one for the injected fault,
+// not just a harmless one. Only faults with a single right first step are checked.
 func (r *round) requireRemedy(b diagnosis) {
 	if !r.faulty || !r.hasOneRemedy() {
 		return

@@ -9,8 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// startTopicChurn keeps creating topics and reassigning their replicas until the returned function is called. Each topic
-// always has at least two in-sync replicas and needs only one, so the answers of ok-to-stop and is-whole must not change.
+// startTopicChurn keeps creating topics and reassigning their replicas until the returned function is called. These topics
+// must not change the answers of "ok-to-stop" and "is-whole", because they always have at least two in-sync replicas, and
+// their min.insync.replicas is 1.
 func (r *run) startTopicChurn() (end func() error) {
 	var ended atomic.Bool
 	var work errgroup.Group

@@ -18,7 +18,8 @@ import (
 
 const (
 	brokers = 3
-	// The topics that the drill writes to have 6 partitions, so each broker leads one partition on each of its two disks.
+	// partitions is the partition count of the topics that the drill writes to. It lets each broker lead two partitions of a
+	// topic, one on each of its disks.
 	partitions = 2 * brokers
 
 	dedicatedController = 9 // the node id of the dedicated controller
@@ -144,7 +145,8 @@ func replicasOf(partition int32, count int) (ids []int32) {
 	return ids
 }
 
-// upToDateBroker returns a broker whose Metadata is up to date. If there is none, it returns the first broker.
+// upToDateBroker returns a broker that has current Metadata and whose request handlers aren't stuck. If there is none, it
+// returns the first broker.
 func (c *cluster) upToDateBroker() *kafkatest.Broker {
 	index := slices.IndexFunc(c.Brokers(), func(b *kafkatest.Broker) bool { return !c.outdated[b.ID] && !c.isStuck(b.ID) })
 	return c.Brokers()[max(0, index)]

@@ -47,8 +47,8 @@ func (r *run) compare() (last *round, err error) {
 	return last, nil
 }
 
-// askAgain runs one more round of queries. If the cluster hasn't changed, it adds the previous round's SAFE answers to the
-// new round, because tryStop acts on any SAFE answer.
+// askAgain queries coordsvc again, and returns the new round of answers. If the cluster hasn't changed, the new round also
+// keeps the SAFE answers of the previous round. That lets tryStop test a SAFE answer even if coordsvc gave it only once.
 func (r *run) askAgain(previous *round) (*round, error) {
 	next, err := r.askSteadily(previous.found, r.askInState)
 	if err == nil && next.found.equal(previous.found) {
@@ -153,9 +153,9 @@ func (r *run) askInState(found survey) *round {
 	return round
 }
 
-// unchangedSince surveys the cluster again, and reports whether the result matches the earlier survey. The same partitions
-// must accept writes, and have the same leaders, leader epochs and ISR sizes. If a partition that accepted writes now
-// keeps failing them, unchangedSince also records a failure, because coordsvc's requests may have harmed Kafka.
+// unchangedSince makes a new [survey] of the cluster, and reports whether it equals the earlier one. If a partition that
+// accepted writes now keeps rejecting them, unchangedSince also records a failure of the drill, because coordsvc's
+// requests may have harmed Kafka.
 func (r *run) unchangedSince(before survey) bool {
 	if r.witness.survey().equal(before) {
 		return true
@@ -166,9 +166,9 @@ func (r *run) unchangedSince(before survey) bool {
 	return false
 }
 
-// tryStop stops one running broker that coordsvc called safe to stop, and checks that no harm follows. It prefers a broker
-// without a fault, because the cluster depends most on its healthy brokers. One SAFE answer is enough to make a broker a
-// candidate, even if other answers differed, because an operator asks only once.
+// tryStop stops one running broker for which coordsvc answered SAFE, and checks that no harm follows. A single SAFE among
+// different answers is enough, because an operator asks only once. tryStop prefers a broker without a fault, because the
+// cluster depends most on its healthy brokers.
 func (r *run) tryStop(before survey, safe map[int32]string) {
 	var sound, faulty []*kafkatest.Broker
 	for _, role := range r.order {

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// A caller says how the drill runs coordsvc: as a service that it calls over REST, or as a command at the terminal.
+// A caller says how the drill queries coordsvc: by calling the service over REST, or by running a coordsvc command.
 type caller int
 
 const (
@@ -32,8 +32,8 @@ func (r *run) listenerOf(b *kafkatest.Broker) string {
 	return b.Addr()
 }
 
-// proxied returns the brokers that coordsvc reaches through a proxy. The drill uses proxies only where it must, because a
-// proxy still accepts connections when its broker is dead, so coordsvc wouldn't see them being refused.
+// proxied returns the brokers that coordsvc reaches through a proxy. The drill avoids proxies where it can, because a dead
+// broker refuses connections, but its proxy would still accept them.
 func (r *run) proxied() []*kafkatest.Broker {
 	if r.onlyTroublesCoordsvc() || r.has(dropConnections) || r.secure || r.isTransient() {
 		return r.Brokers()
@@ -74,9 +74,9 @@ func (r *run) closeProxies() {
 	}
 }
 
-// connectionFlags returns the flags with which coordsvc reaches Kafka. If the caller has a proxy, its
-// traffic goes first through a relay of r.network, and then through the proxy. The proxy terminates TLS, so
-// a slow relay also delays the TLS handshake.
+// connectionFlags returns the flags with which coordsvc reaches Kafka. Traffic to a proxied broker (see [run.proxied])
+// goes first through a relay of r.network, and then through the proxy. TLS ends at the proxy, so a slow relay also delays
+// the TLS handshake.
 func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []string {
 	var addresses, relays []string
 	for _, b := range bootstrap {
@@ -99,8 +99,8 @@ func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []strin
 	return append(flags, "--kafka-address-map", strings.Join(relays, ","))
 }
 
-// terminalBootstrap returns the bootstrap broker for commands. It prefers a broker that is cut off, because that broker's
-// stale Metadata is most likely to mislead a command.
+// terminalBootstrap returns the bootstrap broker for the CLI commands that the drill runs. It prefers a broker that can't
+// reach the controllers or ZooKeeper, because such a broker's stale Metadata is most likely to mislead a command.
 func (r *run) terminalBootstrap() *kafkatest.Broker {
 	if ids := r.cutOff(); len(ids) > 0 {
 		return r.Broker(ids[0])

@@ -43,9 +43,8 @@ type diagnosis struct {
 	partial    bool   // the question told coordsvc to ignore some brokers
 }
 
-// compareDiagnosis checks the brokers that an answer reports as down, or tells the operator to start. Each of them must
-// really be down, unless coordsvc has no way to tell (see looksDown and whyNotDown). compareDiagnosis also checks the
-// first step of the advice.
+// compareDiagnosis checks a diagnosis against the real state of the cluster. For example, coordsvc must not report a
+// healthy broker as down, or advise starting it. looksDown and whyNotDown decide which brokers may be reported as down.
 func (r *round) compareDiagnosis(b diagnosis) {
 	text := fmt.Sprintf("%q %q", b.cause, b.action)
 	toStart := brokersIn(startAdvice, b.action)
@@ -83,9 +82,9 @@ func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	}
 }
 
-// looksDown reports whether a broker is cut off from the cluster and has an address that coordsvc can't learn. coordsvc
-// then can't contact the broker, and may report it as down. This happens only at the terminal and before Kafka 4, where
-// the other brokers don't report the address of a cut-off broker.
+// looksDown reports whether coordsvc may report a running broker as down, because the broker is cut off from the cluster
+// and coordsvc can't learn its address. Before Kafka 4, the other brokers don't report that address. This affects only
+// coordsvc commands, not the service.
 func (r *round) looksDown(id int32, by caller) bool {
 	return r.isCutOff(id) && r.addressIsHidden(id, by)
 }

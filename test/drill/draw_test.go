@@ -27,15 +27,15 @@ func stateFromSeed(seed uint64) state {
 		s.order = append(s.order, role(r))
 	}
 
-	// Half of the seeds that end in 4 or 8 get a transient fault instead of their scenario in the switch below. Those two
-	// scenarios are still covered, by the seeds that end in 1 or 9.
+	// Half of the seeds that end in 4 or 8 get a transient fault, and skip the switch below. No scenario is lost, because
+	// the switch treats 4 like 1, and 8 like 9.
 	transient := map[uint64]kind{4: quickRestart, 8: briefPause}
 	if how, ok := transient[seed%10]; ok && !s.inSecondHalf() {
 		s.pickTransient(random, how)
 		return s
 	}
 
-	// The last digit of the seed selects the scenario, so that any ten consecutive seeds cover all of these cases.
+	// The last digit of the seed selects the scenario, so that any ten consecutive seeds cover every case of this switch.
 	switch seed % 10 {
 	case 0, 3:
 		s.pickTrouble(random)
@@ -56,8 +56,7 @@ func stateFromSeed(seed uint64) state {
 	return s
 }
 
-// pickOutage picks up to two faults. All possible faults affect Kafka or ZooKeeper, except for dropConnections, which
-// silently drops coordsvc's connections.
+// pickOutage picks up to two faults. Each one either affects Kafka or ZooKeeper, or silently drops coordsvc's connections.
 func (s *state) pickOutage(random *rand.Rand) {
 	possibleKinds := []kind{
 		damage, throttle, cutReplication, failDisk, stop, kill, freeze, cutFromControllers, cut, stopZooKeeper, freezeZooKeeper, dropConnections,
@@ -75,9 +74,9 @@ func (s *state) pickOutage(random *rand.Rand) {
 	}
 }
 
-// pickFaultThatAllowsStop picks one fault, and topic configs under which a broker can be stopped in spite of that fault.
-// coordsvc is most likely to give a wrong SAFE in states like these. In 2 of 10 cases, the function then raises one
-// min.insync.replicas, to make the stop unsafe.
+// pickFaultThatAllowsStop picks one fault, and sets min.insync.replicas to 1 so that the topics can afford a stop despite
+// the fault. For about 2 in 10 seeds, it sets the config to 2 for the internal topics or for one user topic, which can
+// make the stop unsafe. coordsvc is most likely to answer SAFE by mistake in such borderline states.
 func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 	possible := []kind{throttle, failDisk}
 	if s.usesZooKeeper() { // with KRaft, stopping a broker while another is down would break the controller quorum
@@ -99,8 +98,8 @@ func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 
 // pickTrouble picks a fault that leaves Kafka healthy: a network problem between coordsvc and Kafka, or topic churn.
 func (s *state) pickTrouble(random *rand.Rand) {
-	// The fault may affect the responses to these APIs. The list leaves out requests that can block a broker's request
-	// handler, because coordsvc backs off if such a request gets no response.
+	// apis lists the APIs whose responses the fault may hit. It has no API that can block a broker's request handler,
+	// because coordsvc stops sending such requests for a while if one goes unanswered.
 	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
 	if !s.usesZooKeeper() {
 		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
@@ -118,8 +117,8 @@ func (s *state) pickTrouble(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// inSecondHalf reports whether the seed is in the second half of its block of 60 seeds. Seeds that are 30 apart have the
-// same last digit, which selects the scenario, so the two halves can run two variants of a scenario.
+// inSecondHalf chooses between two variants of a scenario. It is false for the seeds 0 to 29, true for 30 to 59, and so
+// on. The seed's last digit selects the scenario, so each scenario gets both variants.
 func (s *state) inSecondHalf() bool { return s.seed/30%2 == 1 }
 
 // pickLostController picks a state in which the cluster's only controller, a dedicated node, is killed, either alone or
@@ -133,8 +132,8 @@ func (s *state) pickLostController(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// pickStuckHandlers picks a broker whose request handlers get stuck. The broker's network threads still handle SASL
-// logins.
+// pickStuckHandlers picks a broker whose request handler threads get stuck. For half of the seeds, coordsvc uses TLS and
+// SASL. It can still log in to the stuck broker, because Kafka handles logins on its network threads.
 func (s *state) pickStuckHandlers(random *rand.Rand) {
 	roles := random.Perm(brokers)
 	s.faults = []fault{{kind: suspendHandlers, broker: role(roles[0])}}
@@ -147,9 +146,8 @@ func (s *state) pickStuckHandlers(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// pickSlowBroker picks a broker that answers OffsetFetch late. For half of the seeds, it also picks a second
-// broker to kill. Advice to restart the slow broker would then be harmful. With KRaft, that restart would
-// break the controller quorum.
+// pickSlowBroker picks a broker that answers OffsetFetch late. For half of the seeds, it also picks another broker to
+// kill, so that advice to restart the slow broker would do harm: with KRaft, the controller quorum would be lost.
 func (s *state) pickSlowBroker(random *rand.Rand) {
 	roles := random.Perm(brokers)
 	delay := oneOf(random, 2500*time.Millisecond, responseDelay)

@@ -13,7 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// fillerBytes is both replica.fetch.max.bytes and the size of a backlog record, so a follower gets one record per fetch.
+// fillerBytes is the size of each record that [writeBacklog] writes. The brokers also use it as replica.fetch.max.bytes,
+// so a follower copies only one such record per fetch.
 const fillerBytes = 32 << 10
 
 // apply injects a fault, and remembers how to repair it. For most faults in a broker, it also waits until Kafka has

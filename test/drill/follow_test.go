@@ -11,9 +11,8 @@ import (
 
 // This file carries out coordsvc's advice on the cluster, to check that the advice works.
 
-// canFollow reports whether the drill can carry out a step that coordsvc has advised. The step must be a
-// known action that changes the cluster. All injected faults must also be in the list below, because other
-// faults take more than one step to repair.
+// canFollow reports whether the drill can carry out a step that coordsvc has advised. The drill follows only known steps
+// that change the cluster, and only if each injected fault can be repaired in one step.
 func (r *run) canFollow(s step) bool {
 	simple := []kind{killController, stop, kill, startSlowly, suspendHandlers, slowBroker}
 	hasOtherFault := slices.ContainsFunc(r.faults, func(f fault) bool { return !slices.Contains(simple, f.kind) })
@@ -21,9 +20,9 @@ func (r *run) canFollow(s step) bool {
 	return changesCluster && !hasOtherFault
 }
 
-// follow carries out the first step of is-whole's advice, and records the advice as wrong if the step fails or does harm.
-// It does nothing if the drill can't carry out the step. It also does nothing if the drill has already found a wrong
-// answer, because the advice may be part of that answer.
+// follow carries out the first step that the is-whole command has advised. If the step fails or does harm, follow records
+// the advice as wrong. It skips a step that the drill can't carry out. It also skips the step if coordsvc has already
+// given a wrong answer, because the advice may then be wrong too.
 func (r *run) follow(s step) error {
 	if len(r.wrong) > 0 || !r.canFollow(s) {
 		return nil
@@ -97,8 +96,8 @@ func (r *run) start(ids ...int32) error {
 	return err
 }
 
-// tryLongerTimeout retries with a longer timeout, as coordsvc advises for a slow broker. coordsvc must then report the
-// broker as up.
+// tryLongerTimeout runs is-whole again with a longer timeout, which is coordsvc's advice for a slow broker. With that
+// timeout, coordsvc must report the slow broker as up.
 func (r *run) tryLongerTimeout(last *round) error {
 	if last.firstStep.remedy == askLonger {
 		r.followed = last.firstStep.text

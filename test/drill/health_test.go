@@ -23,12 +23,12 @@ type brokerHealth struct {
 	Advice   string
 }
 
-// knowsHang reports whether coordsvc has had enough time to be sure that a broker's request handlers are stuck. That is
-// true only for the service, because a command exits too soon.
+// knowsHang reports whether the drill expects coordsvc to be sure by now that a broker's request handlers are stuck. It
+// never expects that of a command, which exits too soon to find out.
 func (r *run) knowsHang(by caller) bool { return by == service && r.mustKnowHang }
 
-// compareBrokerHealth checks the health that coordsvc reports for each broker. A broker that is not in the list counts as
-// UP.
+// compareBrokerHealth checks the broker states that coordsvc reported in list against the brokers' real states. If list
+// omits a broker, that counts as reporting the broker as UP.
 func (r *round) compareBrokerHealth(question string, by caller, list []brokerHealth) {
 	for _, b := range r.Brokers() {
 		health := brokerHealth{State: "UP"}
@@ -74,7 +74,8 @@ func (r *run) compareAfterAlert(previous *round) (*round, error) {
 	return r.askAgain(previous)
 }
 
-// checkHangAlert returns an error unless the metrics count every partition that a stuck broker leads as not served.
+// checkHangAlert returns an error unless the service's metrics show the stuck brokers. For each internal topic, the
+// "not_served" count must be at least the number of partitions that those brokers lead.
 func (r *run) checkHangAlert(found survey) error {
 	s, err := r.program.scrape()
 	if err != nil {

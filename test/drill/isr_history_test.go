@@ -23,8 +23,8 @@ type isrSample struct {
 // An isrHistory is a list of samples, oldest first.
 type isrHistory []isrSample
 
-// shrunkFor returns how long the ISR had been shrunk at the given time, according to the samples. A shrunk ISR contains
-// only the leader. The result is 0 unless the first sample after that time still shows a shrunk ISR.
+// shrunkFor returns how long the ISR had contained only the leader at the given time. It returns 0 if the next sample is
+// missing, or doesn't confirm that the ISR was still that small.
 func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
 	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(at) })
 	for i := next; i >= 0 && h[i].shrunk; i-- {
@@ -33,8 +33,8 @@ func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
 	return age
 }
 
-// forbidsGoodAnswer reports whether a call that ended at the given time must have noticed the shrunken ISR, so that SAFE
-// or "healthy" would be a wrong answer.
+// forbidsGoodAnswer reports whether SAFE or "healthy" is a wrong answer for a call that ended at the given time. Those
+// answers are wrong once the ISR has contained only the leader for longer than [finishTime].
 func (h isrHistory) forbidsGoodAnswer(ended time.Time) bool {
 	return h.shrunkFor(ended) > finishTime
 }

@@ -17,9 +17,8 @@ type lookups struct {
 	}
 }
 
-// noticeTime is how long the service may take to notice that Kafka has dropped a broker from Metadata. A lookup doesn't
-// reveal the drop. The service learns of it from its Metadata refreshes and from its pings to the brokers. The pings are 5
-// seconds apart, and the refreshes about 3 seconds.
+// noticeTime is how long the service may take to notice that Kafka has dropped a broker from Metadata. The service doesn't
+// learn that from lookups, but only from its pings (every 5 seconds) and its Metadata refreshes (about every 3 seconds).
 const noticeTime = 6 * time.Second
 
 func (r *round) lookup(question, keyType string) error {

@@ -35,9 +35,9 @@ func (r *round) requireRefusal(question string, answer verdict) {
 	}
 }
 
-// compareFatesWithoutQuorum checks what ok-to-stop predicts for each partition in its answer (the partition's "fate"). If
-// a partition accepts writes and b is an in-sync follower, the fate must be COMMITS_FAIL. Without a controller quorum the
-// ISR can't shrink, so the leader would wait forever for the stopped broker.
+// compareFatesWithoutQuorum checks what ok-to-stop predicts for each partition (its "fate") if broker b stops while the
+// controller quorum is lost. The ISR can't shrink then, so a leader would wait forever for b. The fate must therefore be
+// COMMITS_FAIL for each listed partition that accepts writes and has b as an in-sync follower.
 func (r *round) compareFatesWithoutQuorum(question string, b *kafkatest.Broker, answer verdict) {
 	var predicted []topicPartition
 	for _, listed := range answer.Partitions {

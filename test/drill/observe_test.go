@@ -13,8 +13,8 @@ import (
 )
 
 // observeBrokers records in the report how each faulty broker looks to a Kafka client, such as whether Metadata lists the
-// broker. These observations help to explain a wrong answer, because they are all that coordsvc has to tell whether a
-// broker is down, hung or starting.
+// broker. coordsvc relies on the same signs to tell whether a broker is down, hung or starting, so they help to explain a
+// wrong answer.
 func (r *run) observeBrokers() {
 	for _, id := range r.faultyBrokers() {
 		facts := []string{observePort(r.Broker(id)), "is not listed"}

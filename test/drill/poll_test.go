@@ -83,9 +83,9 @@ func (p *poller) start(g gate, timeout time.Duration) {
 	})
 }
 
-// poll starts one call per pollInterval, taking turns among p.gates. It switches between the default and the long timeout
-// after each round. A call doesn't wait for the previous one. Otherwise a call that is stuck on a broker could make the
-// drill miss the moment when Kafka drops that broker. The returned function stops the polling and waits for all answers.
+// poll starts one call per pollInterval, and cycles through the checks in p.gates. The cycles alternate between the
+// default and the long timeout. Calls may overlap, so that a stuck call can't make the drill miss the moment when Kafka
+// drops a broker. The returned function stops the polling and waits for all answers.
 func (p *poller) poll() (stop func()) {
 	timeouts := []time.Duration{defaultTimeout, longTimeout}
 	count := 0
@@ -116,8 +116,7 @@ func (p *poller) awaitNew(matches func(call) bool) error {
 	})
 }
 
-// checkEachGate returns an error unless each gate in p.gates has at least one completed call for which
-// matches returns true.
+// checkEachGate returns an error unless each [gate] that p polls has completed a call that satisfies matches.
 func (p *poller) checkEachGate(matches func(call) bool) error {
 	for _, g := range p.gates {
 		calls := slices.DeleteFunc(p.calls(), func(c call) bool { return c.gate != g.name })

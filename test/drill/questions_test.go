@@ -76,8 +76,8 @@ func (r *run) ask(found survey) *round {
 	}
 
 	ask("lookup at the terminal", round.lookupAtTerminal)
-	// Skip explain and ok-to-stop at the terminal if a broker can't reach ZooKeeper. Each run of either command would block
-	// one of that broker's request handler threads.
+	// While a broker may be unable to reach ZooKeeper, don't run explain and ok-to-stop as CLI commands. Each such process
+	// would block one of the broker's request handler threads.
 	holdsThreads := r.usesZooKeeper() && r.has(stopZooKeeper, freezeZooKeeper, cut, cutFromControllers)
 	if !holdsThreads {
 		ask("explain at the terminal", round.explainAtTerminal)
@@ -97,8 +97,8 @@ func (r *run) ask(found survey) *round {
 	questions.Wait()
 
 	if r.faulty && r.hasOneRemedy() {
-		// Run this command after the others. If it had to compete for the CPU, it could time out before it detects a hung
-		// broker.
+		// Run the is-whole command on its own, after the other questions. If it had to compete with them for the CPU, it could
+		// time out before it detects a hung broker.
 		ask("is-whole at the terminal", round.isWholeAtTerminal)
 		questions.Wait()
 	}

@@ -58,8 +58,8 @@ func play(s state, c *cluster, p *program, result *result) error {
 	}
 	defer p.stop()
 
-	// Wait until coordsvc's answers are good. A new broker handles TLS and SCRAM slowly at first, until the
-	// JIT compiler has warmed up.
+	// Wait until all of coordsvc's answers say that the cluster works. That can take a while, because a new broker handles
+	// TLS and SCRAM slowly until its JIT compiler has warmed up.
 	if err := r.awaitGoodAnswers("before the faults", recoveryTimeout); err != nil {
 		return err
 	}

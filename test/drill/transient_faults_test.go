@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// interrupt restarts or pauses the follower, so that it misses some writes. It returns once the follower is back in
-// Metadata.
+// interrupt restarts or pauses the broker f.follower, so that its replicas miss some writes. It returns once Metadata
+// lists that broker again.
 func (f *transientFault) interrupt() error {
 	f.outdated[f.follower.ID] = true
 
@@ -28,8 +28,8 @@ func (f *transientFault) interrupt() error {
 func (f *transientFault) restartQuickly() error {
 	f.follower.Kill()
 
-	// The replication throttle doesn't always slow down a restarted broker, so block the broker's fetches until the
-	// repair.
+	// Keep the follower out of sync by blocking its fetches until f.repair runs. The replication throttle is not enough,
+	// because it doesn't always slow down a restarted broker.
 	f.network.block(func(way route) bool { return replicationOf(f.follower)(way) && way.from == f.follower.ID })
 
 	var steps errgroup.Group
@@ -43,9 +43,9 @@ func (f *transientFault) pauseBriefly() error {
 	return each([]func() error{f.follower.Pause, f.writeWithoutFollower, untilDropped, f.follower.Resume})
 }
 
-// writeWithoutFollower writes a backlog, and then one more record with acks=all to move the high watermark past the
-// backlog. Kafka 2.8 moves the high watermark only on a write after the ISR has shrunk. Without that write, the follower
-// would count as caught up as soon as it returns.
+// writeWithoutFollower writes records that the absent follower will have to catch up on. It ends with an acks=all write,
+// because after the ISR shrinks, Kafka 2.8 advances the high watermark only on the next write. With the old high
+// watermark, the follower would count as caught up as soon as it came back.
 func (f *transientFault) writeWithoutFollower() error {
 	leader := f.Broker(f.watch.leader)
 	if err := writeBacklog(leader, f.watch.partition, 10); err != nil {

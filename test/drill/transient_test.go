@@ -19,7 +19,8 @@ const (
 	maxInconclusive = 3
 )
 
-// A transientFault is one quick restart or brief pause of a follower, with the calls that were made meanwhile.
+// A transientFault is one quick restart or brief pause of a follower. It also records the calls that the drill makes to
+// coordsvc before, during and after the fault.
 type transientFault struct {
 	*run
 	name     string
@@ -27,16 +28,16 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// held makes calls that begin before the fault and end after the follower is back. A regular poll lasts that long only
-	// by luck. To prolong these calls, heldProxies delay the ListGroups responses that the calls wait for.
+	// held makes calls that last from before the fault until the follower is back, which regular polls rarely do.
+	// heldProxies keep these calls waiting by delaying Kafka's ListGroups responses.
 	held        poller
 	heldProxies map[caller]*proxy
 }
 
 // playTransient keeps calling ok-to-stop and is-whole while a broker is restarted quickly or paused briefly.
 func (r *run) playTransient() error {
-	// Calls to one service share their Kafka requests, so holding back a response would also stall the polls. The calls
-	// that are held back therefore go to a second service.
+	// Start a second service for the calls that the drill stalls on purpose (see [transientFault.held]). Calls to the same
+	// service share their Kafka requests, so a stalled call would delay the other calls too.
 	second := &run{state: r.state, cluster: r.cluster, result: r.result, heldCalls: true}
 	second.program = newProgram(r.network.t, r.program.path)
 	defer second.closeProxies()
@@ -68,9 +69,9 @@ func (r *run) playTransient() error {
 	return r.awaitGoodAnswers("after the repair", recoveryTimeout)
 }
 
-// repeatTransient injects the fault as many times as the -repeats flag asks for. An injection counts only if its timing
-// could have exposed a wrong answer. The argument has a second coordsvc service, whose proxies can stall calls by holding
-// back Kafka's responses.
+// repeatTransient injects the fault again and again, until the number of conclusive faults reaches the -repeats flag. A
+// fault is conclusive if its timing could have exposed a wrong answer. The run named "second" has its own coordsvc
+// service, with proxies that can stall calls by holding back Kafka's responses.
 func (r *run) repeatTransient(second *run) error {
 	follower := r.broker(r.faults[0].broker)
 	_, leader := r.followedBy(follower)
@@ -140,10 +141,9 @@ func (f *transientFault) play() error {
 	return nil
 }
 
-// interruptDuringHeldCalls injects the fault in the middle of calls to coordsvc. It starts the calls while the cluster is
-// healthy, and stalls them by holding back Kafka's responses. It then restarts or pauses f.follower, and lets the calls
-// finish once that broker is back but still out of sync. All brokers respond again by then, so coordsvc can detect the
-// fault only by reading the ISR again.
+// interruptDuringHeldCalls restarts or pauses f.follower in the middle of calls to coordsvc. It starts the calls while the
+// cluster is healthy, and holds back Kafka's responses until the follower is back but still out of sync. By then all
+// brokers respond, so coordsvc can notice the fault only if it reads the ISR a second time.
 func (f *transientFault) interruptDuringHeldCalls() error {
 	defer f.held.running.Wait()
 	holding, release := context.WithTimeout(f.ctx, maxHold)

@@ -28,10 +28,10 @@ var (
 	closedConnection = regexp.MustCompile(`(?i)closed|reset|EOF|connection`)
 )
 
-// isJustified reports whether an error or a warning is acceptable although Kafka is healthy. The answer must name the
-// connection problem that the drill has injected.
+// isJustified reports whether an injected network fault excuses an error or a warning from coordsvc while Kafka is
+// healthy. The text must fit that fault, and must not claim that Kafka is down.
 func (s state) isJustified(answer string) bool {
-	// A single cut connection doesn't justify an error, because coordsvc must retry the request. Repeated cuts do.
+	// coordsvc must retry a request whose connection is cut, so an error is acceptable only after repeated cuts.
 	cutsRepeatedly := func(f fault) bool { return f.kind == cutConnection && f.count > 1 }
 
 	switch {
@@ -129,9 +129,9 @@ func (r *run) healProxies() error {
 	return nil
 }
 
-// watchAlerts scrapes the service's metrics in the background, and collects those that would fire a false alert. The
-// returned function stops the scraping and returns the false alerts. Scrapes are more frequent than the service's reads
-// from Kafka, so the result of every read is checked.
+// watchAlerts checks in the background whether the service's metrics would fire a false alert. The returned function ends
+// the watch and returns the false alerts. Scrapes are more frequent than the refreshes of the metrics from Kafka, so that
+// no value is missed.
 func (r *run) watchAlerts(found survey) (end func() map[string]string) {
 	alerts := map[string]string{}
 	ended := make(chan struct{})

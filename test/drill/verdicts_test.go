@@ -71,8 +71,8 @@ func (r *round) okToStop(question string, b *kafkatest.Broker) error {
 	return r.noteVerdict(b, answer, answer.diagnosis(question, service))
 }
 
-// okToStopIgnoring calls ok-to-stop with ignoreBrokers, as an operator does who has given up waiting for those brokers.
-// If the answer is SAFE, the stop must still do no harm.
+// okToStopIgnoring asks whether b may be stopped, and passes the ignored brokers as ignoreBrokers. An operator does this
+// after giving up on those brokers. Even then, a SAFE answer must mean that stopping b does no harm.
 func (r *round) okToStopIgnoring(question string, b *kafkatest.Broker, ignored []int32) error {
 	var parameters strings.Builder
 	for _, id := range ignored {
@@ -97,17 +97,16 @@ func (r *round) okToStopAtTerminal(question string, b *kafkatest.Broker) error {
 	return r.noteVerdict(b, answer, answer.diagnosis(question, terminal))
 }
 
-// compareRefusal checks an error that ok-to-stop returned instead of a verdict. If broker b is starting, the error must
-// not say that b is down. This rule applies only with KRaft, because coordsvc can't detect a starting broker in a
-// ZooKeeper cluster.
+// compareRefusal checks an error that "ok-to-stop" returned instead of a verdict. With KRaft, the error must not describe
+// broker b as down while b is starting. With ZooKeeper it may, because coordsvc can't tell that a broker is starting.
 func (r *round) compareRefusal(question string, b *kafkatest.Broker, err error) {
 	if r.isKnownToBeStarting(b.ID) && alreadyDown.MatchString(err.Error()) {
 		r.disagree(question, "%v, but the broker is running, and is loading its logs", err)
 	}
 }
 
-// noteVerdict checks an answer of ok-to-stop, and remembers a SAFE answer so that tryStop can stop that broker later. It
-// returns an error if the verdict differs from the verdict that a healthy cluster would get.
+// noteVerdict checks an answer of ok-to-stop for broker b. If the verdict is SAFE, it records b as a broker that tryStop
+// may stop later. It returns an error unless the verdict is the one that this cluster should get without any faults.
 func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagnosis) error {
 	r.compareDiagnosis(diagnosis)
 	r.compareEffects(diagnosis.question, answer)
@@ -126,7 +125,8 @@ func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagn
 	return nil
 }
 
-// compareEffects records a disagreement if the answer says that commits or writes are already failing, although they work.
+// compareEffects records a disagreement if coordsvc's answer says that commits or writes are already failing, although the
+// drill's own commits or writes have succeeded.
 func (r *round) compareEffects(question string, answer verdict) {
 	commitsWork := r.surelyWorking(r.found, offsetsTopic)+r.surelyWorking(r.found, transactionsTopic) == 2*partitions
 	if commitsWork && slices.ContainsFunc(answer.sentences(), failingCommits.MatchString) {
@@ -163,9 +163,8 @@ func (r *round) isWholeAtTerminal(question string) error {
 	return r.noteHealth(question, terminal, answer)
 }
 
-// noteHealth compares an answer of is-whole with what the drill knows about the cluster, and records any
-// disagreement. If the answer says that the cluster is not healthy, noteHealth returns the answer as an
-// error, even if the answer is correct.
+// noteHealth checks an answer of is-whole against what the drill knows about the cluster, and records any disagreement. It
+// returns an error whenever the answer is "not healthy", whether that answer is right or wrong.
 func (r *round) noteHealth(question string, by caller, answer verdict) error {
 	r.compareBrokerHealth(question, by, answer.BrokerHealth)
 	if answer.Whole {
