@@ -394,8 +394,8 @@ func requireUnit(t *testing.T, root string) {
 		waitUntilReady(t, root, env, command[0])
 		service.stop(t)
 
-		// By default, a crashed Go program has the same exit code as a config error, so systemd would not restart it. The
-		// unit's Environment makes the program abort with a signal instead.
+		// systemd doesn't restart coordsvc after exit code 2, which means a config error. But by default, a crashed Go program
+		// exits with 2 as well. So the unit file sets GOTRACEBACK=crash, which makes a crash end with SIGABRT instead.
 		for _, crash := range []struct {
 			env    []string
 			status string
@@ -444,9 +444,9 @@ func requireRPM(t *testing.T, path string) {
 	require.FileExists(t, filepath.Join(root, "etc/coordsvc/coordsvc.yaml.rpmsave"))
 }
 
-// requireScripts runs the install and removal scripts with the arguments that dpkg and rpm pass, and checks how they call
-// a fake systemctl. On Debian the scripts must restart and stop the service through deb-systemd-invoke, which respects
-// policy-rc.d.
+// requireScripts runs the install and removal scripts as dpkg and rpm would, and checks which commands they send to a fake
+// systemctl. On Debian, the scripts must use deb-systemd-invoke to restart or stop the service, because that program
+// respects policy-rc.d.
 func requireScripts(t *testing.T, scripts string) {
 	t.Helper()
 	const reload, disable = "systemctl daemon-reload\n", "systemctl disable coordsvc.service\n"
