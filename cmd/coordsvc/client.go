@@ -26,8 +26,7 @@ type finder interface {
 	FindCoordinators(context.Context, *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error)
 }
 
-// ask reads the settings, and then does the same as target.ask: it connects to Kafka or to the service, and runs the
-// callback.
+// ask reads the settings, connects to Kafka or to the service, and runs the callback with the client. See [target.ask].
 func (c *clientFlags) ask(inv *invocation, call func(context.Context, client, *durationpb.Duration) error) error {
 	t, err := c.loadCurrentTarget(inv)
 	if err != nil {

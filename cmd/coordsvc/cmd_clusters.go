@@ -81,8 +81,8 @@ func (c *clustersCmd) Run(inv *invocation) error {
 	return &failure{code: exitFailed}
 }
 
-// listFromService returns the clusters of a service, and the length of that list. If the flag --cluster is given, the list
-// has only that cluster. Selecting a cluster in the environment or in the settings file doesn't filter the list.
+// listFromService asks a running service for its clusters, and returns them with their count. The flag --cluster narrows
+// the result to one cluster. A cluster name in the environment or in the settings file does not.
 func (c *clustersCmd) listFromService(inv *invocation, t target) (*coordsvcv1.ListClustersResponse, int, error) {
 	if err := c.applyTimeout(t.Loaded); err != nil {
 		return nil, 0, err

@@ -68,9 +68,8 @@ func (c *configCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// showTerminal implements --terminal, which shows the settings that client commands such as lookup use, instead of those
-// of serve. From the sections "lookup" and "kafka", it shows only values that were set explicitly. It leaves out "kafka"
-// if the commands call a service.
+// showTerminal prints the settings that client commands such as lookup use, for "coordsvc config --terminal". It omits
+// default values in the sections "lookup" and "kafka". If the commands call a service, it omits the whole "kafka" section.
 func (c *configCmd) showTerminal(inv *invocation) error {
 	c.terminal, c.listens = true, false
 	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)

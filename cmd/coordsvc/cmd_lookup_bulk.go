@@ -20,8 +20,8 @@ type bulkLookup struct {
 	readOnly bool
 	keyType  coordsvcv1.KeyType
 	timeout  time.Duration
-	// strictTimeout is true if the user gave --timeout. It keeps [bulkLookup.ask] from retrying the failed keys of a large
-	// batch, which could take longer than the timeout.
+	// strictTimeout is true if the user gave --timeout. [bulkLookup.ask] then doesn't retry failed keys, because the retries
+	// could exceed that timeout.
 	strictTimeout bool
 	maxKeys       int
 	printer       printer
@@ -37,8 +37,9 @@ type bulkLookup struct {
 // keys as failed without sending them. Without this limit, a lookup of a million keys could spend an hour on timeouts.
 const maxFailedCalls = 3
 
-// do looks up the keys in batches, prints the results, and returns how many keys failed. If the API call for the first
-// batch fails, it returns an error. A later failure normally fails only the keys of that batch (see maxFailedCalls).
+// do looks up the keys in batches, prints the results, and returns the number of failed keys. If the first API call fails,
+// do stops and returns an error. If a later call fails, do counts the keys of that batch as failed, and normally goes on
+// with the next batch (see maxFailedCalls).
 func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 	failed, failedCalls := 0, 0
 	var response *coordsvcv1.FindCoordinatorsResponse

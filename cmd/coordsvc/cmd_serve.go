@@ -45,9 +45,8 @@ func (c *serveCmd) Run(inv *invocation) error {
 	return app.Serve(inv.ctx, loaded, thisBuild().Build, inv.network, log.Logger)
 }
 
-// serviceLog returns the log for a command that runs the service. It also redirects inv.err to that log, which drops lines
-// instead of blocking. Otherwise, printing the command's final error could block forever if nothing is reading standard
-// error.
+// serviceLog returns the log for a command that runs the service, and redirects inv.err to that log. If nothing is reading
+// standard error, the log drops lines, whereas printing the command's final error directly could block forever.
 func (inv *invocation) serviceLog(settings config.Log) (*app.ServiceLog, error) {
 	log, err := app.NewServiceLog(inv.ctx, inv.err, settings)
 	if err != nil {

@@ -168,8 +168,8 @@ func (w *watcher) outOfTime(stableFor time.Duration) error {
 	}
 }
 
-// show prints a key's result if it has changed, or if the previous call failed. It reports whether the coordinator or the
-// error has changed, so a change in the warning alone doesn't count.
+// show prints a key's result if it has changed, or if the previous call failed. It returns true if the key has a new
+// coordinator or a new error. If only the warning has changed, show prints the result but returns false.
 //
 // Once a key has been printed, show skips its timeouts and its errors with the finding NOT_CHECKED, because they don't
 // mean that anything has changed in Kafka.

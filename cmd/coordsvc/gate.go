@@ -40,8 +40,8 @@ const (
 	confirmFor = 10 * time.Second
 )
 
-// gate validates the flags, and returns the gate that runs the check of ok-to-stop or is-whole. The gate prints its
-// progress to the given writer.
+// gate validates the flags, and returns a [gate] that is configured with --wait and --stable-for. Progress messages and
+// hints go to the given writer.
 func (f *gateFlags) gate(progress io.Writer) (*gate, error) {
 	g := &gate{limit: f.Wait, stableFor: defaultStableFor, progress: progress}
 	printBrokerHints(progress, f.IgnoreBroker)

@@ -21,8 +21,8 @@ func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gate
 	}
 
 	overridden := t.OverriddenTargets(t.terminal)
-	// If the demo's address comes from the flag --server, the user probably chose the demo on purpose. In that case, report
-	// a conflict only if an environment variable names other brokers.
+	// A user who passes the demo's address with --server probably wants the demo. So ignore the other targets in the
+	// settings, except for brokers that are set in an environment variable.
 	if t.terminal.Server.Origin.Source == config.SourceFlag {
 		overridden = slices.DeleteFunc(overridden, func(other config.Target) bool { return !isBrokersVariable(other) })
 	}

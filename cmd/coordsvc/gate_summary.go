@@ -14,8 +14,8 @@ func summaryOf(a gateAnswer) *coordsvcv1.Summary {
 	}
 	s := &coordsvcv1.Summary{Headline: a.GetMessage(), Action: a.GetAdvice()}
 	for _, reason := range a.GetReasons() {
-		// The first reason has the worst verdict. Assume that the response's message already describes the reasons with that
-		// verdict, and list only the other reasons.
+		// The reasons are sorted worst first. Assume that the headline already covers those with the worst verdict, and list
+		// only the milder ones.
 		if reason.GetVerdict() != a.GetReasons()[0].GetVerdict() {
 			s.Effects = append(s.Effects, "Also: "+reason.GetMessage()+".")
 		}
