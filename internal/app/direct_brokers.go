@@ -34,8 +34,8 @@ func (d *Direct) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersReq
 		return nil, err
 	}
 
-	// Once one bootstrap address has returned the cluster's brokers, the pool may leave the other bootstrap addresses
-	// untried. Try them with a second pool, so that the user learns about any wrong address.
+	// The pool may stop trying bootstrap addresses as soon as it has discovered the brokers. Try the remaining addresses
+	// with a second pool, so that the user learns if one of them is wrong.
 	given := *d.loaded
 	given.Kafka.DiscoverBrokers, given.Kafka.Brokers = false, untriedAddresses(list)
 	if len(given.Kafka.Brokers) == 0 || time.Now().After(deadline) {
