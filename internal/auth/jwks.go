@@ -70,7 +70,7 @@ func isStrong(key jose.JSONWebKey) bool {
 // several keys match, choose refuses the token, because trying them all would let anybody make us verify many
 // signatures.
 //
-// The boolean result is false if the token's key seems to be missing, so that fetching the issuer's keys again may help.
+// The boolean result is false if the token's key seems to be missing. Fetching the issuer's keys again may then help.
 func (keys publicKeys) choose(header jose.Header) (key jose.JSONWebKey, known bool, refusal *RefusalError) {
 	var named, fitting publicKeys
 	for _, k := range keys {

@@ -90,7 +90,7 @@ func (s *keySet) find(ctx context.Context, header jose.Header) (jose.JSONWebKey,
 		}
 	}
 
-	// Look again even if this call didn't wait, because a fetch may have ended since the first lookup.
+	// Check for the key again, even if this call didn't wait for a fetch. New keys may have arrived since the first check.
 	if key, known, refusal := s.lookup(header); known {
 		return key, refusal
 	}

@@ -89,8 +89,8 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 		return "", refusal
 	}
 
-	// The token stays cached only while this key set is current, so load the set before calling v.keys.find. Otherwise the
-	// token could be cached with a newer set that no longer has its signing key.
+	// The cache stores the token with a key set, and trusts the token while that set is current. Load the set before calling
+	// v.keys.find, because a set that is loaded afterward could be newer, and lack the token's signing key.
 	keys := v.keys.current.Load()
 	key, refusal := v.keys.find(ctx, header)
 	if refusal != nil {
