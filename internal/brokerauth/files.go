@@ -27,8 +27,8 @@ type contents struct {
 // loadReloadable reads the files, and calls the function `parse` to build a value from them. It returns a function that
 // reads the files again and returns the current value, or the last good value if the files have become unusable.
 //
-// To load a secret or a certificate that is written inline in the Kafka client config (kafka.properties-file), pass a
-// reload.File with the client config's path. The function `parse` then gets just the inline text as that file's content.
+// A secret or a certificate may also be written directly in kafka.properties-file. In that case, pass a reload.File with
+// the path of the properties file. The function `parse` then gets only the secret or certificate, not the whole file.
 func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
 	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
 	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })
@@ -73,8 +73,8 @@ type secretFile struct {
 	reload.File
 
 	read func(content []byte) (string, error)
-	// owner is the user or client that the secret belongs to, and ownerSetting is the setting that names the owner. If the
-	// secret is in the Kafka properties file and the owner in that file changes, coordsvc refuses to reload the secret.
+	// owner says whose secret this is, for example a user name. ownerSetting is the setting that holds the owner. coordsvc
+	// refuses to reload a secret from the Kafka properties file if that file now names a different owner.
 	ownerSetting, owner string
 }
 

@@ -35,8 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Start sharing the refresh token now, and not at g's first request. By then, another cluster may have exchanged the
-	// token for a new one, and may have forgotten the new token because its own token file changed.
+	// Register g in refreshTokens now, instead of at its first request. Another cluster's grant may share the
+	// refresh token and get a replacement for it. Unless g is registered, that replacement is lost when the
+	// other grant's token file changes.
 	g.sharedRefreshToken()
 	return g, nil
 }

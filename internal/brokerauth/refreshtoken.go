@@ -21,8 +21,8 @@ var refreshTokens = struct {
 	byGrant map[*grant]*refreshToken
 }{byGrant: map[*grant]*refreshToken{}}
 
-// sharedRefreshToken returns g's [refreshToken], or nil if g has no refresh token file. Grants get the same pointer if
-// they have the same endpoint and their files hold the same token.
+// sharedRefreshToken returns the [refreshToken] for the token that is now in g's refresh token file, or nil if g has no
+// such file. Grants with the same endpoint and the same token in their files share one refreshToken.
 func (g *grant) sharedRefreshToken() *refreshToken {
 	fromFile := g.refreshToken()
 	if fromFile == "" {
