@@ -160,8 +160,9 @@ var typeNames = map[int32]string{
 	etypeID.AES128_CTS_HMAC_SHA256_128: "aes128-cts-hmac-sha256-128",
 }
 
-// keyForKDC returns a key from the keytab, trying the KDC's encryption types in order. keyTypes must not be empty. A
-// missing key doesn't pause coordsvc's logins (see refusalPause), because the KDC has not counted a failed login.
+// keyForKDC returns a key from the keytab, trying the KDC's encryption types (keyTypes) in order. keyTypes must not be
+// empty. If no key fits, it returns an error. The KDC has not counted a failed login in that case, so coordsvc may log in
+// again without waiting for refusalPause.
 func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 	key, found := k.firstOf(keyTypes)
 	if found {
