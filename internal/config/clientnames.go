@@ -17,17 +17,16 @@ type settingAt struct {
 	origin Origin
 }
 
-// sameInClient lists settings that match exactly one Kafka client config, so that messages can use the name from the
-// user's client file. Settings that end in -file need no entry. kafka.tls.enabled and kafka.sasl.mechanism are left out,
-// because they also depend on security.protocol.
+// sameInClient lists settings that correspond to exactly one Kafka client config. Messages can call such a setting by its
+// name in the user's client file. Settings that end in -file are treated the same way without being listed.
+// kafka.tls.enabled and kafka.sasl.mechanism don't qualify, because security.protocol also affects them.
 var sameInClient = []string{
 	brokersSetting, "kafka.tls.version", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify",
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,
 }
 
-// noteClientName records what a setting is called in the user's Kafka client file, so that messages can use that name. It
-// records only the settings whose path ends in -file or is listed in sameInClient. The last argument is what messages call
-// the client file, for example "the JAAS file".
+// noteClientName records the name that a setting has in the user's Kafka client file, for use in messages. It does so only
+// if the setting's path ends in "-file" or is in sameInClient. The argument "file" is a phrase such as "the JAAS file".
 func (l *Loaded) noteClientName(s clientfile.Setting, origin Origin, file string) {
 	if strings.HasSuffix(s.Path, "-file") || slices.Contains(sameInClient, s.Path) {
 		l.clientNames[settingAt{s.Path, origin}] = cmp.Or(s.Variable, file+"'s "+s.Key)

@@ -121,8 +121,8 @@ func renamePaths(text string, rename func(path string) string) string {
 	return named.String() + text[done:]
 }
 
-// restOfAddress tells a host name from a setting's path, by matching the text that follows the supposed path. For example,
-// kafka.proxy is not a setting if ".example" or ":9092" comes next.
+// restOfAddress matches the end of an address that begins like a setting's path, such as ".example" in
+// kafka.proxy.example, or ":9092" in kafka.proxy:9092. renamePaths leaves such addresses unchanged.
 var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
 
 // OwnNames rewrites the setting paths in text for this cluster: kafka.tls.ca-file becomes clusters.NAME.tls.ca-file.
@@ -246,8 +246,8 @@ func (l *Loaded) Clusters() []*Loaded {
 }
 
 // Select returns the settings of the cluster with the given name, ignoring case. An empty name selects the cluster in
-// kafka.brokers, or else the only named cluster. If the cluster's settings have mistakes (see [Loaded.Check]), Select
-// returns both the cluster and an error.
+// kafka.brokers. If kafka.brokers is not set, an empty name works only if there is exactly one named cluster. Settings
+// that have mistakes are still returned, together with the error from [Loaded.Check].
 func (l *Loaded) Select(name string) (*Loaded, error) {
 	clusters := l.Clusters()
 	if name == "" && len(clusters) > 0 && (clusters[0].Cluster == "" || len(clusters) == 1) {
@@ -288,6 +288,6 @@ func (l *Loaded) Describe(setting, reason string) error {
 	return inCluster(l.Cluster, &Error{Setting: setting, Origin: l.Origin(setting), Reason: reason})
 }
 
-// inherits reports whether l is a named cluster that doesn't set the setting at path itself. The value may then come from
-// the shared kafka section, and may be meant for other clusters.
+// inherits reports whether l describes a named cluster that has no value of its own for a setting. The value may then come
+// from the shared kafka section, and may be meant for other clusters.
 func (l *Loaded) inherits(path string) bool { return l.Cluster != "" && l.own[path] == nil }

@@ -45,8 +45,9 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// The JAAS file must not turn on GSSAPI if the properties file has security.protocol, which already decides whether to
-	// use SASL. We test kafka.tls.enabled because package clientfile sets it for every valid protocol.
+	// If the properties file has security.protocol, that config decides whether to use SASL, so the JAAS file
+	// must not turn on GSSAPI. To detect security.protocol, look for kafka.tls.enabled, which package
+	// clientfile sets for every valid protocol.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

@@ -25,8 +25,8 @@ type Limit struct {
 
 	// words maps alternative words, in lower case, to the values in OneOf.
 	words map[string]string
-	// separators holds the characters that separate the entries of a list, so an entry can't contain these characters. If
-	// the list is written as a single string instead of a YAML list, commas and line breaks separate entries too.
+	// separators holds the characters at which a list setting is split into entries. A value that is not a YAML list is also
+	// split at commas and line breaks.
 	separators string
 	// spell normalizes a value before it is checked. It applies only if OneOf is nil, and defaults to spelling.Plain.
 	spell func(text string) string

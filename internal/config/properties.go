@@ -16,9 +16,9 @@ const propertiesFile = "kafka.properties-file"
 // maxProperties limits the size of a properties or JAAS file, in bytes. It leaves room for inline certificates.
 const maxProperties = 1 << 20
 
-// relatedSettings lists groups of settings that must come from the same source. For example, a user name from a flag must
-// not be combined with the password from a properties file. The file's values for a group are ignored if the file has the
-// group's first setting, and a source with higher priority has any setting of the group.
+// relatedSettings lists sets of settings that must come from the same source. For example, a user name from a flag must
+// not be combined with the password from a properties file. So if a stronger source, such as a flag, has any setting in a
+// row, the file's values for that whole row are ignored. A row applies only if the file has the row's first setting.
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
@@ -32,8 +32,8 @@ var relatedSettings = [][]string{
 }
 
 // addProperties adds the settings from the properties file and the JAAS file to valuesByPath, with lower precedence than
-// the values already there. It passes clusters to variablesFor, because a named cluster may supply OAuth settings that the
-// properties file lacks.
+// the values already there. The named clusters are needed only to check whether an OAuth login is complete, because they
+// may supply settings that the properties file lacks (see [Loaded.variablesFor]).
 func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []namedCluster) []error {
 	named := valuesByPath[propertiesFile]
 	if named == nil {
@@ -109,7 +109,8 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 		}
 	}
 	// If a stronger source, such as a flag, chooses a keytab or a ticket cache, ignore the file's conflicting Kerberos
-	// settings. A principal alone must not override the file's keytab, or the login would use the default ticket cache.
+	// settings. Setting only the principal must not discard the file's keytab, because the login would then use the default
+	// ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -118,9 +119,9 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 	return overridden
 }
 
-// variablesFor returns the environment variables that override OAuth options in the properties file, as they do in
-// Strimzi's client. If the login is complete without these variables, it adds a warning for each and returns nil, so that
-// they can't break a working login.
+// variablesFor returns the environment variables that should override OAuth options in the properties file. Strimzi's
+// client always applies such variables. coordsvc applies them only if the login settings are otherwise incomplete, so that
+// a variable can't break a working login. It adds a warning for each variable that it ignores for this reason.
 func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
 	const oauth = "kafka.sasl.oauth."
 	has := func(paths ...string) bool {

@@ -9,8 +9,9 @@ import "strings"
 // security says whether connections to a listener need TLS and SASL.
 type security struct{ tls, sasl bool }
 
-// protocols lists Kafka's security protocols. Any other prefix is a custom listener name, which doesn't reveal the
-// protocol.
+// protocols says whether each of Kafka's security protocols uses TLS and SASL. A broker address may begin
+// with one of these names, as in SASL_SSL://host:9093. Any other name before :// is a custom listener name,
+// which doesn't reveal the protocol.
 var protocols = map[string]security{
 	"PLAINTEXT": {}, "SSL": {tls: true}, "SASL_PLAINTEXT": {sasl: true}, "SASL_SSL": {tls: true, sasl: true},
 }

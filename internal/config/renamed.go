@@ -16,7 +16,7 @@ func withOldNames(table []*Setting) []*Setting {
 	return rows
 }
 
-// old returns a table row for the setting's old name, or nil if the setting was never renamed.
+// old returns a copy of the setting under its former name, or nil if the setting was never renamed.
 func (s *Setting) old() *Setting {
 	if s.Formerly == "" {
 		return nil

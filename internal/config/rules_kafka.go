@@ -155,7 +155,8 @@ func (l *Loaded) checkTokenEndpoint(broken brokenRule, unused func([]string, str
 	}
 }
 
-// needs reports a mistake if the setting at path differs from its default, but the other setting doesn't.
+// needs checks that one setting (path) is used only together with another (other), and reports a mistake if not. A setting
+// counts as used if it differs from its default.
 func (l *Loaded) needs(broken brokenRule, path, other string) {
 	if l.isNonDefault(path) && !l.isNonDefault(other) {
 		broken(path, "it needs %s", other)

@@ -15,10 +15,9 @@ import (
 // check the range of a number that is written as a string.
 func JSONSchema() string { return jsonSchema(table) }
 
-// FileSchema returns the text of docs/coordsvc.schema.json. This schema has all settings of JSONSchema, plus the settings
-// that only the command-line client uses, such as server and token-file. These extra settings can hide an indentation
-// mistake: if auth.token-file loses its indentation, the line is still valid as the client's token-file. So the Helm chart
-// uses JSONSchema instead.
+// FileSchema returns the text of docs/coordsvc.schema.json. That is JSONSchema plus the settings that only the
+// command-line client uses, such as server and token-file. The Helm chart uses JSONSchema, because FileSchema can miss an
+// indentation mistake: it would accept an unindented auth.token-file as the client's token-file.
 func FileSchema() string { return jsonSchema(table, terminalTable...) }
 
 func jsonSchema(table []*Setting, terminal ...*Setting) string {

@@ -46,12 +46,12 @@ func (s *Setting) withoutSecret(err error, value raw) error {
 
 var plainName = regexp.MustCompile(`^[\pL\d_. -]*$`)
 
-// mayBeSecret reports whether an unknown YAML key may be a secret or part of one, so that an error must not show it. A
-// secret can become a key by accident: YAML reads password=SECRET as a single key, and it reads RET in {password:
-// SEC,RET} as a key without a value.
+// mayBeSecret reports whether an unknown YAML key could contain secret text, in which case errors must not show the key. A
+// typo can turn a secret into a key. For example, password=SECRET is parsed as one key. In {password: abc,xyz}, the comma
+// makes xyz a key without a value.
 //
-// There are two signs that a key is harmless: it looks like a name, and it is close to a known key. A key with a value
-// needs one of these signs to be shown. A key without a value needs both.
+// To count as harmless, a key with a value must look like a name or be close to a known key. A key without a value must
+// meet both conditions.
 func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	if len(key) > 64 || !plainName.MatchString(key) || redact.Needed(key) {
 		return true
@@ -97,8 +97,8 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // hideSecret keeps a misplaced secret out of the output. It is called after the raw value v has been assigned to the
 // setting s, and handles two cases.
 //
-// If s takes a file path, the user may have given a secret instead. So hideSecret replaces the setting's value with a
-// redacted one, before an error can show it. A path that exists still works, because redact.Path leaves it unchanged.
+// If the setting takes a file path, the user may have given a secret by mistake. So hideSecret redacts the value before an
+// error can show it. A path that exists is left unchanged, and still works.
 //
 // If s is a text setting and v is unquoted YAML that spans several lines, hideSecret makes [Loaded.Entries] show only the
 // first line, because the later lines may be a wrongly indented secret.

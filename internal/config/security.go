@@ -1,7 +1,8 @@
 package config
 
-// A need is a rule that one setting requires another. It is broken if need.given (the setting is in use) and need.missing
-// (its requirement isn't met) are both true. The error message is then need.reason.
+// A need is a rule that one setting requires another. For example, tls.enabled requires tls.cert-file. If
+// the first setting is in use (given) and its requirement isn't met (missing), checkSecurity reports an
+// error with the text in reason.
 type need struct {
 	setting string
 	given   bool
