@@ -91,8 +91,9 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline is like setValue, but for a secret or a certificate that is written in the properties file itself. It keeps
-// the text for File.Text, and points the given setting, such as kafka.sasl.password-file, at the properties file.
+// setInline translates a config whose value is a secret or a certificate, and reports whether it found the config. Unlike
+// setValue, it doesn't copy the value into the setting. The setting, such as kafka.sasl.password-file, gets the path of
+// the properties file instead, and [File.Text] returns the value.
 func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {

@@ -30,8 +30,8 @@ type Variable struct {
 	option, value string
 }
 
-// Variables returns the environment variables that would change the login if Strimzi's client read this file. environ
-// has the form of os.Environ.
+// Variables returns the variables in environ with which Strimzi's OAuth library would override this file's login options.
+// It leaves out variables that would change nothing. environ has the form of os.Environ.
 func (f *File) Variables(environ []string) []Variable {
 	set := make(map[string]string)
 	for _, variable := range environ {
@@ -44,9 +44,9 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Keep a variable only if it changes the login. Its value must differ from the file's value. If the file has none, the
-		// value must be neither empty nor what coordsvc does anyway (see equivalentValues). But an empty endpoint
-		// identification algorithm always counts as a change, because it turns off the host name check.
+		// Skip a variable that would not change the login. Such a variable repeats the file's value or, if the file has none,
+		// is empty or matches what coordsvc does anyway (see equivalentValues). Never skip an empty endpoint identification
+		// algorithm, because it turns off the host name check.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})

@@ -31,9 +31,9 @@ var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // parse returns the entries of a properties file by name. If a name is repeated, the last entry wins.
 //
-// Java and librdkafka both use name=value lines, but only Java has escapes and multi-line values. parse normally follows
-// Java's rules. It follows librdkafka's rules for a config that only librdkafka knows, and for every line of a file that
-// was written for librdkafka (see isLibrdkafka).
+// parse normally follows Java's rules, which allow escapes and multi-line values. librdkafka has neither. So parse takes a
+// value literally if the property is specific to librdkafka, such as sasl.password, or if the whole file was written for
+// librdkafka (see isLibrdkafka).
 func parse(content []byte) (map[string]entry, error) {
 	text, err := decode(content)
 	if err != nil {

@@ -71,8 +71,8 @@ func (t *translator) tokenEndpoint() {
 	}
 }
 
-// orderedNames returns the alternative names of one config in order of precedence, for [translator.find]. strimziOption
-// comes first if the file uses Strimzi's callback handler, and last otherwise.
+// orderedNames lists the names under which one config may appear, in the order in which [translator.find] should try them.
+// Strimzi's name for the config comes first if the file uses Strimzi's callback handler, and last otherwise.
 func (t *translator) orderedNames(strimziOption string, others ...string) []string {
 	if t.isStrimzi() {
 		return append([]string{option(strimziOption)}, others...)
@@ -80,9 +80,9 @@ func (t *translator) orderedNames(strimziOption string, others ...string) []stri
 	return append(others, option(strimziOption))
 }
 
-// secret translates one of Strimzi's token options, such as oauth.access.token, to the setting at path, and
-// reports whether it found a token. If the same option with the suffix ".location" names a readable file,
-// that file takes precedence.
+// secret translates one of Strimzi's token options to the coordsvc setting with the given path, and reports whether it
+// found a token. For example, for the name oauth.access.token, it prefers the file named by oauth.access.token.location.
+// If there is no such readable file, it uses the value of oauth.access.token itself.
 func (t *translator) secret(path, name string) bool {
 	if e, ok := t.find(option(name + ".location")); ok {
 		if _, ok := t.readOptionalFile(e); ok {

@@ -70,9 +70,9 @@ func (e *Error) Error() string {
 	return text
 }
 
-// Read translates a Kafka client's properties file to coordsvc's settings, and returns the mistakes in the file too.
-// The caller passes both the file's path and its content. It may also pass environment variables from File.Variables,
-// which override the options of the login module.
+// Read translates a Kafka client's properties file to coordsvc's settings, and also returns the mistakes in the file. To
+// let environment variables override the options of the login module, call Read twice: get the variables from the first
+// result with [File.Variables], and pass them to the second call.
 func Read(path string, content []byte, variables ...Variable) (*File, []*Error) {
 	entries, err := parse(content)
 	if err != nil {
@@ -106,8 +106,8 @@ type translator struct {
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// activePrefixes selects the configs that warnAboutEntries may warn about, by the prefix of their names. The prefixes
-	// depend on the file's security protocol and SASL mechanism. For example, "ssl." is included if the file uses TLS.
+	// activePrefixes holds name prefixes that depend on the file's security protocol and SASL mechanism, such as "ssl." if
+	// the file uses TLS. warnAboutEntries warns about an unused config only if it has one of these prefixes.
 	activePrefixes []string
 }
 

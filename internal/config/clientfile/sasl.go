@@ -14,7 +14,8 @@ const (
 	mechanisms      = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM or GSSAPI"
 )
 
-// sasl translates the login. protocol is the security.protocol entry, which asked for SASL.
+// sasl translates the file's SASL configs into coordsvc's kafka.sasl settings. The argument protocol is the file's
+// security.protocol entry.
 func (t *translator) sasl(protocol entry) {
 	t.activePrefixes = append(t.activePrefixes, loginPrefixes...)
 	mechanism, ok := t.find("sasl.mechanism", "sasl.mechanisms")
@@ -71,9 +72,9 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the config names to read for one credential: the Java name (first), plus the librdkafka name (second) if
-// it has the same value. Reading the duplicate avoids a warning that it is unused. The librdkafka name is not a fallback,
-// because that could combine one client's user name with the other's password.
+// orSame returns the config names to read for one credential. It always returns the Java name (first). It adds the
+// librdkafka name (second) only if both have the same value, to avoid a warning that the duplicate is unused. Falling back
+// to the librdkafka name could combine one client's user name with the other's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
 		return []string{first, second}

@@ -57,8 +57,8 @@ func shownName(name string) string {
 	return redact.Mark
 }
 
-// shownVariable is a stricter shownName for environment variables. It also hides a word that has lower-case letters but no
-// underscore or dot, because that is more likely a password than a variable.
+// shownVariable is like shownName, but for the name of an environment variable. It also hides a name such as "hunter2",
+// which has lower-case letters but no underscore or dot, because that is probably a password.
 func shownVariable(name string) string {
 	if name != strings.ToUpper(name) && !strings.ContainsAny(name, "_.") {
 		return redact.Mark
@@ -68,8 +68,8 @@ func shownVariable(name string) string {
 
 var (
 	plainName = regexp.MustCompile(`^[\w.-]{1,80}$`)
-	// startOfSecret matches a config name in which a word such as "password" is not followed by a dot. The first submatch
-	// ends with that word. The second submatch is the rest, which is the secret itself if the user forgot the "=".
+	// startOfSecret splits a config name after a word such as "password", unless a dot follows that word. If the user forgot
+	// the "=", as in "ssl.key.passwordhunter2", the second submatch is the secret.
 	startOfSecret = regexp.MustCompile(`^(.*(?:password|passphrase|[sS]ecret(?:AccessKey)?|[tT]oken|assertion))([^.].*)?$`)
 	knownOption   = regexp.MustCompile(`^(aws[A-Z]|oauth\.|ssl\.|sasl\.|client(Id|Secret)$|username$|password$|scope$|(try|use)FirstPass$|(store|clear)Pass$)`)
 )
