@@ -104,8 +104,8 @@ func byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
 		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
-		// If Kafka denies access to a key, or the key doesn't exist, the API's advice contains the key's name. Don't
-		// compare such advice, because each key would then get its own section.
+		// Ignore the advice for keys that Kafka denies access to, and for keys that don't exist. Their advice contains the
+		// key's name, so comparing it would put each key into its own section.
 		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist {
 			return order
 		}

@@ -158,7 +158,8 @@ func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysRespo
 
 	switch {
 	// Don't show "Page x of y" if either number is uncertain. x is unknown if the request has a page token. y may be too
-	// high if the response has gaps, because the total may then include keys that the access policy hides.
+	// high if the response says that keys are missing (its Gaps field), because the total can include keys that the access
+	// policy hides.
 	case token != "", next != "" && len(resp.GetGaps()) > 0:
 		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":

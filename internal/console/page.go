@@ -119,8 +119,9 @@ func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
 // result. It is also the timeout of calls that must not delay the page.
 const slowAfter = 300 * time.Millisecond
 
-// askOrSendTop runs the screen's API calls, and returns the result. If they take longer than slowAfter, it normally sends
-// the page's top bar and form ahead of the result, and sets topSent. The HTTP status is then 200, even if the calls fail.
+// askOrSendTop runs the screen's API calls, and returns their result. If the calls are still running after slowAfter, it
+// normally sends the page's top bar and form, so that the user sees something while waiting. topSent reports whether it
+// did. Once the top is sent, the HTTP status is 200, even if the calls fail.
 func (p *page) askOrSendTop(s screen) (a *answer, topSent bool) {
 	// If the cluster was unreachable, use a short timeout, unless the user has set one. The cluster may be back, but if
 	// not, the user should learn that quickly.

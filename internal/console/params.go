@@ -79,8 +79,9 @@ func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.Ca
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))
 }
 
-// verdictTimeout returns the timeout to set in an OkToStop or IsWhole request: the timeout that req already has, or else
-// the time until ctx's deadline. Pass the original context, not the longer one from withExtraSecond.
+// verdictTimeout returns the timeout to set in an OkToStop, IsWhole or ListPartitions request. It keeps req's timeout if
+// there is one, and otherwise returns the time left until ctx's deadline. Don't pass the context from
+// [page.withExtraSecond], because the timeout must not include that second.
 func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
 	if given := req.GetTimeout(); given != nil {
 		return given

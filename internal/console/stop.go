@@ -66,8 +66,8 @@ type keyAtRisk struct {
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
-		// The form disables the checkbox of a broker that has left the cluster. The exception is when the whole cluster is
-		// unreachable, because the broker may then have returned without coordsvc noticing.
+		// A broker that has left the cluster gets a disabled checkbox. This doesn't apply while the whole cluster is
+		// unreachable, because coordsvc can't tell then whether the broker has returned.
 		hasLeft := withNode(p.brokers.GetDeparted(), node) != nil && !p.isUnreachable()
 		neverSeen := b != nil && b.GetHost() == ""
 		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || hasLeft})
@@ -228,9 +228,9 @@ func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
 
 const shownAtRisk = 8
 
-// addKeysAtRisk adds one link per key type, which leads to the keys in the partitions atRisk. It also adds a
-// table of up to shownAtRisk groups from those partitions, active groups first. It returns what coordsvc
-// could not check while listing the groups.
+// addKeysAtRisk shows which keys belong to the given partitions. It adds a link to the full list for each key type, and a
+// table of up to shownAtRisk groups, with the active groups first. It returns the facts that coordsvc could not check
+// while listing the groups.
 func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partitions) []*coordsvcv1.Gap {
 	for _, kind := range listedKinds {
 		if n := atRisk.of(kind).keys(); n > 0 {

@@ -27,8 +27,8 @@ func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 // coordsvc could not check. Gaps with the same cause or the same remedy share one entry.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap *coordsvcv1.Gap) bool {
-		// A gap that the response's summary already mentions is dropped, because the page shows that summary. But a gap about
-		// a missing ACL is kept, because the summary lacks the command that grants the ACL.
+		// Drop a gap that the summary on the page already mentions. Keep it if it is about a missing ACL, because the summary
+		// lacks the command that grants the ACL.
 		return gap.GetInSummary() && gap.GetMissingAcl() == nil
 	})
 	if len(gaps) == 0 {
@@ -84,7 +84,8 @@ func needsAttention(gap *coordsvcv1.Gap) bool {
 
 func needsWildcard(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl().GetResourceName() == "*" }
 
-// commandsOf returns the commands that grant the gaps' missing ACLs, one per line and without duplicates.
+// commandsOf returns the commands that grant the ACLs that coordsvc needs for the gaps (facts that it could not check).
+// The result has one command per line, without duplicates.
 func commandsOf(gaps []*coordsvcv1.Gap) string {
 	var commands []string
 	for _, gap := range gaps {
@@ -109,8 +110,8 @@ func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
 	return facts
 }
 
-// grantOnTopics returns one kafka-acls.sh command that grants DESCRIBE and DESCRIBE_CONFIGS on the topics in the gaps'
-// MissingAcl fields.
+// grantOnTopics returns one kafka-acls.sh command that grants DESCRIBE and DESCRIBE_CONFIGS on several topics. Each gap (a
+// fact that coordsvc could not check) names one of the topics in its MissingAcl field.
 func (p *page) grantOnTopics(gaps []*coordsvcv1.Gap) string {
 	args := []string{"--operation", "DescribeConfigs"}
 	if n := slices.IndexFunc(gaps, needsWildcard); n >= 0 { // a wildcard ACL covers all other topics too
