@@ -173,8 +173,8 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 	}, time.Minute, time.Millisecond)
 
 	stopped.Store(true)
-	// Wait until the pool has noticed that the stopped brokers have left the cluster. It can't notice that in the scene
-	// "gone", where no broker responds, or in "cut-off", where broker 1 still lists itself in its Metadata.
+	// Wait until the pool sees that the stopped brokers have left the cluster. In two scenes it never will: in "gone" no
+	// broker responds, and in "cut-off" broker 1 still lists itself in its Metadata.
 	if s.name != "gone" && s.name != "cut-off" {
 		require.Eventually(t, func() bool {
 			unknown := int32(1000)
