@@ -143,9 +143,9 @@ func addObserver(node int32, current bool) func(int32, kafkawire.Response) {
 	}
 }
 
-// playMigration simulates brokers in ZooKeeper mode, which may be migrating to KRaft. They answer
-// ListPartitionReassignments with the given error code. During a migration, brokers forward that request to the controller
-// quorum. So the error code tells coordsvc whether there is a quorum, and whether the quorum works.
+// playMigration simulates brokers in ZooKeeper mode that answer ListPartitionReassignments with the given error code.
+// During a migration to KRaft, brokers forward that request to the controller quorum, so coordsvc uses it to test the
+// quorum. For example, ErrRequestTimedOut simulates a migration whose quorum is down.
 func playMigration(ofQuorum kafkawire.ErrorCode) func(int32, kafkawire.Response) {
 	const leaderAndIsr = 4
 	return func(_ int32, resp kafkawire.Response) {
@@ -168,7 +168,8 @@ func hideFour(node int32, resp kafkawire.Response) {
 	editPartitions(resp, func(_ string, p *kafkawire.MetadataPartition) { p.OfflineReplicas = []int32{4} })
 }
 
-// hideFourAndTopics is like hideFour, but also simulates that coordsvc is not allowed to describe some topics.
+// hideFourAndTopics leaves broker 4 out of Metadata, as hideFour does. It also simulates ACLs that hide some
+// topics from coordsvc.
 func hideFourAndTopics(node int32, resp kafkawire.Response) {
 	hideFour(node, resp)
 	if m, ok := resp.(*kafkawire.MetadataResponse); ok && len(m.Topics) == 0 {
