@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// Shown selects the outcomes of a broker stop that the user should see. If the stop is safe and keeps the controller
-// quorum, it returns all of them. Otherwise it returns only the harmful ones, because a prediction such as "broker 3 takes
-// over" is unreliable: broker 3 may be down, or Kafka may be unable to elect it.
+// Shown selects which predictions of an ok-to-stop response to show to the user. If the stop is safe and keeps the
+// controller quorum, it returns all of them. Otherwise it returns only the predicted failures. Good news such as "broker 3
+// takes over" is then unreliable, because broker 3 may be down, or Kafka may be unable to elect it.
 func Shown(resp *coordsvcv1.OkToStopResponse) []*coordsvcv1.StopOutcome {
 	if resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE && !resp.GetBreaksQuorum() {
 		return resp.GetOutcomes()
