@@ -129,8 +129,8 @@ func (c *Client) connectionFailure(ctx context.Context, err error) error {
 	}
 }
 
-// foreignResponse returns the error for a response that coordsvc did not write. It never quotes the
-// body, in which a proxy may repeat the token.
+// foreignResponse returns the error for an HTTP response that came from a proxy or another server instead of coordsvc. The
+// error never quotes the body, because a proxy may repeat the bearer token there.
 func (c *Client) foreignResponse(response *http.Response, body []byte) error {
 	code, contentType := response.StatusCode, response.Header.Get("Content-Type")
 	what := strings.TrimSpace(fmt.Sprintf("HTTP %d %s", code, http.StatusText(code)))
