@@ -39,9 +39,9 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pageFactor multiplies memoryPerByte for a console page. A page needs more memory than an API call, because
-// its HTML contains several escaped copies of each key. The size limit for a page's request body is the
-// API's limit divided by pageFactor.
+// pageFactor is how many times more memory a console page reserves per request byte than an API call (see memoryPerByte).
+// A page needs more because its HTML contains several escaped copies of each key. The size limit for a page's request body
+// is smaller than the API's by the same factor.
 const pageFactor = 4
 
 // reservePage reserves the memory for one of the API calls that a console page makes.

@@ -42,8 +42,8 @@
 //     (memory.go). If the RPC returns a list, add it to service.IsList.
 //
 // If you skip step 3 or step 4, the code doesn't compile. A test fails if the access rule (step 5) or a limit (step 7) is
-// missing. REST reads the fields of a request from the URL query or the JSON body, according to their types in the .proto
-// file. REST can't read nested messages, except Duration.
+// missing. When you design the request in step 1, avoid nested messages other than Duration, because REST can't read them.
+// REST parses the fields from the URL query or the JSON body, according to their types in the .proto file.
 //
 // If you add a field to the result of a lookup, also add it to internal/apicodec, which encodes those results by hand.
 //

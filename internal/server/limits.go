@@ -85,8 +85,8 @@ const (
 // server reads any of it. A fixed size doesn't slow down long messages, because grpc-go enlarges the window for a message
 // that the server has begun to read.
 //
-// Connections have a maximum age, so that clients behind a load balancer find new instances. When a connection reaches
-// that age, its calls get more than MaxTimeout to finish, which is normally enough for a unary call.
+// Connections have a maximum age, so that clients behind a load balancer find new instances. At that age, the calls in
+// flight get a grace period slightly longer than MaxTimeout, which normally lets unary calls finish.
 func grpcLimits(cfg Config) []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxRecvMsgSize(maxOtherMessageBytes),
@@ -142,8 +142,8 @@ func newLimiter(cfg Config) *limiter {
 type permit struct {
 	limits *limiter
 	memory reservation
-	// leaveShare stops counting the call toward the shares. A share is a limit for one cluster or for expensive calls (see
-	// shares.go). leaveShare is nil if the call doesn't count toward any share.
+	// leaveShare frees what the call has taken from its shares, and is nil if the call uses none. A share is the part of the
+	// server's limits that one cluster, or the expensive calls, may use (see shares.go).
 	leaveShare func()
 }
 
@@ -197,8 +197,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// A console page makes several API calls with one permit. The previous call may still count against the limits for
-			// its cluster and its kind of call (see shares.go), so release that share first.
+			// A console page makes several API calls with one permit. Stop counting the previous call toward the limits in
+			// shares.go, before this call is counted.
 			permit.endShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit

@@ -92,7 +92,8 @@ func (m *memory) limitFor(call int64) int64 {
 	return m.max
 }
 
-// A reservation is the number of bytes that one call has taken from the memory limit for all calls. It must be released.
+// A reservation holds the bytes that one call has taken from the memory that all calls share. Its owner must call release
+// to give them back.
 type reservation struct {
 	of       *memory
 	taken    int64

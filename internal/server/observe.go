@@ -61,8 +61,7 @@ func tracing(t *telemetry.Tracing) step {
 		defer func() { span.End(code, reason) }()
 		resp, err = handler(ctx, req)
 
-		// Record the keys only after handler has returned. The request is read by the admission step, which runs
-		// inside handler.
+		// Don't record the keys earlier, because req is empty until the admission interceptor fills it in, inside handler.
 		if keyType, keys := requestedKeys(req); keys != nil {
 			span.Asked(keyType, len(keys))
 		}

@@ -43,10 +43,9 @@ func restCallOf(ctx context.Context) *restCall {
 	return c
 }
 
-// admit counts this HTTP request against the limit on calls in flight, and returns its permit. A console page makes
-// several API calls, which all get the same permit. The permit is held until ServeHTTP has written the response, because
-// the response occupies memory until then. A refused call may give up its permit sooner (see
-// [restCall.releasePermitEarly]).
+// admit counts this HTTP request against the limit on calls in flight, and returns its [permit]. A request is counted only
+// once, even if it is for a console page that makes several API calls. The permit is normally held until ServeHTTP has
+// written the response, which occupies memory until then. For the exception, see [restCall.releasePermitEarly].
 func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	if c.permit == nil {
 		c.permit, err = l.admit()
@@ -64,8 +63,8 @@ func (c *restCall) releasePermitEarly() {
 	}
 }
 
-// read implements unreadRequest. It fills c.request from the query of a GET, or from the body of a POST. For a console
-// page, which builds its own API requests, it only checks limits and reserves memory.
+// read fills c.request from the query of a GET or the body of a POST, and implements unreadRequest. The console fills in
+// its API requests itself, so for a console page, read only checks limits and reserves memory.
 func (c *restCall) read(_ context.Context, l *limiter, memory *reservation) error {
 	if c.isConsolePage {
 		return c.reservePage(l, memory)

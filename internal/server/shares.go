@@ -85,9 +85,9 @@ func (s *shares) of(cluster string) *clusterShare {
 	return share.(*clusterShare)
 }
 
-// sharing returns the interceptor that keeps one cluster, or one kind of call, from using up the server's limits. It
-// refuses a call that doesn't fit into its share (see the table at [shares]). An inspection (an expensive call, such as
-// OkToStop) may also have to queue for up to half of its timeout. [permit.release] gives back what the call has taken.
+// sharing returns the interceptor that keeps one cluster, or one kind of call, from using up the server's capacity. It
+// refuses a call that would exceed the limits described at [shares]. An expensive call, such as OkToStop, may wait in a
+// queue for up to half of its timeout. The call counts against the limits until [permit.release] runs.
 func sharing(s *shares) step {
 	reserve := service.Reserve(s.reserveKeptList)
 	return step{
