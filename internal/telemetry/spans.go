@@ -22,9 +22,9 @@ func (t *Tracing) Traced(ctx context.Context) bool {
 	return trace.SpanContextFromContext(ctx).IsSampled()
 }
 
-// Batch implements service.Tracer. One batch of lookups can serve calls from many traces, but a span has only one parent.
-// So the batch's span is a child of the first call's span, and is linked in both directions with the span of each
-// given call.
+// Batch implements service.Tracer. It starts the span for a batch of lookups. A batch can serve many calls, but a span has
+// only one parent, so the parent is the span of calls[0]. Links in both directions connect the batch's span with the span
+// of each given call.
 func (t *Tracing) Batch(ctx context.Context, calls []context.Context, keyType kafkawire.KeyType, keys int) (batch context.Context, done func([]service.Result)) {
 	links := make([]trace.Link, len(calls))
 	for i, call := range calls {

@@ -174,9 +174,9 @@ func (t *Tracing) Call(ctx context.Context, fullMethod, protocol, requestID stri
 	return ctx, CallSpan{span}
 }
 
-// These are the old names of attributes that OpenTelemetry has changed. Dashboards still search for the old names, so
-// spans carry them in addition to the new ones. The attribute rpc.method can't be sent both ways, because only its format
-// changed. Spans use its new format, which includes the service name.
+// OpenTelemetry has replaced these attributes, but dashboards still search for them. So spans carry both the old and the
+// new attributes. There is no old name for rpc.method, because OpenTelemetry changed only its value, which now includes
+// the service name. Spans carry only the new value.
 const (
 	oldRPCSystem     = "rpc.system"
 	oldRPCService    = "rpc.service"
