@@ -54,8 +54,8 @@ var oddities = []oddity{
 	{isQuoted, "has quotes", asIs + "remove the quotes unless they are part of the key"},
 }
 
-// listOddities lists the signs of a mistake in keys that were read one per line. The check for a comment comes first,
-// because only the first match counts, and a comment may contain commas or quotes too.
+// listOddities lists the signs of a mistake in keys that were read one per line. A key is reported only for the first sign
+// that it matches. So isComment comes first, because a line that starts with # may also contain commas or quotes.
 var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", ListAdvice}}, oddities)
 
 // jsonOddities lists the signs of a mistake in keys that came from a JSON array. It adds a check for line breaks to the
@@ -107,8 +107,8 @@ func isRow(key string) bool {
 	return strings.ContainsAny(key, "\t,;|") && strings.TrimSpace(key) != "" || strings.Contains(strings.TrimSpace(key), "  ")
 }
 
-// headers lists common titles for a column of keys. spelling.Choose ignores letter case and separators when it compares
-// them.
+// headers lists common titles for a column of keys. One spelling of each is enough, because isHeader ignores letter case
+// and separators.
 var headers = []string{"group", "groups", "group-id", "consumer-group", "transactional-id", "key", "keys"}
 
 // isHeader reports whether a line is one of the column titles in headers. In an upper-case line such as "GROUP TOPIC
