@@ -58,9 +58,8 @@ var (
 // Path returns a file path in a form that is safe to show, because users sometimes give a secret where a path is
 // expected. A path that exists is returned unchanged. Otherwise, Path replaces the part that doesn't exist with Mark.
 //
-// If the value is clearly a path, however, Path keeps the part that doesn't exist, and hides only what [Text] would hide.
-// Two kinds of value are clearly paths: those that end in a known extension such as .pem, and those that begin with a
-// directory and continue with ordinary file names.
+// The exception is a value that is clearly a path, in which Path hides only what [Text] would hide. Such a value ends in a
+// known extension such as .pem, or consists of a directory followed by ordinary file names.
 func Path(path string) string {
 	if path == "" || exists(path) {
 		return path
