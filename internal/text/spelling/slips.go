@@ -74,7 +74,8 @@ var (
 	allSlips = []slip{{1, 0}, {0, 1}, {1, 1}, swap}
 )
 
-// fits reports whether a and b each have at least as many bytes as this kind of typo affects.
+// fits reports whether both names are long enough to contain this kind of typo. For example, a swap needs
+// two bytes in each.
 func (s slip) fits(a, b Folded) bool { return s.a <= len(a) && s.b <= len(b) }
 
 func swapped(a, b Folded) bool { return a[0] == b[1] && a[1] == b[0] }
