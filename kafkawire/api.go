@@ -68,8 +68,8 @@ type api struct {
 // SaslHandshake stops at v1, because Kafka will never add a later version (KAFKA-9577).
 //
 // OffsetFetch starts at v2, which added an error code for the whole group. With that error code, even a request without
-// topics shows whether the broker coordinates the group. OffsetFetch, ListTransactions and DescribeConfigs stop below
-// Kafka's newest versions, which add nothing that we need. Brokers still support the highest versions listed here.
+// topics shows whether the broker coordinates the group. Kafka has later versions of OffsetFetch, ListTransactions and
+// DescribeConfigs, but they add nothing that we need, and current brokers still accept ours.
 //
 // ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We don't send v0, because a v0 request makes a Kafka
 // 4.1 broker log errors. The broker logs one error for each partition that it loaded after its last metadata change.
@@ -129,9 +129,9 @@ func (k APIKey) flexible(v Version) bool {
 	return a != nil && v >= a.flexible
 }
 
-// Supported returns the versions of an API that this package encodes and decodes, or an empty range if it doesn't
-// support the API. Use [Negotiate] to choose the version to send, and note that some brokers drop the connection if they
-// get an ApiVersions request above v3.
+// Supported returns the versions of an API that this package encodes and decodes, or an empty range if it doesn't support
+// the API. Use [Negotiate] to choose the version to send. For ApiVersions, the highest version is not always safe: some
+// brokers drop the connection if the request is above v3.
 func Supported(key APIKey) VersionRange {
 	if a := key.api(); a != nil {
 		return a.versions

@@ -34,8 +34,8 @@ func (c *codec) optionalString(field string, p **string) {
 	}
 }
 
-// omittedString checks the length of a string that is not written, usually because the version lacks the field. This
-// way, a string that is too long fails to encode in every version.
+// omittedString checks the length of s without writing it. Call it for a field that is left out, usually because the
+// version lacks it, so that an overlong string is an error in every version.
 func (c *codec) omittedString(field, s string) { c.check.string(field, s) }
 
 func (c *codec) strings(field string, p *[]string) {

@@ -1,8 +1,7 @@
 package kafkawire
 
-// The methods in this file are for wire fields that the Go message doesn't keep. A decoder skips the field without
-// allocating. An encoder writes the argument named value. Methods without that argument write zero, an empty array or
-// null.
+// The methods in this file handle wire fields that the Go message doesn't keep. When decoding, they skip the field without
+// allocating. When encoding, they write the given value, or zero, an empty array or null if they take no value.
 
 func (c *codec) unusedBool(field string, value bool)   { c.bool(field, &value) }
 func (c *codec) unusedInt8(field string, value int8)   { c.int8(field, &value) }

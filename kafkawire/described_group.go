@@ -37,9 +37,9 @@ const (
 	minGroupMember    = 1 + 1 + 1 + 1 + 1 + 1 + 1
 )
 
-// groups encodes or decodes the array Groups in the response of DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe
-// or StreamsGroupDescribe. The callback handles the fields of one group, and uses s for the members' subscriptions and
-// assignments.
+// groups encodes or decodes the Groups array of a DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe or
+// StreamsGroupDescribe response. For each group, it resets s and runs the callback, which encodes or decodes that group's
+// fields. When decoding, the summary that s has collected becomes the group's Assignment.
 func (s *assignmentSums) groups(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
 	// By default, decoded strings point into one copy of the whole message. Copy each string separately here, so that
 	// the members' metadata and assignments, which can be large, don't stay in memory.

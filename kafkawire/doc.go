@@ -52,9 +52,9 @@ package kafkawire
 // array is encoded as a uvarint with the value length+1.
 //
 // Most messages have a method named fields, which both encodes and decodes the body. It calls the codec once for each
-// field (see codec.go and the other codec_*.go files). The headers and FindCoordinator don't use the codec, because it
-// would slow down every lookup. So for a new version of FindCoordinator, do steps 2.3 to 2.5 below in check(), Encode()
-// and Decode().
+// field (see codec.go and the other codec_*.go files). The headers and FindCoordinator are encoded and decoded by hand,
+// because the codec would slow down every lookup. So for FindCoordinator, make the changes of steps 2.3 to 2.5 below in
+// check(), Encode() and Decode().
 //
 // To add a version of a message:
 // 1. Raise its version range in the table of api.go, and set its first flexible version if it gets one

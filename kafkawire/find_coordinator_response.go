@@ -64,8 +64,8 @@ const minCoordinator = 1 + 4 + 1 + 4 + 2 + 1 + 1
 // APIKey returns [APIKeyFindCoordinator].
 func (*FindCoordinatorResponse) APIKey() APIKey { return APIKeyFindCoordinator }
 
-// Like [FindCoordinatorRequest], this response has no fields method for a codec, but calls the checker, the writer and the
-// reader directly. Every lookup decodes this response, and a codec would take about 10% longer for one coordinator.
+// Like [FindCoordinatorRequest], this response is encoded and decoded without a [codec], for speed. Every lookup decodes
+// this response, and a codec would take about 10% longer for a single coordinator.
 
 func (m *FindCoordinatorResponse) check(v Version) error {
 	c := checker{message: "FindCoordinatorResponse", version: v}
@@ -136,7 +136,8 @@ func (m *FindCoordinatorResponse) DecodeFor(src []byte, v Version, keys int) err
 	return m.decode(src, v, 2*keys+1)
 }
 
-// DecodeSharing calls DecodeFor, or Decode if keys is nil. Below v4, it also sets the coordinator's Key to keys[0].
+// DecodeSharing fills m from src, the response to a request with the given keys. It works like DecodeFor, or like Decode
+// if keys is nil. A response below v4 contains no key, so DecodeSharing sets the coordinator's Key to keys[0].
 //
 // Deprecated: use DecodeFor. The last argument has no effect.
 func (m *FindCoordinatorResponse) DecodeSharing(src []byte, v Version, keys []string, _ *Hosts) error {

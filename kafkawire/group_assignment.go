@@ -27,9 +27,9 @@ type GroupAssignment struct {
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
 	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
 	Stray *StrayAssignment
-	// Owned holds the assigned partitions of a classic group by topic name, sorted and without duplicates. It has an entry
-	// for each topic in the Topics field that a member subscribes to. A partition counts only if its owner subscribes to the
-	// topic. Encode ignores Owned, and assigns consecutive partitions instead.
+	// Owned maps a topic name to the partitions that the topic's subscribers own, sorted and without duplicates. It is set
+	// only for a classic group, and has an entry for each topic in Topics that has a subscriber. Encode ignores Owned, and
+	// assigns consecutive partitions instead.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
 	// that the group has more than that.
@@ -100,8 +100,8 @@ func (s *assignmentSums) start(a *GroupAssignment) {
 	clear(s.positions)
 }
 
-// startMember prepares s for the group's member at index i. During encoding, s.Members may be too short to have that
-// index. In that case, this member and all later members are written without a subscription or partitions.
+// startMember makes the member at index i the current member. When encoding, the group may have more members than
+// s.Members describes. The extra members are written without a subscription or partitions.
 func (s *assignmentSums) startMember(i int) {
 	s.index = i
 	s.subscribed = topicSet{}
@@ -182,8 +182,8 @@ func (s *assignmentSums) topicNames(c *codec, field string) {
 	}
 }
 
-// pattern encodes or decodes the regular expression that a member subscribes to. A decoder keeps only the first pattern
-// that it finds in the group.
+// pattern encodes or decodes a member's topic subscription regex. If several members of a group have a regex, decoding
+// keeps only the first one.
 func (s *assignmentSums) pattern(c *codec, field string) {
 	if c.decoding && s.Pattern != "" {
 		c.unusedNullableString(field)
@@ -229,9 +229,9 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions encodes or decodes an array of partition numbers. Encoding writes *count consecutive numbers, starting
-// at first. Decoding adds the array's length to *count. If kept is not nil, the numbers are collected in *kept. The result
-// is the highest number plus one, or 0 for an empty array.
+// countPartitions encodes or decodes an array of partition numbers, and returns the highest number plus one, or 0 for an
+// empty array. To encode, it makes up *count numbers: first, first+1, and so on. To decode, it adds the array's length to
+// *count. It also appends the numbers to *kept, unless kept is nil.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {

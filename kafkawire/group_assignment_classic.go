@@ -21,7 +21,8 @@ func (s *assignmentSums) classicSubscription(c *codec, field string) {
 	}
 }
 
-// addSubscribed makes sure that s.Owned has an entry for each topic in s.Topics that the current member subscribes to.
+// addSubscribed adds the current member's subscribed topics to s.Owned, so that a topic appears there even if none of its
+// partitions is assigned. It skips topics that are not in s.Topics.
 func (s *assignmentSums) addSubscribed() {
 	for n, topic := range s.Topics {
 		if _, known := s.Owned[topic.Name]; known || !s.subscribed[n] {
@@ -62,9 +63,9 @@ func (c *codec) embedded(field string) codec {
 	return inner
 }
 
-// consumerMessage encodes or decodes a subscription or an assignment, which is nested in a bytes field of c (see
-// [codec.embedded]). The callback handles the fields after the version number. Decoding ignores any further fields,
-// because they differ between versions. Encoding writes v0.
+// consumerMessage encodes or decodes a subscription or an assignment. The message is nested in a bytes field of c, and
+// inner is its codec (see [codec.embedded]). The callback handles the fields that we need, which follow the version
+// number. Decoding ignores the rest of the message, because it differs between versions. Encoding writes v0.
 func (s *assignmentSums) consumerMessage(c, inner *codec, fields func()) {
 	switch {
 	case c.decoding && !s.unreadable && inner.r.left() > 0:
