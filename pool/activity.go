@@ -140,8 +140,8 @@ func (a *activity) silentFor(now int64) time.Duration {
 	return time.Duration(max(0, now-max(a.waitingSince.Load(), a.throttledUntil.Load())))
 }
 
-// silence returns the longest time that the broker has kept a request or a dial waiting since its last response. Unlike
-// silentFor, it includes dials, and requests that have already timed out or failed.
+// silence returns the longest wait for the broker since the broker last responded. Unlike silentFor, it also counts dials,
+// and requests that have already timed out or failed.
 func (a *activity) silence(now int64) time.Duration {
 	return max(a.silentFor(now), time.Duration(a.longestUnanswered.Load()), a.unansweredFor(now))
 }

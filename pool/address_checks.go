@@ -36,12 +36,12 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach runs f concurrently for each of the brokers, and returns when all have finished. If that takes too long (see
-// checkTimeout), forEach closes k.done early, so that a slow broker doesn't hold up those who wait for the check k.
+// forEach does the work of the check k: it runs f concurrently for each broker, and returns when all calls have finished.
+// If a broker is slow (see checkTimeout), it closes k.done early, so that the check's waiters can go on.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
-		// Wait longer if an ACL hides the brokers' ids. The pool may then have to infer an id from the keys that the broker
-		// coordinates (see identifyBy), which can take two probes with settlePause in between.
+		// Wait longer if an ACL hides the brokers' ids. The pool may then have to infer a broker's id from the keys that it
+		// coordinates, and confirm the result after settlePause (see identifyBy).
 		if c.IDsDenied() {
 			time.AfterFunc(settlePause+checkTimeout, k.end)
 		} else {
@@ -65,11 +65,11 @@ func (k *check) wait(ctx context.Context) {
 	}
 }
 
-// CheckBootstrap checks whether the bootstrap addresses belong to different clusters. It tries each address once, and then
-// calls [Cluster.CheckBrokerLists], which may take a few seconds. It returns early if ctx ends, and immediately if there
-// is only one address. Once a broker has responded, CheckBootstrap waits about half a second for the other addresses, or
-// longer on a slow link or if an ACL hides the brokers' ids. Later calls don't repeat that wait. [Cluster.AddressProblems]
-// shows the result.
+// CheckBootstrap checks whether the bootstrap addresses belong to different clusters, and [Cluster.AddressProblems] shows
+// the result. It returns early if ctx ends, and immediately if there is only one address. The check has two steps:
+//   - It tries each address once. After the first response, it waits about half a second for the other addresses, or
+//     longer if the link is slow or an ACL hides the brokers' ids. Later calls don't repeat this wait.
+//   - It calls [Cluster.CheckBrokerLists], which may take a few seconds.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBootstrap()
@@ -128,9 +128,9 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
 // cluster id. [identity.verify] calls it.
 //
-// It ignores a response from another cluster, unless addr is a bootstrap address that has not been checked yet. If a
-// bootstrap address moves to another cluster later, [identity.verify] rejects its connections, and the regular checks in
-// visits.go report the move.
+// A response from another cluster is recorded only during the first check of a bootstrap address. If the
+// address later leads to another cluster, [identity.verify] rejects its connections, and the periodic checks
+// in visits.go report the change.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -166,8 +166,8 @@ func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 }
 
 // recheckBootstrap makes the pool ask the bootstrap addresses for their cluster ids again, because the cluster may have
-// been recreated. If the addresses are known to lead to different clusters, their old ids are kept, so that the pool still
-// reports that problem after it switches clusters. The caller holds c.mu.
+// been recreated. It clears the stored ids, unless they differ from each other. Differing ids are a problem that the pool
+// must keep reporting even after it switches clusters. The caller holds c.mu.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {

@@ -23,8 +23,8 @@ import (
 // cluster is a clone of the other, and the pool is not allowed to read the broker configs.
 
 const (
-	// compareAgainAfter is the pause before the pool repeats a [comparison] that failed or found different clusters. After a
-	// comparison that found just one cluster, the pause is normally askAgainAfter.
+	// compareAgainAfter is how long the pool waits to repeat a [comparison] that failed, or that found several clusters. If
+	// the addresses all led to the same cluster, the pool normally waits longer (askAgainAfter).
 	compareAgainAfter = 10 * time.Second
 	compareTimeout    = 5 * time.Second
 	// comparePause is the pause between two reads of the topics, which gives a new topic time to reach all brokers.
@@ -62,8 +62,8 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 }
 
 // checkBrokerLists starts a background [comparison] of the bootstrap addresses if they seem to lead to different clusters.
-// The comparison is repeated periodically, but callers should wait only for the first run. So the result is always that
-// first run, or nil if there is none. The caller holds c.mu.
+// It returns the first comparison of these addresses, or nil if there is none. The pool repeats the comparison
+// periodically, but callers should not wait for the repeats. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -131,8 +131,8 @@ func (c *Cluster) compare(suspects []*broker) {
 
 	m.problem = problem
 	if problem == nil && c.IDsPaused() {
-		// While [Cluster.IDsPaused] is true, the pool reads no broker configs, so the comparison may have missed a difference.
-		// Repeat it when that pause ends.
+		// The comparison may have missed a difference, because the pool has briefly stopped reading broker configs (see
+		// [Cluster.IDsPaused]). Compare again when that pause ends.
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
@@ -276,15 +276,15 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises looks up p's node id in a broker list, and reports whether the address there is one of p.listeners. If so,
-// the list may describe p's own cluster, as seen through another listener.
+// advertises reports whether the list gives one of p.listeners as the address of broker p.node. Such a list may come from
+// p's own cluster, as seen through another listener.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether the two profiles seem to mean different brokers by the id p.node. That is the case if both
-// broker lists have the id, but only p's list gives an address from p.listeners. If neither list gives such an address,
-// the result is false, because a proxy is probably rewriting addresses.
+// contradicts reports whether other.brokers seems to use the id p.node for a different broker: it lists that id with an
+// address that is not in p.listeners. The result is false unless p's own broker list does match p.listeners, because
+// otherwise a proxy is probably rewriting addresses.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
@@ -305,9 +305,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// The broker lists share no address. That is a sign of two clusters, unless the lists could come from two listeners of
-	// one cluster. In that case they would have a node id in common, and both profiles would have a cluster id: Kafka
-	// versions without cluster ids allow only one listener per security protocol.
+	// The broker lists share no address, which suggests two clusters. But they could also come from two listeners of one
+	// cluster, if they share a node id and both profiles have a cluster id. (Kafka versions without cluster ids allow only
+	// one listener per security protocol.)
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

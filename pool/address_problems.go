@@ -115,8 +115,8 @@ func (p *AddressProblem) continues(old AddressProblem) bool {
 // movedToOtherCluster checks whether the bootstrap addresses have moved: at least one now leads to another cluster, and
 // none leads to ours. If so, it returns a slice with a single AddressProblem, and otherwise nil. The caller holds c.mu.
 //
-// The pool deliberately keeps using the old cluster. If it switched, a rolling restart script could stop a broker of the
-// old cluster because the new cluster looks healthy.
+// After such a move, the pool deliberately doesn't switch to the new cluster. Otherwise a rolling restart script could see
+// that the new cluster is healthy, and stop a broker of the old one.
 func (c *Cluster) movedToOtherCluster() []AddressProblem {
 	ours := c.id.id.Load()
 	if ours == nil {
@@ -161,13 +161,13 @@ func clustersAt(byCluster map[string][]string) string {
 
 const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the clusters section of the settings."
 
-// differentIDs returns one problem if the bootstrap addresses have different cluster ids, and otherwise nil.
-// address_mixed.go handles separate clusters that have the same id. The caller holds c.mu.
+// differentIDs returns one problem if the bootstrap addresses report different cluster ids, and otherwise nil. It can't
+// detect two clusters that share an id; address_mixed.go does that. The caller holds c.mu.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// With discovery off, skip addresses that have no open connection, because their cluster ids may date from before the
-		// cluster was recreated. In that mode the pool clears the stored ids only if a broker asks it to rebootstrap.
+		// A stored cluster id is outdated if the cluster has been recreated since. With discovery off, the pool clears these
+		// ids only if a broker asks it to rebootstrap, so trust only the addresses that have an open connection.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}
@@ -341,9 +341,9 @@ func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	return advice
 }
 
-// discoveryOffProblem returns a problem if the pool can't reach the given node because broker discovery is off, and
-// otherwise nil. That can happen when Metadata lists the node, but the pool is connected through a bootstrap address that
-// no broker advertises. The caller holds c.mu.
+// discoveryOffProblem explains that the pool can't reach a node because broker discovery is off: Metadata
+// lists the node, but the pool dials only the bootstrap addresses. It returns nil if that doesn't seem to be
+// the cause. The caller holds c.mu.
 func (c *Cluster) discoveryOffProblem(resp *kafkawire.MetadataResponse, node int32) *AddressProblem {
 	m := slices.IndexFunc(resp.Brokers, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node && dialable(&m) })
 	e := slices.IndexFunc(c.brokers, func(b *broker) bool { return b.isAlias() && b.node.Load() == kafkawire.NoNode && b.sharedBy == nil })

@@ -22,8 +22,8 @@ import (
 //  3. A broker serves only the groups that it coordinates. So the pool finds a group that the broker serves, and gets the
 //     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
-// askAgainAfter is how long the pool avoids one of the methods above after Kafka has refused it. The pause is long because
-// Kafka logs each denial. The pool also normally waits this long to repeat a [comparison] that found only one cluster.
+// askAgainAfter is how long the pool avoids method 1 or 3 above after Kafka has denied it. The wait is long because Kafka
+// logs each denial. It is also the usual wait before the pool repeats a [comparison] that found only one cluster.
 const askAgainAfter = 10 * time.Minute
 
 // checkAgainAfter is how long the pool stops asking for broker ids after a failure that may be temporary.
@@ -205,8 +205,8 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 
 // acquireIdentified acquires a connection, and also returns the id of the broker at its other end, or NoNode.
 //
-// Some servers close the connection when they are asked for their id. So after two failures, the pool stops asking for a
-// while (see [Cluster.IDsPaused]), and acquireIdentified tries once more without asking.
+// Some servers close the connection when asked for their id. So after two failed attempts, acquireIdentified pauses the
+// pool's requests for ids (see [Cluster.IDsPaused]), and makes a last attempt without asking.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {
 	for attempt := 1; ; attempt++ {
 		lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)

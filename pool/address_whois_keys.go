@@ -14,20 +14,20 @@ import (
 // come from one connection, so this works even if the broker's metadata is stale.
 
 const (
-	// settlePause is how long identifyBy waits before it double-checks a broker that seems to have the wrong id. Right after
-	// a partition has moved, the old leader may still serve the partition, but already name the new leader as the
-	// coordinator. identifyBy would then mistake the old leader for the new one. The pause gives the move time to finish.
+	// settlePause is how long identifyBy waits before it double-checks an unexpected broker id. The pause lets a leader
+	// change finish. During the change, the old leader may still serve a key while it names the new leader as the
+	// coordinator, so identifyBy would mistake it for the new leader.
 	settlePause = 500 * time.Millisecond
-	// inferredFor limits the remaining lifetime of a connection that seems to lead to the wrong broker. The pool has only
-	// inferred that broker's id from its keys, so it should soon check the id again on a new connection.
+	// inferredFor limits the remaining lifetime of a connection on which identifyBy has found an unexpected broker id. That
+	// id is only inferred from coordinator lookups, so the pool should soon check again on a new connection.
 	inferredFor = time.Minute
 )
 
 // madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default.
 //
-// Kafka picks a group's partition by the name's Java hash code, modulo 50. The last letters 'a' to 'y' give 25 consecutive
-// hash codes. Changing the letter before them from 'a' to 'z' adds 25 × 31 to each code, which is 25 modulo 50, and so
-// covers the other 25 partitions.
+// Kafka picks a group's partition by the name's Java hash code, modulo 50. The names that end in "aa" to "ay" have 25
+// consecutive hash codes. For those that end in "za" to "zy", each code is higher by 25 × 31, which is 25 modulo 50, so
+// they cover the other 25 partitions.
 var madeUpGroups = func() (keys []string) {
 	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
@@ -75,8 +75,9 @@ type keyEvidence struct {
 	denied  bool  // an ACL denied a probe
 }
 
-// identifyBy finds out a broker's id from the keys that the broker coordinates. A partition that has just moved can make
-// the result wrong, so identifyBy returns an unexpected id only if a second check, after settlePause, confirms it.
+// identifyBy finds out a broker's id from the keys that the broker coordinates. The result can be wrong right after a
+// partition has moved. So if the id is not the expected one, identifyBy checks again after settlePause. It returns an
+// unexpected id only if both checks agree.
 func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	first, err := l.probeKeys(ctx, expected, t, keys)
 	if err != nil || first.node == expected || first.node == kafkawire.NoNode {
@@ -146,9 +147,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 	return seen, nil
 }
 
-// coordinators returns the node id of each key's coordinator, or NoNode for a key whose lookup returns an error code. Pass
-// only keys that the broker is known to serve, which proves that their internal topic exists. If that topic were missing,
-// the lookup would make Kafka create it.
+// coordinators returns the node id of each key's coordinator, or NoNode if the key's lookup returns an error
+// code. A lookup makes Kafka create the internal topic if it is missing. To rule that out, pass only keys
+// that the broker is known to serve.
 func (l *Lease) coordinators(ctx context.Context, t kafkawire.KeyType, keys []string) ([]int32, error) {
 	if len(keys) == 0 {
 		return nil, nil

@@ -32,8 +32,8 @@ var errReplaced = errors.New("a new connection has replaced this one")
 // firewall has dropped. Without the ping, the request could get stuck, and hold up the requests queued behind it (see
 // [lane]).
 //
-// A ping costs much time on a slow link. It is skipped if the connection has responded during this lease, or within the
-// last two round trips (at most a second). Ordinary lookups skip it too.
+// A ping is expensive on a slow link, so ordinary coordinator lookups never send one. Other requests skip the ping if the
+// connection has responded during this lease, or within the last two round trips (at most a second).
 func (l *Lease) needsPing(kind requestKind) bool {
 	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // unlike a lookup, this Metadata request may need a ping
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
@@ -129,9 +129,9 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew repeats an unanswered request on a new connection. If it gets a response, and the old connection stays silent
-// for another oldConnGrace, it returns the new connection. Otherwise it returns nil. The caller cancels ctx when the old
-// exchange ends.
+// tryOnNew repeats an unanswered request on a new connection, and returns that connection if it should replace the old
+// one. That is the case if the new connection gets a response, and the old one still has none oldConnGrace later.
+// Otherwise the result is nil. The caller cancels ctx when the request on the old connection ends.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {

@@ -76,8 +76,8 @@ type Config struct {
 	// wait gets an error immediately. Default 1024. Callers with a context from [Yielding] are counted separately.
 	MaxWaiters int
 
-	// TLS returns the TLS configuration, and is called for each new connection. If the result has no ServerName, the
-	// certificate must be valid for the broker's host. Nil means plaintext.
+	// TLS is called for each new connection, and returns its TLS configuration. If the configuration has no ServerName, the
+	// certificate must be valid for the broker's host. If this field is nil, connections use plaintext.
 	TLS func() *tls.Config
 
 	// SASL says how connections authenticate. Nil means that they do not.
@@ -110,10 +110,10 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler makes the pool try to block at most one request handler thread in the whole cluster while ZooKeeper is
-	// down. A request that waits for ZooKeeper keeps blocking its thread even if its connection is lost, so a retry would
-	// block a second thread. After such a loss, the pool therefore refuses all requests that need ZooKeeper (see the
-	// function [OneHandler] for how long). If this field is false, the pool tries again, possibly after a pause.
+	// OneHandler makes the pool try not to tie up more than one request handler thread in the cluster while ZooKeeper is
+	// down. A request that waits for ZooKeeper occupies a thread even after its connection is lost, so a retry would occupy
+	// another. If OneHandler is true, such a lost connection makes the pool refuse all requests that need ZooKeeper. The
+	// function [OneHandler] says for how long. If the field is false, the pool tries again, possibly after a pause.
 	OneHandler bool
 
 	// SettingNames rewrites error texts, so that a program can replace the names of coordsvc's settings, such as

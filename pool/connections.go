@@ -269,7 +269,7 @@ func (c *Cluster) whyRemoved() closeReason {
 	return closedRemoved
 }
 
-// lookupFailed updates b's health after a caller's request has failed, whether or not it was a FindCoordinator request. If
+// lookupFailed updates b's health after a caller's request has failed. Despite the name, the request can be of any API. If
 // the broker is to blame for several failures in a row, the pool avoids it for a while.
 func (c *Cluster) lookupFailed(b *broker, cn *conn, err error) {
 	if !c.exchangeFailed(b, cn, err) {

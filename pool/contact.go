@@ -30,9 +30,9 @@ type Contact struct {
 	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
 	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].
 	LastRefused time.Time
-	// DialError is the broker's latest error if the last dial failed, and nil otherwise. The error may come from a request
-	// after that dial. While the field Worked is false, a dial also counts as failed if the broker closes the connection
-	// without responding.
+	// DialError is nil unless the last dial failed. It holds the broker's latest error, which may be from a later request
+	// rather than from the dial. Until the field Worked is true, a connection that the broker closes without responding
+	// counts as a failed dial too.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
@@ -76,8 +76,8 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 // DialTime returns how long the last successful dial took, including TLS and the login.
 func (c *Cluster) DialTime() time.Duration { return time.Duration(c.dialTook.Load()) }
 
-// lostAfter is how long a dial that is still in progress may go unanswered before [Cluster.Lost] reports the broker. To
-// allow for a slow link, twice [Cluster.DialTime] is added. The wait doesn't apply to a dial that has already failed.
+// lostAfter is how long a dial may hang before [Cluster.Lost] reports the broker. Lost waits an extra 2 ×
+// [Cluster.DialTime], to allow for a slow link. It doesn't wait if the dial has already failed.
 const lostAfter = 2 * time.Second
 
 // A LostBroker is a broker that the pool has reached before, and cannot reach now.

@@ -46,8 +46,8 @@ type counters struct {
 	renewals, failedRenewals atomic.Int64 // SASL re-authentications
 }
 
-// dial counts a finished dial by its result. An error without a kind means that the pool canceled the dial, and counts
-// as Closed.
+// dial counts a finished dial under the [ErrorKind] of its error. If an error has no ErrorKind, the pool has canceled the
+// dial, so it counts as Closed.
 func (n *counters) dial(err error) {
 	kind := KindOf(err)
 	if err != nil && kind == 0 {

@@ -239,9 +239,9 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr str
 	c.noteProblems()
 }
 
-// keepOmitted keeps the healthy brokers that a Metadata response omits, because one response may be stale. They are
-// dropped once a response from a second address omits them too. keepOmitted adds them to listed, the set that the pool
-// will keep. The argument sender is the address that this response came from.
+// keepOmitted adds the healthy brokers that a Metadata response omits to listed, the set that the pool will keep. One
+// response may be stale, so a healthy broker is dropped only when responses from two addresses omit it. The argument
+// sender is the address that the response came from.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted
@@ -306,8 +306,8 @@ func (c *Cluster) forgetCluster() {
 	c.noProbesUntil.Store(0)
 }
 
-// keepOnly removes the brokers that are not in the given set. Bootstrap addresses stay, but no longer count as discovered.
-// The caller holds c.mu.
+// keepOnly removes from the pool every broker that is not in listed. If such a broker is a bootstrap address, it stays,
+// but loses its node id and no longer counts as discovered. The caller holds c.mu.
 func (c *Cluster) keepOnly(listed map[*broker]bool) {
 	c.discovered = len(listed)
 	c.brokers = slices.DeleteFunc(c.brokers, func(b *broker) bool {

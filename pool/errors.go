@@ -101,6 +101,6 @@ func WithSettingNames(err error, text string) string { return kafkaconn.NamedLik
 // "..." if there is more.
 func Excerpt(message string) string { return kafkaconn.Excerpt(message) }
 
-// WithSettingNames rewrites a text with the function [Config.SettingNames], which replaces the names of coordsvc's
-// settings with the program's own names. If that function is nil, the text stays unchanged.
+// WithSettingNames applies [Config.SettingNames] to text, so that a setting such as kafka.brokers appears under the name
+// that the user knows. If Config.SettingNames is nil, the text stays unchanged.
 func (c *Cluster) WithSettingNames(text string) string { return c.connections.Named(text) }

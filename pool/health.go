@@ -39,7 +39,8 @@ import (
 //   - The request may be slow even on a healthy broker (see kinds.go), and the connection wasn't lost.
 //
 // Times such as "1 s, 2 s, ... 30 s" are backoffs: the wait doubles with each consecutive failure until it reaches the
-// last value, and has up to 20% jitter. The table's 0.5 s becomes half of the request timeout, if that is shorter.
+// last value, and has up to 20% jitter. In the row "a response has been due for 0.5 s", the limit is at most half of the
+// request timeout.
 
 // These are the backoffs from the table above.
 var (
@@ -102,9 +103,9 @@ func (h *health) unhealthy(now int64) bool {
 // mayDial reports whether a dial may begin.
 func (h *health) mayDial(now int64) bool { return now >= h.noDialUntil }
 
-// dialSucceeded records a new connection. wasAccepted says whether, on this connection, the broker has authenticated us or
-// answered a request other than ApiVersions. ApiVersions alone proves little, because a listener that requires SASL
-// answers that request even without a login, and closes the connection at the next one.
+// dialSucceeded records a new connection. wasAccepted is true if the broker has accepted our login on this connection, or
+// has answered a request other than ApiVersions. ApiVersions doesn't count, because a SASL listener answers it without a
+// login, and then closes the connection at the next request.
 func (h *health) dialSucceeded(wasAccepted bool) {
 	h.accepted = h.accepted || wasAccepted
 	if h.accepted || h.failedDials == 0 {
@@ -112,7 +113,8 @@ func (h *health) dialSucceeded(wasAccepted bool) {
 	}
 }
 
-// accept records that the broker has shown that it will serve us, for example by accepting our login.
+// accept records that the broker has shown that it will serve us, for example by accepting our login (see
+// [kafkaconn.Conn.Accepted]).
 func (h *health) accept() {
 	if !h.accepted {
 		h.accepted = true
@@ -141,8 +143,8 @@ func (h *health) dialFailed(kind ErrorKind, hasConnections bool, now int64) {
 // connectionLost notes that the broker's connections were closed. The next dial decides whether the broker is healthy.
 func (h *health) connectionLost() { h.connected = false }
 
-// closedWithoutResponse records that the broker closed a connection instead of responding. If the broker has never
-// authenticated us or answered a request other than ApiVersions, this counts as a failed dial, and the result is true.
+// closedWithoutResponse records that the broker closed a connection instead of responding, and reports whether that counts
+// as a failed dial. It counts only if the broker has never accepted us (see [health.accept]).
 func (h *health) closedWithoutResponse() bool {
 	if !h.accepted {
 		h.failedDials++

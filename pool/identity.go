@@ -29,10 +29,11 @@ type identity struct {
 // the cluster. Generation takes no lock.
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
-// MaySwitch reports whether the pool may be about to switch to another cluster. The pool can switch when it starts over
-// from the bootstrap addresses, either at a broker's request or after 15 seconds without any response. MaySwitch is true
-// from then until the pool finds a cluster. If the cluster id is known, it is already true after 7.5 seconds without a
-// response, because a retried request could reach the new cluster. It takes no lock.
+// MaySwitch reports whether the pool may be about to switch to another cluster. It takes no lock.
+//
+// The pool starts over from the bootstrap addresses at a broker's request, or after 15 seconds without any response.
+// MaySwitch is true from that moment until the pool has found a cluster. If the cluster id is known, MaySwitch turns true
+// earlier, after 7.5 seconds without a response, because a retried request could reach the new cluster.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2

@@ -12,7 +12,8 @@ import (
 // or transaction commits. An invented id has no commits to wait for.
 const MadeUpKey = "coordsvc-probe"
 
-// A wait says what may delay a request inside a broker. Higher values do more harm to the broker.
+// A wait says what may delay a request inside a broker. The values are ordered by how much the waiting request can harm
+// the broker, from least to most.
 type wait uint8
 
 const (
@@ -22,7 +23,8 @@ const (
 	forZooKeeper             // the request holds a thread for as long as ZooKeeper is down
 )
 
-// A requestKind is a row of the table requestKinds. It says how the pool treats an API's requests, or some of them.
+// A requestKind says how the pool treats one kind of request, for example whether a slow response is normal. It is a row
+// of the table requestKinds.
 type requestKind struct {
 	api kafkawire.APIKey
 	// only is an optional filter: the row applies to a request only if this function returns true. A row without a filter
@@ -37,9 +39,9 @@ type requestKind struct {
 	likePing bool
 }
 
-// requestKinds has at least one row for each API that a lease can send, and the first matching row applies. The rows
-// are based on Kafka 0.10.2 to 4.2. To choose the waits value for a new row, read how Kafka's source handles the
-// request, both with ZooKeeper and with KRaft. docs/operations.md must list each API.
+// requestKinds says how the pool treats each request. The first matching row applies. Every API that a lease can send
+// needs a row here, and an entry in docs/operations.md. The rows are based on Kafka 0.10.2 to 4.2. To choose a new row's
+// "waits" value, read how Kafka's source handles the request, both with ZooKeeper and with KRaft.
 var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyFindCoordinator}, // waits only if Kafka must create an internal topic, see [Lease.ExpectZooKeeper]
 	{api: kafkawire.APIKeyAPIVersions, likePing: true},
@@ -69,8 +71,8 @@ var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyReadShareGroupStateSummary, waits: inQueue, slow: true},
 }
 
-// kindOf returns the kind of the request in reqs that can do the most harm to the broker. A request that isn't in
-// requestKinds is assumed to block a broker thread. Hints on the lease, such as [Lease.ExpectZooKeeper], take precedence.
+// kindOf looks up each request in requestKinds, and returns the kind that can do the most harm to the broker. An unlisted
+// request is assumed to block a broker thread. [Lease.ExpectZooKeeper] and [Lease.ExpectSlow] override the table.
 func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	for n, req := range reqs {
 		api := req.APIKey()
@@ -98,8 +100,8 @@ func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
 }
 
-// isFromYieldingCaller reports whether the lease's caller has low priority (see [Yielding]). The pool accepts large
-// Metadata responses for such callers, because they can limit their own memory use with an [Admit] function.
+// isFromYieldingCaller reports whether the lease's caller has low priority (see [Yielding]). Such a caller can limit its
+// own memory use with an [Admit] function, so the pool allows it larger Metadata responses.
 func isFromYieldingCaller(l *Lease, _ kafkawire.Request) bool { return l.yields }
 
 func isForBrokerConfigs(_ *Lease, req kafkawire.Request) bool {

@@ -39,8 +39,8 @@ func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
 }
 
 // newZooKeeperLane returns the lane (a one-at-a-time queue) for requests that need ZooKeeper. All brokers share this lane.
-// isCommand is true if coordsvc runs as a one-off command, not as a server. The lane's errors don't suggest rerunning such
-// a command, because each run would block one more broker thread while ZooKeeper is down.
+// If coordsvc runs as a server, the error for an overdue request suggests restarting coordsvc. A one-off command
+// (isCommand) gets no advice to run again, because each run would block another broker thread while ZooKeeper is down.
 func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
@@ -73,10 +73,10 @@ type oneHandlerKey struct{}
 // OneHandler returns a context whose requests block at most one of the brokers' request handler threads while ZooKeeper is
 // down. It is for background work. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. After any such loss,
-// requests that use this context and need ZooKeeper are refused for 30 seconds (firstPause). If the lost request was
-// already slow (see slowAfter), they are refused with no time limit. In both cases, they are allowed again as soon as
-// another caller finds that ZooKeeper works, or the affected broker leaves the cluster.
+// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. So after any caller has
+// lost such a request, the pool refuses this context's requests that need ZooKeeper. The refusal lasts 30 seconds
+// (firstPause), or indefinitely if the lost request was already slow (see slowAfter). It ends as soon as another caller
+// finds that ZooKeeper works, or the affected broker leaves the cluster.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }
@@ -90,7 +90,8 @@ func (c *Cluster) WaitsForZooKeeper() bool {
 	return ln.isSlow() || ln.pause > 0
 }
 
-// exchangeIn waits until no other request is in the lane ln, and then sends the requests and reads their responses.
+// exchangeIn waits for its turn in a [lane] (a one-at-a-time queue), and then sends the requests and reads
+// their responses.
 func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, error) {
 	oneHandler := l.cluster.cfg.OneHandler || ctx.Value(oneHandlerKey{}) != nil
 	entered := l.beginWait(ctx, waits.Lane, x.api())
@@ -109,8 +110,8 @@ func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, erro
 	return done, err
 }
 
-// forgetRequests is called when b has left the cluster. Unanswered requests to b then no longer hold back other requests.
-// The caller holds c.mu.
+// forgetRequests stops waiting for b to answer its outstanding requests, so that they no longer block a [lane]. Call it
+// when b has left the cluster. The caller holds c.mu.
 func (c *Cluster) forgetRequests(b *broker) {
 	c.zooKeeper.forget(b)
 	for _, ln := range b.lanes {

@@ -101,9 +101,9 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // that kind has gone unanswered for too long, Exchange returns an error that wraps an [OverdueError]. If the broker is
 // throttling coordsvc, a timeout wraps a [QuotaError].
 //
-// The first exchange on a lease normally tests a connection that has been idle, and replaces it if a firewall has silently
-// dropped it. FindCoordinator, DescribeAcls and DescribeCluster get this test only if the caller uses [Yielding] or
-// [Lease.ExpectZooKeeper].
+// The connection may have been dropped silently by a firewall while it was idle. So the first exchange on a lease normally
+// tests an idle connection, and replaces it if necessary. FindCoordinator, DescribeAcls and DescribeCluster requests skip
+// the test, unless the caller uses [Yielding] or [Lease.ExpectZooKeeper].
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)

@@ -21,10 +21,11 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns a FindCoordinator request that may be blocking a broker thread, or nil if there is none. This
-// is a request that was sent after [Lease.ExpectZooKeeper], and whose sender gave up or whose connection was lost. The
-// pool may pause all other requests that need ZooKeeper because of it. If the pool has extended that pause after repeated
-// connection losses, UnansweredLookup doesn't return the lost request.
+// UnansweredLookup returns the FindCoordinator request that may be blocking a broker thread, or nil if there is none. The
+// request was sent after [Lease.ExpectZooKeeper], and then its sender gave up or its connection was lost. Meanwhile, the
+// pool may pause other requests that need ZooKeeper.
+//
+// A request whose connection was lost is no longer returned once repeated losses have lengthened the pause.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -37,9 +38,10 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 	return ln.lookup
 }
 
-// ForgetLookup tells the pool that a request from [Cluster.UnansweredLookup] is not blocking a broker thread, so requests
-// that need ZooKeeper may resume. Call it only if the broker at lookup.Addr reports that the internal topic for
-// lookup.KeyType exists. That is enough, because FindCoordinator blocks a thread only while the broker creates this topic.
+// ForgetLookup ends the pause that a lookup from [Cluster.UnansweredLookup] has caused, so that requests
+// that need ZooKeeper can resume. Call it only if the broker at lookup.Addr reports that the internal topic
+// for lookup.KeyType exists. The lookup is then harmless, because FindCoordinator blocks a broker thread
+// only while that topic is being created.
 func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -55,9 +57,9 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the lane's last lost request was a FindCoordinator, which could be why the lane is
-// refusing requests. It returns false once repeated connection losses have made the pause longer than firstPause. The
-// caller holds ln.mu.
+// pausesForLookup reports whether the last request that lost its connection in this [lane] was a FindCoordinator. Such a
+// loss can make the lane refuse requests for a while. The result is false if repeated losses have extended that pause
+// beyond firstPause. The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

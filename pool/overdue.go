@@ -28,28 +28,28 @@ const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker. A large
 	// request gets extra time (see [lane.isSlow]).
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter is how long a request may go unanswered before the callers behind it in its lane get an error. Large
-	// requests and slow links get extra time (see [lane.startTimer]). A request that doesn't need ZooKeeper becomes overdue
-	// only after its own caller has given up, because its size alone could explain the delay.
+	// overdueAfter is how long a request may go unanswered before it is overdue, and the callers behind it in its lane get
+	// an error. Large requests and slow links get extra time (see [lane.startTimer]). A request that doesn't need ZooKeeper
+	// may be slow just because it is large, so it is never overdue while its own caller is still waiting.
 	overdueAfter = time.Second
-	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
-	// multiplies the pause by pauseFactor, until a response shows that the cause is gone. The pause grows this fast
-	// because each retry can block another broker thread. Even a day-long outage then blocks fewer than the eight threads
-	// that a broker has by default.
+	// firstPause is how long a [lane] refuses requests after a slow request has lost its connection. The pause is multiplied
+	// by pauseFactor with each further lost connection, until a response shows that the problem is over. It grows quickly
+	// because each retry can block one more broker thread. A broker has eight threads by default, and even the retries of a
+	// whole day can't block them all.
 	firstPause  = 30 * time.Second
 	pauseFactor = 4
 )
 
-// An OverdueError means that the pool is holding back a request, because an earlier, similar request has gone unanswered
-// for too long or has lost its connection. The pool also returns it for a request that was sent and timed out, if
-// ZooKeeper is the likely cause. The error is wrapped in an [Error] whose Kind is [Timeout].
+// An OverdueError means one of two things. Either the pool has not sent a request, because an earlier, similar request has
+// gone unanswered for too long or has lost its connection. Or the pool has sent the request, and it timed out, probably
+// because of ZooKeeper. An OverdueError is wrapped in an [Error] whose Kind is [Timeout].
 type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take.
 	ZooKeeper bool
-	// Final is true if retrying later will not help. The earlier request has lost its connection, and may still be blocking
-	// a broker thread, so the pool won't risk blocking a second thread. Final is set only with [Config.OneHandler], or for a
-	// context from the function [OneHandler].
+	// Final is true if the pool is holding back such requests with no time limit, so waiting and retrying won't help. The
+	// reason is that the earlier request lost its connection but may still be blocking a broker thread, and a retry could
+	// block a second one. Final is set only with [Config.OneHandler], or for a context from the function [OneHandler].
 	Final bool
 
 	text string
@@ -132,8 +132,8 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	return nil
 }
 
-// startTimer arranges for the request in the lane to be marked overdue if it stays unanswered for too long. The caller
-// holds ln.mu.
+// startTimer sets a timer that calls [lane.markOverdue] if the current request of the [lane] stays unanswered for too
+// long. The caller holds ln.mu.
 func (ln *lane) startTimer(b *broker) {
 	sent := ln.sent
 	left := time.Until(sent.Add(overdueAfter + ln.work + ln.allowance))
@@ -210,15 +210,14 @@ func (ln *lane) explain(err error) error {
 // A large request gets extra time (ln.work) before it counts as slow. The caller holds ln.mu.
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter+ln.work }
 
-// isLate reports whether the request in the lane has gone unanswered for so long that an error message may
-// name ZooKeeper as the cause. The threshold is that of isSlow, plus time for the network round trip
-// (ln.allowance). The caller holds ln.mu.
+// isLate reports whether the request in the lane is slow (see isSlow) even after allowing for the network round trip. An
+// error blames ZooKeeper for a timeout or a lost connection only if the request was late. The caller holds ln.mu.
 func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave frees the lane for the next request. Pass true if the response shows that the broker's thread is no longer
-// blocked. That also ends any pause after a lost connection (see [lane.refusal]).
+// leave frees the lane for the next request. The argument "recovered" is true if a response has shown that the broker is
+// not blocked. In that case, leave also ends any pause after a lost connection (see [lane.refusal]).
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -248,8 +247,8 @@ func (ln *lane) stopClock() {
 	ln.sent = time.Time{}
 }
 
-// clearLosses forgets that requests in the lane have lost their connections. That ends the pause during which the lane
-// refuses requests after such a loss. The caller holds ln.mu.
+// clearLosses lets the lane accept requests again, by forgetting the lost connections that made it pause (see
+// [lane.refusal]). The caller holds ln.mu.
 func (ln *lane) clearLosses() {
 	ln.lostAt = time.Time{}
 	ln.pause = 0

@@ -25,23 +25,23 @@ func (c *Cluster) giveWay(ctx context.Context) {
 
 	runtime.Gosched()
 
-	// The lock guards nothing here. We take c.mu only so that this low-priority caller has to wait while other goroutines
-	// are competing for the lock.
+	// We take c.mu only to make this low-priority caller wait behind other goroutines that want the lock. It
+	// guards no data here.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	<-c.givingWay
 }
 
-// mayPace reports whether the pool is allowed to delay a dial for want by up to lateAfter, in the hope that a busy
-// connection becomes free. Only low-priority callers (see [Yielding]) are delayed, and only if enough time would remain
-// for the dial. That rules out a slow link or a short AcquireTimeout.
+// mayPace reports whether the pool may delay a dial for want by up to lateAfter, in the hope that a busy connection
+// becomes free. Only low-priority callers (see [Yielding]) are delayed. They are not delayed if dials are slow or
+// AcquireTimeout is short, because too little time would remain for the dial.
 func (c *Cluster) mayPace(want *Want) bool {
 	return want.yields && c.DialTime() < hedgeAfter && c.cfg.AcquireTimeout >= 2*lateAfter
 }
 
-// defersDial reports whether the waiter w should wait for one of b's existing connections, instead of starting a new dial.
-// That happens only to a low-priority waiter (see mayPace), and only while many dials are in progress. Slow dials don't
-// count, so that dials to dead brokers can't delay dials to other brokers. The caller holds c.mu.
+// defersDial reports whether w should wait for an open connection to b, instead of dialing a new one. Only a low-priority
+// waiter does so (see mayPace), and only while the pool has many dials in progress. Slow dials don't count, so that dead
+// brokers can't delay connections to other brokers. The caller holds c.mu.
 func (c *Cluster) defersDial(w *waiter, b *broker) bool {
 	return w.paced && b.open() > 0 && c.dialing-c.slowDials >= maxBackgroundDials
 }

@@ -29,8 +29,7 @@ type waiter struct {
 	paced   bool // the pool may put off dialing for this caller, see [Cluster.defersDial]; guarded by Cluster.mu
 }
 
-// waitsForOther reports whether w is waiting for one specific broker, and that broker is not the given node. It returns
-// false if the given node is NoNode.
+// waitsForOther reports whether w asks for a node id other than node. It is always false if node is NoNode.
 func (w *waiter) waitsForOther(node int32) bool {
 	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
 }
@@ -203,8 +202,9 @@ func errClosed() error {
 // callers have a separate limit, which grows with the number of brokers (see [Yielding]).
 var ErrTooManyWait = errors.New("too many requests are waiting for a connection")
 
-// exhausted returns an error of kind Exhausted that wraps its argument and adds the pool's connection counts. If a client
-// quota is throttling any connection, the error names the quota instead of the counts. The caller holds c.mu.
+// exhausted returns the error that says that no connection is free. It has the kind Exhausted, and wraps the
+// given cause. Its text shows the pool's connection counts, or blames a client quota if a connection is
+// being throttled. The caller holds c.mu.
 func (c *Cluster) exhausted(what error) error {
 	inUse := 0
 	for _, b := range c.brokers {
@@ -244,7 +244,8 @@ func (c *Cluster) rank(b *broker, want *Want, now int64) int {
 	}
 }
 
-// nextIdle returns the broker whose idle connection suits the caller best, or nil. The caller holds c.mu.
+// nextIdle returns the best broker for want that has an idle connection, or nil. It returns nil rather than fall back to a
+// worse rank (see [Cluster.rank]) when the better brokers are merely busy. The caller holds c.mu.
 func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 	c.rotation++
 	var next *broker
@@ -326,9 +327,9 @@ func (c *Cluster) handOut(node int32) {
 	}
 }
 
-// dialForWaiters starts dials, so that each waiting caller has a connection on the way, if possible. A connection that is
-// re-authenticating counts as on the way, because it will soon be free. A dial that has taken longer than hedgeAfter does
-// not, because another broker may be quicker.
+// dialForWaiters tries to start enough dials to give each waiting caller a connection. It allows for the dials in
+// progress, and for connections that are re-authenticating, which will soon be free. It doesn't rely on a slow dial (see
+// hedgeAfter), because another broker may be quicker.
 func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
 	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
@@ -348,8 +349,8 @@ func (c *Cluster) dialForWaiters(node int32) {
 	}
 }
 
-// dialForSpecificBrokers starts dials for the waiters that need one specific broker, and returns the number of waiters
-// that don't. If a node id is given instead of NoNode, it ignores waiters for other nodes.
+// dialForSpecificBrokers starts dials for the waiters that need one specific broker. It returns how many waiters have a
+// choice of brokers. Unless node is NoNode, it skips the waiters that ask for a different node id.
 func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
@@ -400,8 +401,8 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// failUnservable fails the waiting callers that no broker can serve (see canBeServed). If node is not NoNode, it leaves
-// alone the callers that are waiting for a different node.
+// failUnservable gives an error to each waiting caller that no broker can serve (see canBeServed). It skips callers that
+// asked for a node id other than node. Pass NoNode to check all callers.
 func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {

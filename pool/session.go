@@ -17,9 +17,9 @@ type session struct {
 }
 
 const (
-	// minSession is the shortest SASL session that can be renewed in time, because a broker allows only one authentication
-	// per second on a connection. If a misconfigured broker announces a shorter session, the pool ignores that lifetime and
-	// re-authenticates after renewalPause.
+	// minSession is the shortest SASL session lifetime that the pool honors. A shorter session can't be renewed in time,
+	// because a broker allows only one authentication per second on a connection. If a misconfigured broker announces a
+	// shorter lifetime, the pool re-authenticates after renewalPause.
 	minSession   = time.Second
 	renewalPause = 5 * time.Second
 )

@@ -90,9 +90,9 @@ type discovery struct {
 	// asked lists the addresses that recent refreshes have asked. The next refresh prefers another address, so that the
 	// brokers take turns.
 	asked []string
-	// omittedBy is the address whose Metadata response the pool used last, if the pool kept working brokers that the
-	// response left out. The field omitted lists their addresses. The pool keeps such a broker until it stops responding, or
-	// until a response from another address leaves it out too.
+	// omitted lists the addresses of working brokers that were missing from the last Metadata response that the pool used.
+	// The pool keeps these brokers for now, because one response may be stale (see [Cluster.keepOmitted]). omittedBy is the
+	// address that sent the response, or "" if the list is empty.
 	omittedBy string
 	omitted   []string
 }

@@ -101,10 +101,10 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers returns the status of each discovered broker, and of each bootstrap address that no broker advertises. Such an
-// address may be another name for a discovered broker, and is mainly a fallback for when no discovered broker is
-// reachable. Brokers that share an address all show the state of that address, but only the first of them shows the
-// connection counts.
+// Brokers returns the status of each discovered broker. If several brokers share an address, they all show its state, but
+// only the first shows its connection counts. The result also includes each bootstrap address that no broker advertises,
+// even if it is just another name for a discovered broker. The pool uses these addresses mainly when it can't reach any
+// discovered broker.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()

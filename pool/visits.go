@@ -38,7 +38,7 @@ type visits struct {
 func (c *Cluster) visitBootstrap() {
 	queue := c.brokersWith(func(b *broker) bool { return b.bootstrap })
 
-	// Visits have their own dialers, so that a failed visit doesn't count as a failed dial of the pool.
+	// Use separate dialers for these checks, so that a failed check doesn't count as a failed dial of the pool.
 	connections := c.cfg.connections()
 	connections.Check = c.checkVisited
 	for _, b := range queue {
@@ -63,8 +63,8 @@ func (c *Cluster) visitBootstrap() {
 // A roundState is what one pass over the bootstrap addresses has found so far, see [Cluster.visitRound].
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
-// visitRound makes one pass over the bootstrap addresses in queue, and visits those that [Cluster.beginVisit] selects,
-// such as the ones that have failed. It stops early if a login is refused or [Cluster.Ready] is false.
+// visitRound checks the bootstrap addresses in queue that need a visit (see [Cluster.beginVisit]), such as those that have
+// failed. It stops early if a login is refused or [Cluster.Ready] is false.
 //
 // The result is the queue for the next pass. The visited addresses move to its end, so that every address gets a turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {
@@ -103,8 +103,8 @@ func (c *Cluster) visitRound(queue []*broker) []*broker {
 	return queue
 }
 
-// beginVisit reports whether to check the bootstrap address b in this round. If so, it marks b as being visited, and the
-// caller must call endVisit.
+// beginVisit reports whether the bootstrap address b needs a visit now. A visit is a short-lived connection that checks
+// the cluster id. If the result is true, beginVisit has set b.visiting, and the caller must call endVisit.
 func (c *Cluster) beginVisit(b *broker, round *roundState) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -158,9 +158,9 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited checks that a connection from [Cluster.visit] leads to the expected cluster. Once the pool knows which
-// cluster is at this bootstrap address, checkVisited ignores the broker list in the response, because a load balancer may
-// pick a broker whose list is out of date.
+// checkVisited requests Metadata on a connection from [Cluster.visit], and returns an error if another cluster responds.
+// It records the response's broker list only if the cluster at this bootstrap address was still unknown. Later lists are
+// ignored, because a load balancer may pick a broker whose list is out of date.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata

@@ -12,13 +12,14 @@ import (
 // file keeps visits from repeating a refused login, because repeated failures could lock the account. This file also
 // records the logins of the pool's ordinary dials, but never delays those dials. They have their own backoff in health.go.
 
-// These constants say how long visits pause before they retry refused credentials at an address. The first pause is short,
-// because a new password may not have reached Kafka yet. It grows if the next try is refused too. Visits go straight to
-// the longest pause if no login at the address has ever worked, or if a token endpoint, a KDC or AWS refused the login.
+// After a refused login, the pool's periodic checks of an address (visits) stop trying those credentials for a while. The
+// first pause is short, because a new password may not have reached Kafka yet. If the login is refused again after a
+// pause, the next longer pause follows. The longest pause applies from the start if no login at the address has ever
+// worked, or if the refusal came from a token endpoint, a KDC or AWS.
 //
-// A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure. The
-// second pause is long enough for that reset, and begins after only two failures. That leaves room for the failures of a
-// second coordsvc instance.
+// A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure. So
+// secondLoginPause is longer than 30 minutes. It begins after only two failures, because another coordsvc instance may be
+// adding to the same count.
 const (
 	firstLoginPause  = 2 * time.Minute
 	secondLoginPause = 32 * time.Minute
@@ -35,8 +36,8 @@ type logins struct {
 	byIssuer          bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
 }
 
-// beginPause starts a pause after a refused login. During the pause, a visit logs in at this address only if the password
-// or token has changed (see [Cluster.mayLogIn]).
+// beginPause starts a pause after a refused login. During the pause, [Cluster.visit] logs in at this address only if the
+// password or token has changed (see [Cluster.mayLogIn]).
 func (l *logins) beginPause(now int64) {
 	switch {
 	case l.byIssuer, !l.haveWorked:
@@ -80,8 +81,9 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	return true
 }
 
-// loginSucceeded records a successful login at b. The success may show that credentials refused earlier work now. In that
-// case, it also ends the login pauses at other addresses (see [logins.beginPause]). The caller holds c.mu.
+// loginSucceeded records a successful login at b, and ends b's login pause (see [logins.beginPause]). If b had such a
+// pause, the credentials work again, so the pauses at all other addresses end too. A pause caused by the token endpoint,
+// the KDC or AWS ends in any case. The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}

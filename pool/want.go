@@ -61,14 +61,15 @@ func (c *Cluster) indexNodes() {
 	}
 }
 
-// accepts reports whether b may serve the caller. A broker without an open connection passes the version check, because
-// it may have been upgraded since its last connection.
+// accepts reports whether b has the node id, address and FindCoordinator version that w asks for. The version is checked
+// only if b has an open connection, because otherwise b may have been upgraded since the pool last saw it.
 func (w *Want) accepts(b *broker) bool {
 	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether to choose b over another broker of the same rank (see [Cluster.rank]). A broker that is not in
-// w.Avoid wins, so that a retry goes elsewhere even if all brokers are unhealthy. In a tie, b wins if it is less busy.
+// prefers reports whether b is a better choice than another broker of the same rank (see [Cluster.rank]). If only one of
+// the two is in w.Avoid, that one loses, so that a retry goes elsewhere even if all brokers are unhealthy. Otherwise the
+// result is lessBusy, which says whether b is the less busy of the two.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried
