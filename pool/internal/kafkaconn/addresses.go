@@ -13,8 +13,9 @@ import (
 // A host name may resolve to several addresses, and some of them may drop packets or lead to a broker that hangs. So
 // the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
-// nextAddressAfter is how long the Dialer waits for a slow address before it tries the next one too. To allow for a slow
-// link, it adds twice the duration of its last successful dial, but no more than DialTimeout.
+// nextAddressAfter is the minimum time that the Dialer waits for a slow address before it tries the next one too. To allow
+// for a slow link, the Dialer extends the wait by twice the duration of its last successful dial. That extension is at
+// most DialTimeout.
 const nextAddressAfter = 250 * time.Millisecond
 
 // resolve looks up the host, and returns its IP addresses as host:port, in the order in which to dial them. If d.preferred
@@ -95,9 +96,9 @@ func (d *Dialer) try(ctx context.Context, addresses []string, index int) (a atte
 	return a
 }
 
-// allFailed returns the error for a host whose addresses have all failed. The error normally lists each address with its
-// cause. For its kind and advice, allFailed prefers an address that accepted the connection, because that failure says
-// more than a failed dial.
+// allFailed combines the errors from all addresses of a host into one, which normally lists each address with its cause.
+// The combined error takes its kind and advice from a single failure. A failure after connecting is preferred, because it
+// says more than a failed dial.
 func (d *Dialer) allFailed(addresses []string, errs []error) error {
 	if len(errs) == 1 {
 		return errs[0]

@@ -27,9 +27,9 @@ func AdmitOf(ctx context.Context) Admit {
 	return admit
 }
 
-// admit reads the size of the next response. If the response is large, admit gets memory for it from the context's [Admit]
-// function, and allocates the buffer. A response larger than limit gets no memory, and the frameReader rejects it later.
-// Call decoded once the raw bytes are no longer needed.
+// admit waits for the size of the next response. If the response is large, admit reserves memory for it through the
+// context's [Admit] function, and allocates the buffer. It reserves nothing if the size exceeds limit, because the
+// frameReader will reject that response. Call the returned function once the raw bytes are no longer needed.
 func (c *Conn) admit(resp kafkawire.Response, v kafkawire.Version, limit int) (decoded func(), err error) {
 	err = c.in.fill(sizeLength)
 	c.unanswered = c.in.buffered() == 0

@@ -27,9 +27,9 @@ var (
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge checks the age of a server that has not responded to ApiVersions. It returns noAPIVersions if the
-// server is older than Kafka 0.10. If the server is newer, proveAge tries ApiVersions again in v0, and
-// returns that version if it works.
+// proveAge finds out whether a server that has not responded to ApiVersions is older than Kafka 0.10. For such an old
+// server, it returns the pseudo-version noAPIVersions. For a newer one, it tries ApiVersions again in v0, and returns that
+// version if the request succeeds.
 //
 // proveAge sends two Metadata requests. Version 0 checks that the server is up, and version 1 shows whether it is old (see
 // ageProof). Version 1 alone is not enough, because an old server may close the connection on it, and so seem to be down.
@@ -69,10 +69,9 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess returns the pseudo-version for a server that seems older than Kafka 0.10. That is normally
-// guessedNoAPIVersions, which the Dialer forgets after GuessedFor. If a request has timed out and the server
-// seemed old last time too, it is noAPIVersions. The Dialer remembers that one longer, because each
-// negotiation with such a server delays lookups by seconds.
+// guess returns the pseudo-version for a server that seems older than Kafka 0.10. That is normally guessedNoAPIVersions,
+// which the Dialer forgets after GuessedFor. It is noAPIVersions if the server seemed old last time too and a request has
+// timed out. The Dialer remembers that one longer, because each negotiation with such a server delays lookups by seconds.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		return noAPIVersions
@@ -96,7 +95,8 @@ func (p *ageProof) Decode(src []byte, v kafkawire.Version) error {
 		return nil
 	}
 
-	// Try the layout of v0. Read the topics too, because a damaged v1 response may begin like a v0 response.
+	// Check whether the response is in the v0 format. Decode it including its topics, because the beginning of a damaged v1
+	// response can look like v0.
 	p.isOld = p.DecodeEachTopic(src, 0, func(*kafkawire.MetadataTopic) {}) == nil
 	if p.isOld {
 		return nil

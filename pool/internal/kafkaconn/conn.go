@@ -119,9 +119,9 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited returns two values. since is when the latest wait for a response began. silence is how long the wait had lasted
-// when a read or write failed, or 0 if none has failed. If the broker throttles the connection, the wait begins when the
-// throttling ends.
+// Waited returns the time at which the connection last began to wait for a response (since). If a read or write has
+// failed, silence is how long the wait had lasted by then. Otherwise it is 0. A wait begins only after any throttling by
+// the broker has ended.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because
@@ -166,8 +166,8 @@ func BrokersOnly(v kafkawire.Version) (*kafkawire.MetadataRequest, *BrokerList) 
 	return &kafkawire.MetadataRequest{AllTopics: v == 0}, new(BrokerList)
 }
 
-// A BrokerList is a Metadata response that skips the topics, because decoded topics take many times their size in
-// memory.
+// A BrokerList is a Metadata response whose topics are not decoded. That saves memory, because a decoded topic is many
+// times larger than it is on the wire.
 type BrokerList struct{ kafkawire.MetadataResponse }
 
 // Decode implements [kafkawire.Response].

@@ -55,8 +55,8 @@ type Observer interface {
 	Responded(ready bool)
 	// Throttled reports that the broker will read no request from the connection for a while, because of a quota.
 	Throttled(time.Duration)
-	// Took reports how long the first response of an exchange took. It is called only for a ready connection, and not if
-	// [Conn.Slow] is set.
+	// Took reports how long a call to [Conn.Exchange] waited for its first response. Took is not called while the connection
+	// is being set up, or if [Conn.Slow] is set.
 	Took(latency time.Duration)
 }
 
@@ -240,8 +240,9 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit formats a connection limit for the list of likely causes in an error message. With TLS it returns "", because a
-// connection that gets through the handshake has already passed Kafka's limits.
+// orLimit returns limit, the description of a Kafka connection limit, as an item for an error message's list
+// of likely causes. With TLS it returns "", because Kafka applies its limits before the handshake, so they
+// can't explain a later failure.
 func (d *Dialer) orLimit(limit string) string {
 	if d.cfg.TLS != nil {
 		return ""

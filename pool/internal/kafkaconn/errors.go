@@ -27,7 +27,7 @@ const (
 	Closed
 	InvalidAnswer
 
-	// Kinds is the number of ErrorKind values, counting zero. The kind zero means that there is no [Error].
+	// Kinds is the number of ErrorKind values, including the value 0, which stands for "no [Error]".
 	Kinds = int(iota + 1)
 )
 
@@ -64,8 +64,8 @@ func (e *Error) Error() string {
 	return e.Addr + ": " + e.text()
 }
 
-// text returns the message without the address. It also omits the operation if the error has advice, because such an
-// error already names its cause.
+// text returns the error message without the address. The message normally begins with the operation that failed. That
+// prefix is left out if the message already names the cause and says what to do (see [Advised]).
 func (e *Error) text() string {
 	if e.Op == "" || Advised(e.Err) {
 		return e.Err.Error()
@@ -218,7 +218,8 @@ func WantsRebootstrap(err error) bool {
 	return errors.As(err, &e) && e.Code == kafkawire.ErrRebootstrapRequired
 }
 
-// ioCause strips the address and the operation from a network error, because [Error] already reports both.
+// ioCause strips the operation and the address addr from a network error, because [Error] already reports both. It keeps
+// any other address, such as the IP address that a host name resolved to.
 func ioCause(addr string, err error) error {
 	var op *net.OpError
 	if !errors.As(err, &op) {

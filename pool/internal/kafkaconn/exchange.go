@@ -75,8 +75,8 @@ func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 
 func (c *Conn) end(stop func() bool) {
 	if !stop() && c.broken == nil {
-		// The context has ended, which triggers the callback c.interrupt to set a deadline in the past. If the callback hasn't
-		// run yet, it could interrupt the next exchange. So the connection can't be reused, although the responses are valid.
+		// The context has ended, so c.interrupt runs in another goroutine. It might run late and interrupt the next exchange.
+		// The connection therefore can't be reused, although this exchange's responses are valid.
 		c.broken = context.Cause(c.ctx)
 	}
 	if !c.Slow {
@@ -84,8 +84,8 @@ func (c *Conn) end(stop func() bool) {
 	}
 	c.ctx = nil
 
-	// Free a large buffer even if the connection broke in the middle of a response. The garbage collector might not free
-	// the buffer, because the pool keeps a reference to each broker's newest connection, broken or not.
+	// Free a large buffer even if the connection broke in the middle of a response. Otherwise the buffer could stay in
+	// memory, because the pool keeps a reference to each broker's newest connection, even a broken one.
 	if c.in.buffered() == 0 || c.broken != nil {
 		c.in.shrink()
 	}

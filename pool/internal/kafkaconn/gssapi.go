@@ -55,8 +55,8 @@ func (g *gssapi) next(challenge []byte) ([]byte, bool, error) {
 	}
 }
 
-// getsNoAnswer reports whether the token that conv has just returned is the final GSSAPI token, to which Kafka before
-// 1.0 sends no response.
+// getsNoAnswer reports whether conv has just produced the client's last GSSAPI token. Kafka before 1.0
+// doesn't respond to that token.
 func getsNoAnswer(conv conversation) bool {
 	g, ok := conv.(*gssapi)
 	return ok && g.sent == 2

@@ -28,9 +28,8 @@ func (cfg *Config) NamedError(err error) error {
 	return &named
 }
 
-// NamedLike rewrites the setting names in text to the names that the user wrote (see [Config.Named]). It uses the Config
-// that [Config.NamedError] stored in err, so that text and err name the settings alike. If err holds no Config, NamedLike
-// returns text unchanged.
+// NamedLike rewrites text so that it uses the same setting names as err, which are the names that the user wrote (see
+// [Config.Named]). If [Config.NamedError] has not renamed the settings in err, NamedLike returns text unchanged.
 func NamedLike(err error, text string) string {
 	var named *namedError
 	if !errors.As(err, &named) {

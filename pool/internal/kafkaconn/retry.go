@@ -30,17 +30,17 @@ func isRefusal(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || strings.Contains(err.Error(), "connection refused")
 }
 
-// takeRetry reports whether to retry a refused or closed connection, and uses up the negotiation's only retry. Only a
-// first failure is retried. There is no retry if the previous Connect failed, so that a broker that stays down is dialed
-// only as often as the pool's backoff allows.
+// takeRetry reports whether to dial again after a connection was refused or closed. It returns true at most once, for the
+// negotiation's first failure. It returns false if the previous Connect failed too, so that a broker that stays down is
+// dialed only as often as the pool's backoff allows.
 func (n *negotiation) takeRetry() bool {
 	isFirstFailure := !n.retried && len(n.earlierErrs) == 0 && !n.d.failing.Load()
 	n.retried = true
 	return isFirstFailure
 }
 
-// mayRepeatCheck reports whether Connect should try once more after losing the connection during [Config.Check]. There is
-// no second try if the previous Connect failed too, or with SASL, where it would repeat the login.
+// mayRepeatCheck reports whether err is a connection loss during [Config.Check] that Connect should retry once. It returns
+// false with SASL, to avoid a second login. It also returns false if the previous call to Connect failed.
 func (d *Dialer) mayRepeatCheck(err error) bool {
 	api, wasClosed := ClosedOn(err)
 	wasLost := wasClosed && api == kafkawire.APIKeyMetadata || errors.Is(err, errMayRequireSASL)

@@ -210,8 +210,8 @@ func (h *handshake) explainName(err x509.HostnameError, addrSetting string) diag
 			"or set kafka.tls.server-name unless " + routesBySNI}
 }
 
-// routesBySNI describes, for use in advice, when kafka.tls.server-name must not be set. That setting gives all connections
-// the same server name, so a proxy that routes by SNI would send them all to the same broker.
+// routesBySNI is the part of the advice that says when to leave kafka.tls.server-name unset. With that setting, every
+// connection has the same server name, so a proxy that routes by SNI would always pick the same broker.
 const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).
@@ -247,8 +247,9 @@ func (h *handshake) explainAlert(err error) error {
 	errors.As(err, &op)
 	alert := op.Err.Error()
 	aboutCertificate := strings.Contains(alert, "certificate") || strings.Contains(alert, "access denied")
-	// An alert about the client certificate doesn't always mention it. OpenSSL and Java send "handshake failure" if the
-	// certificate is missing. Java 17 encrypts its alert with outdated keys, so package tls reports a "local error".
+	// A TLS alert can be about the client certificate without saying so. If the certificate is missing,
+	// OpenSSL and Java send "handshake failure". Java 17 encrypts the alert with outdated keys, which Go's tls
+	// package reports as a "local error".
 	aboutRequest := h.requested && (aboutCertificate || op.Op == "local error" || strings.Contains(alert, "handshake failure"))
 
 	switch {

@@ -17,8 +17,9 @@ type Versions struct {
 	// Metadata v0 and FindCoordinator v0. That allows only lookups of groups, because such a broker would mistake a
 	// transactional id for a group id.
 	Assumed bool
-	// Guessed reports that the broker only seems older than Kafka 0.10, because it didn't answer newer requests. The
-	// connection must then be replaced after [GuessedFor]. A repeated guess may count as certain (see [negotiation.guess]).
+	// Guessed reports that Assumed is only a guess, made because the broker didn't answer newer requests. The connection
+	// must then be replaced after [GuessedFor]. Guessed may be false once the Dialer has made the same guess twice (see
+	// [negotiation.guess]).
 	Guessed bool
 	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or "4.4 or later". It
 	// is "" if no release matches.
@@ -28,8 +29,8 @@ type Versions struct {
 	// as older than Kafka 0.10, and so lacks that API.
 	APIVersions kafkawire.Version
 
-	// These are the highest versions of other APIs that both sides support, or -1 if there is none. If Assumed is true, all
-	// three are 0, although such a broker has no SASL APIs.
+	// Each of these three fields is the highest version of its API that both sides support, or -1 if there is none. If
+	// Assumed is true, all three are 0, even though the broker then has no SASL APIs.
 	metadata         kafkawire.Version
 	saslHandshake    kafkawire.Version
 	saslAuthenticate kafkawire.Version

@@ -133,9 +133,9 @@ var ErrLoginClosed = errors.New("the broker closed the connection during the aut
 
 var errMayRequireSASL = errors.New("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions")
 
-// requiresSASL reports whether the broker probably closed the connection because the listener requires SASL. Without a
-// login, such a listener closes the connection at the first request after ApiVersions. The result is false for an API that
-// a proxy might block in the same way (see [IsEssential]).
+// requiresSASL reports whether the broker probably closed the connection because the listener requires SASL. Such a
+// listener hangs up at the first request after ApiVersions if the client has not logged in. Only an API that every client
+// needs counts as evidence, because a proxy may block any other API by hanging up too (see [IsEssential]).
 func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
 	isFirst := !negotiating && !c.served && !c.versions.Assumed
