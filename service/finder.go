@@ -33,14 +33,14 @@ type Finder struct {
 
 	// pending holds the keys of each type that no batch has taken yet. The map itself never changes.
 	pending map[kafkawire.KeyType]*pending
-	// byPartition saves work for a call with many keys. Where possible, it looks up only a few keys of each partition of the
-	// internal topic.
+	// byPartition speeds up a call with many keys. Keys in the same partition of the internal topic have the same
+	// coordinator, so it is often enough to look up a few keys per partition.
 	byPartition *byPartition
 	// waiting is the number of keys that all calls together are waiting for.
 	waiting atomic.Int64
 
-	// stop is the context of all batches. A batch serves many calls, so it can't use one caller's context. [Finder.Close]
-	// cancels f.stop, and then waits for the goroutines in f.work.
+	// stop is the context in which all batches run. A batch serves many calls, so it can't use one caller's context.
+	// [Finder.Close] cancels this context, and then waits for the goroutines in the field work.
 	stop   context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// finish releases the batch's connection, and delivers or retries its keys. err says why some keys got no response, and
-// is nil if all did.
+// finish releases the batch's connection, and then delivers each key's result or retries the key. err says why some keys
+// got no response, and is nil if all did.
 func (b *batch) finish(err error) {
 	if err != nil {
 		b.failUnanswered(err)
@@ -99,8 +99,8 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// Record the error for a key that will be retried. A hedged batch (one so slow that its keys were queued again)
-		// records only Kafka's error codes, because a newer attempt may already have recorded an error.
+		// The key will be retried, so its error is only provisional. If the batch was so slow that its keys were queued again
+		// (hedged), a newer attempt may already have recorded an error. In that case, record only an error code from Kafka.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
@@ -129,7 +129,8 @@ func (b *batch) decide(i, brokers int) decision {
 	return decide(e, a)
 }
 
-// retry queues each key of the batch again if a call is still waiting for it. The caller holds Finder.mu.
+// retry queues the batch's keys for another attempt, except those that no call is waiting for. Its argument is the number
+// of known brokers. The caller holds Finder.mu.
 func (b *batch) retry(brokers int) {
 	later := map[int][]*lookup{} // grouped by the number of earlier retries, which determines the pause
 	retried := 0

@@ -14,8 +14,8 @@ import "time"
 //     only if there is another broker, and the batch's broker has been silent on all connections.
 //   - After half of the time that the least urgent call has left, but at least 1 s, and never later than RequestTimeout.
 //
-// The first request stays in flight until the latest deadline of the waiting calls, but for at least minExchange, and
-// never longer than RequestTimeout.
+// Hedging doesn't cancel the original request. That request times out when the least urgent call does, but its timeout is
+// at least minExchange and at most RequestTimeout.
 //
 // For example, suppose that a call has a timeout of 5 s. If its broker sends nothing on any connection, the keys go to
 // another broker after 1 s. If the broker is still answering other requests, the keys go after 2.5 s. At 5 s, a key
@@ -40,8 +40,8 @@ type times struct {
 	deadline      time.Time
 }
 
-// timesFor returns the times for a batch that begins now: when to send its keys to another broker too, and when it times
-// out. The comment at the top of this file has the rules. The caller holds Finder.mu.
+// timesFor returns the [times] of a batch that begins now, following the rules at the top of this file. The
+// caller holds Finder.mu.
 func (p *pending) timesFor(lookups []*lookup) times {
 	now := time.Now()
 	limit := p.f.cfg.RequestTimeout
@@ -55,8 +55,8 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft returns how much time the most urgent and the least urgent call have left, among the calls that wait for the
-// lookups. A call without a deadline counts as having requestTimeout left. The first result is at most requestTimeout.
+// timeLeft returns the shortest and the longest time until the deadline of a call that waits for the lookups. For a call
+// without a deadline, that time is requestTimeout. The result "shortest" never exceeds requestTimeout.
 func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
 	shortest = requestTimeout
 	for _, l := range lookups {
@@ -101,9 +101,9 @@ func (b *batch) hedgeIfDue() {
 	b.sendElsewhere()
 }
 
-// sendElsewhere queues copies of the unanswered lookups, so that another broker gets them. The originals can't be queued,
-// because their request is already in flight. A new call could join one, and get a result that is older than the call. The
-// caller holds Finder.mu.
+// sendElsewhere queues the unanswered lookups again, for another broker. It queues copies, because a new
+// call can join a queued lookup. An original is already in flight, so its result could be older than the new
+// call. The caller holds Finder.mu.
 func (b *batch) sendElsewhere() {
 	p := b.p
 	brokers := p.f.cluster.Known()

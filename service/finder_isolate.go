@@ -19,12 +19,12 @@ import (
 const (
 	// suspectAfter is the number of lost requests in a row that makes a key a suspect.
 	suspectAfter = 2
-	// splitFactor divides the batch size after a lost request. For example, if a request with 80 suspects is lost, they
-	// are retried in batches of at most 10.
+	// splitFactor is the factor by which a batch of suspects (keys that may be breaking their requests) shrinks when it gets
+	// no valid response. For example, 80 such keys are retried in batches of at most 10.
 	splitFactor = 8
-	// minSuspectTimeout and maxSuspectTimeout bound the timeout of a batch of suspects. The timeout starts short, because
-	// only one such batch runs at a time, and the other suspects must wait. It doubles when a batch times out without
-	// any response, because the brokers may just be slow.
+	// minSuspectTimeout and maxSuspectTimeout bound the timeout of a batch of suspects. The timeout starts
+	// short, because these batches run one at a time. It doubles when a batch times out without any response,
+	// because the brokers may just be slow.
 	minSuspectTimeout, maxSuspectTimeout = 250 * time.Millisecond, 3 * time.Second
 	// failuresBeforePause is how many batches of suspects must fail in a row before the Finder pauses between them.
 	failuresBeforePause = 3
@@ -62,8 +62,8 @@ type isolation struct {
 	lateTook time.Duration
 }
 
-// timeoutAfter returns a timeout for suspects (keys whose requests keep getting no valid response), given how long a
-// recent request took. The timeout is several times that long, but at most maxSuspectTimeout.
+// timeoutAfter returns the timeout for a batch of suspects (see [isolation]). The timeout grows with took, the duration of
+// a recent request, up to maxSuspectTimeout.
 func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
@@ -79,8 +79,8 @@ func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	return s.timeout
 }
 
-// pause returns how long to delay the next batch of suspects. There is a delay only after several such batches have
-// failed in a row, because the brokers may then be at fault, and not the keys.
+// pause returns how long to delay the next batch of suspects (keys that may be breaking their requests). The result is 0
+// until several such batches have failed in a row, which suggests that the brokers are at fault rather than the keys.
 func (s *isolation) pause() time.Duration {
 	if s.failures < failuresBeforePause {
 		return 0
@@ -113,8 +113,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding queues an ordinary lookup for the calls that [pending.isolate] held back while l was in flight. Call it if l
-// won't be retried in isolation, or those calls may never be served. The caller holds Finder.mu.
+// stopHolding queues an ordinary lookup for the calls that are waiting for l to end. Those calls asked for the same key
+// while l was in flight as a suspect (see [pending.isolate]). Call stopHolding whenever l won't be retried as a suspect,
+// or they may never get a result. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -122,8 +123,9 @@ func (p *pending) stopHolding(l *lookup) {
 	}
 }
 
-// clearSuspect turns a suspect back into an ordinary key. Call it when a request that seemed lost gets a late response, so
-// that new calls for the key don't wait behind the suspects or get their short timeout. The caller holds Finder.mu.
+// clearSuspect stops treating the key as a suspect (a key whose requests keep getting lost). Call it when a late response
+// for the key arrives. New calls for the key then don't wait behind the suspects, and get the normal timeout. The caller
+// holds Finder.mu.
 func (p *pending) clearSuspect(key string) {
 	suspect := p.suspects.keys[key]
 	if suspect == nil {
@@ -157,8 +159,9 @@ func (b *batch) updateSuspicions() {
 	b.p.isolation.adapt(b, loss, now)
 }
 
-// countLostRequest records a loss for each lookup in a request that got no valid response, and returns those lookups. If
-// the batch sent one request per key, only the first unanswered lookup counts, because the broker never read the rest.
+// countLostRequest returns the lookups whose request got no valid response, and raises their counts of lost requests. If
+// each key had its own request, it returns only the first of the unanswered lookups, because the broker never read the
+// later requests.
 func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup {
 	if b.single {
 		unanswered = unanswered[:min(1, len(unanswered))]
@@ -169,9 +172,8 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame adds "this happens only for this key" to a lookup's error if the key is evidently the cause: it
-// keeps getting no valid response, even when sent alone, while other lookups get answers. The argument holds
-// the lookups of the failed request.
+// blame extends a key's error message to say that only this key fails. It does so if the key's requests keep failing, even
+// with no other key in them, while other keys get answers. The argument holds the lookups of the failed request.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)

@@ -42,8 +42,8 @@ func (n *line) enqueue(l *lookup) {
 	n.queues[l.queue()] = append(n.queues[l.queue()], l)
 }
 
-// moveToShortQueue moves a lookup out of the long queue, because a call with few keys now waits for it too. The old
-// entry stays behind, and is skipped (see waitsIn).
+// moveToShortQueue moves a lookup from the queue for large calls to the queue for small calls. Use it when a small call
+// joins the lookup. The entry in the old queue is not deleted, but will be skipped (see waitsIn).
 func (n *line) moveToShortQueue(l *lookup) {
 	l.long = false
 	if l.queued {
@@ -64,8 +64,8 @@ func (n *line) remove(l *lookup) {
 	}
 }
 
-// leave removes the queued lookups of a call that has stopped waiting, unless other calls still need them. The argument is
-// the call's slice of results, from which leave gets the call's keys.
+// leave is called when a call stops waiting, with that call's results. For each key that has no final result, it removes
+// the queued lookup, unless another call is still waiting for the same lookup.
 func (n *line) leave(results []Result) {
 	for i := range results {
 		if results[i].final {
@@ -98,9 +98,9 @@ func (n *line) first() *lookup {
 	return nil
 }
 
-// take removes and returns up to limit lookups for the next batch to a broker. They come from the queue whose turn it is.
-// take skips lookups that have already tried this broker, and stops once the keys add up to maxBatchBytes. A key whose
-// requests keep getting lost goes only into a smaller batch (see suspicion.atMost).
+// take removes and returns the lookups for the next batch to the given broker, from the queue whose turn it is. The batch
+// is full when it has limit lookups, or when its keys reach maxBatchBytes. A lookup stays in the queue if it has already
+// tried this broker, or if it needs a smaller batch because its requests keep getting lost (see suspicion.atMost).
 func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil

@@ -9,9 +9,9 @@ import (
 
 // pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
-// A batch takes its keys only once it has a connection. So while all connections are busy, keys accumulate for one larger
-// batch. To keep the pool's own queue short, at most two batches wait at a time: one for ordinary keys, and one for
-// suspects (keys that may be the reason why their requests keep getting no valid response).
+// A batch first waits for a connection, and only then takes its keys. So while all connections are busy, keys accumulate
+// for one larger batch. To keep the pool's queue short, at most two batches wait for a connection: one for ordinary keys,
+// and one for suspects, the keys that may have broken a request (see finder_isolate.go).
 type pending struct {
 	f          *Finder
 	keyType    kafkawire.KeyType
@@ -77,8 +77,8 @@ func (p *pending) add(c *call) {
 	p.dispatch()
 }
 
-// joinable returns the key's unsent lookup, which a new call can share, and the queue that holds it. If there is none, it
-// returns nil and p.fresh, the queue for ordinary keys.
+// joinable returns a lookup of the key that has not been sent yet, so that a new call can share it, or nil if there is
+// none. The second result is the queue that holds the lookup, or else the queue to which a new lookup should be added.
 func (p *pending) joinable(key string) (*lookup, *line) {
 	if suspect := p.suspects.keys[key]; suspect != nil {
 		return suspect, &p.suspects

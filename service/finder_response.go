@@ -59,8 +59,8 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	}
 
 	results := make([]Result, len(keys))
-	// misplaced holds the keys whose row is not at the expected position, with each key's index. It is built from our keys
-	// and not from the broker's rows, so that an oversized response can't make it grow.
+	// misplaced maps a key to its index in keys, if the row at that index is missing or is for another key. The map holds
+	// only keys that we asked for, so an oversized response can't make it grow.
 	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {

@@ -78,8 +78,8 @@ func decide(e *LookupError, a attempt) decision {
 	return retryLater
 }
 
-// brokerFailed reports whether e is a protocol, TLS or SASL error. On a connection that used to work, such an error
-// points to the broker and not to the key.
+// brokerFailed reports whether e is a protocol, TLS or SASL error. If a working connection fails in one of these ways, the
+// likely cause is the broker, and not the key that was being looked up.
 func brokerFailed(e *LookupError) bool {
 	return e.Reason == ReasonNotAKafkaBroker || e.Reason == ReasonTLSFailed || e.Reason == ReasonSASLFailed
 }
@@ -115,8 +115,9 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	return next
 }
 
-// again returns a copy of the lookup for another batch, with the calls that are still waiting. addr is the broker that was
-// just tried, or "". The copy avoids all brokers tried so far, or only addr if that would leave no broker to ask.
+// again returns a copy of the lookup, so that the key can be sent in another batch. Calls that are still waiting also wait
+// for the copy. addr is the broker that was just tried, or "". It is added to the brokers that the copy avoids. Once all
+// brokers have been tried, that list starts over with only addr.
 func (l *lookup) again(addr string, brokerCount int) *lookup {
 	next := *l
 	next.slots = nil

@@ -67,12 +67,13 @@ func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	}
 }
 
-// proves reports whether the confirmed keys are enough evidence that the brokers assign keys to partitions as coordsvc
-// does. confirmedKeys holds the indexes of the keys whose coordinator is the expected one, the leader of their partition.
+// proves reports whether enough keys are confirmed to conclude that the brokers and coordsvc assign keys to partitions in
+// the same way. A key is confirmed if its coordinator is the leader of the partition that coordsvc computed for it.
+// confirmedKeys holds indexes into the call's keys.
 //
-// Suppose that the brokers assigned keys differently. A key could then still get the expected broker by chance: for a
-// broker that leads a third of the partitions, the probability is one third. proves multiplies these probabilities for all
-// confirmed keys, and returns true if the product is at most maxChance.
+// One key proves little, because its coordinator can be the expected broker by luck. For example, if that broker leads a
+// third of the partitions, the chance is one in three. The result is true if the chance that all confirmed keys matched by
+// luck is at most maxChance.
 func (s *sample) proves(confirmedKeys []int) bool {
 	led := map[int32]int{}
 	for i := range s.topic {

@@ -38,8 +38,9 @@ type Contract struct {
 	// Kafka is true if the reason is a Kafka error code, which is then in Code.
 	Kafka bool
 	Code  kafkawire.ErrorCode
-	// Retriable means that the same lookup may succeed later without any change. The Finder itself retries a key with such
-	// an error until the caller's timeout. It doesn't retry after SHUTTING_DOWN, or if the whole call is refused.
+	// Retriable means that the same lookup may succeed later without any change. The Finder retries such a key until the
+	// caller's timeout, unless the reason is SHUTTING_DOWN. It doesn't retry a call that it refuses as a whole, for example
+	// with [ErrTooManyWaiting].
 	Retriable bool
 	// GRPC and HTTP are the statuses of a GetCoordinator call that fails with this reason.
 	GRPC codes.Code

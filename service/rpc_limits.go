@@ -40,8 +40,8 @@ func IsLookup(req any) bool {
 	}
 }
 
-// IsList reports whether a request is for ListKeys or ListPartitions. Such calls are less urgent than lookups that ask for
-// an explanation, and less urgent than OkToStop and IsWhole.
+// IsList reports whether a request is for ListKeys or ListPartitions. These calls have a lower priority than OkToStop,
+// IsWhole, and lookups that ask for an explanation.
 func IsList(req any) bool {
 	switch req.(type) {
 	case *coordsvcv1.ListKeysRequest, *coordsvcv1.ListPartitionsRequest:

@@ -21,9 +21,8 @@ const (
 // Each list of keys (a listing) is stored in a slot with a random id. Callers with the same selection (key type, brokers
 // and partitions) share a slot, which holds their newest listing. Complete and incomplete listings are kept apart.
 //
-// The listing for a later page is never older than the listing for the first page. To ensure this, a page can use only the
-// slots named in its page token. ListKeys adds a slot to a caller's token only after it has read a fresh listing from
-// Kafka for that caller.
+// A caller's later pages never come from an older listing than its first page did. A page can use only the slots that the
+// page token names, and a slot gets into the token only when ListKeys has read a fresh listing for that caller.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first
@@ -53,8 +52,8 @@ func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 // keep stores a listing for later pages, and returns the id of its slot. It never overwrites a newer listing of the same
 // selection. If memory is short, it drops the oldest listings, and returns false if that doesn't free enough.
 //
-// Complete and incomplete listings get separate slots, so that one caller's short timeout doesn't truncate the lists of
-// other callers.
+// A complete listing and an incomplete one never replace each other. Otherwise, a caller with a short timeout could
+// replace the full list that other callers are paging through with a partial one.
 func (k *keptListings) keep(selection string, listing *inspect.Listing, reserve Reserve) (id uint64, kept bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

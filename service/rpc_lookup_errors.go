@@ -25,9 +25,8 @@ type errorWriter struct {
 	short     map[errorOrigin]string
 }
 
-// An errorOrigin pairs an error's Reason with the broker that returned the error. Once the error messages of a response
-// reach maxFullMessageBytes, keys with the same errorOrigin share one short message. The first key with each Reason always
-// gets a full message.
+// An errorOrigin is an error's Reason together with the broker that returned the error. When [errorWriter] shortens
+// messages, it uses the same short message for all errors with the same errorOrigin.
 type errorOrigin struct {
 	reason     Reason
 	answeredBy string

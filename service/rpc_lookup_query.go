@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
 	// broker's address. The response then gets a warning.
 	//
-	// The address is saved here so that the warning agrees with replaceIfStale. A separate, later check could find a newly
-	// cut-off broker, and warn about a lookup that was never retried.
+	// The warning uses this saved address instead of checking the brokers again. Otherwise it could name a broker that was
+	// cut off only after replaceIfStale had decided not to retry the lookup.
 	staleSource string
 }
 

@@ -44,9 +44,9 @@ func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query)
 	}
 }
 
-// refuseIfCreationHangs fails all keys of the query if Kafka seems to be waiting for ZooKeeper to create the internal
-// topic. Each lookup would then block one of the broker's request handler threads. The results and the error are both nil
-// if the lookup may go ahead.
+// refuseIfCreationHangs returns a failed result for each key if Kafka seems unable to create the internal topic because
+// ZooKeeper isn't responding. In that state, each lookup would block one of the broker's request handler threads. To allow
+// the lookup, it returns no results and no error.
 func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()
@@ -64,8 +64,8 @@ func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query
 	return s.refuse(q, hanging, nil), nil
 }
 
-// refuse returns a failed result for each key of the query. A key gets the Kafka error code in denied[key] if there is
-// one, and otherwise the error e. The keys count in the metrics as if the Finder had looked them up.
+// refuse returns a failed result for each key of the query. The error is e, unless the map "denied" has a Kafka error code
+// for the key. The metrics count these keys like keys that the Finder has looked up.
 func (s *CoordinatorService) refuse(q *query, e *LookupError, denied map[string]kafkawire.ErrorCode) []Result {
 	results := make([]Result, len(q.keys))
 	for i, key := range q.keys {

@@ -29,9 +29,9 @@ func (s *CoordinatorService) readWithin(memory *reads.Memory) {
 	s.roster = inspect.NewRoster(s.cluster, memory)
 }
 
-// Call runs the given RPC method of s with a low priority and a memory limit. Its requests to Kafka yield to lookups, and
-// it fails if Kafka's responses exceed the limit set by [LimitResponses]. Neither applies to a lookup without an
-// explanation. [Clusters] uses Call for every RPC except ListBrokers and ListClusters.
+// Call runs the given RPC method of s. A plain lookup (see [IsLookup]) runs directly. Any other call has a lower priority
+// for its requests to Kafka, and fails if Kafka's responses exceed the memory limit set by [LimitResponses]. [Clusters]
+// uses Call for every RPC except ListBrokers and ListClusters.
 func Call[Request, Response any](
 	ctx context.Context, s *CoordinatorService, req Request, method func(*CoordinatorService, context.Context, Request) (*Response, error),
 ) (resp *Response, err error) {

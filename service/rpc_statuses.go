@@ -82,8 +82,8 @@ func wholeFailure(results []Result) error {
 	return statusOf(worst)
 }
 
-// wholeReasons are the reasons that aren't specific to a key, such as an unreachable broker. The function wholeFailure
-// fails a FindCoordinators call only if every key has failed for one of these reasons.
+// wholeReasons are the reasons that can fail a whole FindCoordinators call, because they aren't specific to one key. An
+// unreachable broker is an example. See wholeFailure.
 var wholeReasons = map[Reason]bool{
 	ReasonBrokerUnreachable: true, ReasonTLSFailed: true, ReasonSASLFailed: true, ReasonNotAKafkaBroker: true,
 	ReasonDeadlineExceeded: true, ReasonOverloaded: true, ReasonShuttingDown: true, ReasonInternal: true,

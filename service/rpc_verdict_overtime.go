@@ -19,12 +19,11 @@ func endOfOvertime(timeout time.Duration) time.Time {
 	return time.Now().Add(timeout + overtime(timeout))
 }
 
-// withOvertime returns the context for the last check of the cluster before a verdict is returned (LookAgain). That check
-// may run after the RPC's timeout. Call withOvertime when the RPC begins.
+// withOvertime returns a context that can outlast the RPC's timeout, so that the RPC can still compute its verdict and
+// check the cluster one last time (LookAgain). Call withOvertime when the RPC begins.
 //
-// The context expires at the time "end" or shortly before the caller's deadline, whichever comes first. Its margin before
-// that deadline is half the usual one (see withMargin), so that the last check still has time after the RPC's other
-// requests have timed out.
+// The context expires at the given end time, or shortly before the caller's deadline if that is earlier. The RPC's other
+// requests also stop short of that deadline (see withMargin), but by twice as much, which leaves time for the last check.
 func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
 	limit := time.Until(end)
 	if deadline, ok := caller.Deadline(); ok {
