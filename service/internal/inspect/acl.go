@@ -61,7 +61,8 @@ func missing(acl ACL) Cause {
 var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
 // refusal returns the Cause to report when a broker denies an action that needs DESCRIBE on CLUSTER, such as "list
-// reassignments". The Cause tells the user to grant that permission, unless coordsvc already has it.
+// reassignments". The Cause asks the user to grant that permission. If coordsvc is known to have the permission, the Cause
+// says so instead.
 func (view *View) refusal(action string) Cause {
 	if view.SeesAllGroups {
 		return Cause{Text: "the broker denied the request to " + action + ", although coordsvc has " + describeCluster.Permission(false)}
@@ -69,9 +70,8 @@ func (view *View) refusal(action string) Cause {
 	return missing(describeCluster)
 }
 
-// mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER. If it can't find out,
-// it returns false. That is the safe result, because [Inspector.Unidentified] then warns that the brokers' addresses were
-// not verified.
+// mayDescribeConfigs reports whether coordsvc has DESCRIBE_CONFIGS on CLUSTER, according to Metadata. When in doubt it
+// returns false, because true would suppress the warning from [Inspector.Unidentified] about unverified broker addresses.
 func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	const (
 		describeConfigs kafkawire.ACLOperations = 1 << 10

@@ -78,9 +78,9 @@ func each[E, R any](list []E, f func(E) R) []R {
 // askAny sends a request to one of the brokers in sources, or to any broker if sources is empty. Callers usually pass
 // [View.sources], the brokers whose metadata is up to date.
 //
-// A broker may be starting or stopping, so askAny tries the next one if a retry may help. If a broker is slow, askAny also
-// asks a second one if it can, and the first success wins. Even with an error, the returned value may hold details about
-// the failure.
+// If the request fails and a retry may help, for example because the broker is starting or stopping, askAny tries the next
+// broker. If a broker is slow and another is available, askAny asks that one too, and the first success wins. Even with an
+// error, the returned value may hold details about the failure.
 func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, ask request[T]) (T, error) {
 	requests := 1
 	if cluster.Known() > 1 && len(sources) != 1 {

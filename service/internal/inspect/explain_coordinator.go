@@ -30,15 +30,16 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators checks the keys whose coordinator is not the leader that coordsvc expected (PartitionsChanged). It
-// asks each key's coordinator whether it serves the key anyway, and stores the answer in [Explanation.AtCoordinator].
+// askOtherCoordinators handles the keys with the finding PartitionsChanged, whose coordinator doesn't lead the partition
+// that coordsvc computed for the key. It asks that coordinator whether it serves the key anyway, and stores the answer in
+// [Explanation.AtCoordinator].
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
 		asked[n].Finding = e.Finding
 		if e.Finding == PartitionsChanged && e.Found.Err == nil {
-			// Don't copy e.Partition. The coordinator that the lookup named doesn't lead that partition, so it probably keeps
-			// the key in another one.
+			// Leave out e.Partition, which is where coordsvc expected the key. The key's coordinator doesn't lead that
+			// partition, so the key is probably stored in a different partition.
 			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found}
 		}
 	}
@@ -166,8 +167,8 @@ func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all [
 	return err
 }
 
-// probeEach asks the coordinator whether it serves each key. For each key that gets a response, it sets the key's
-// [Finding] (its diagnosis).
+// probeEach asks the coordinator whether it serves each key, and returns the coordinator's error codes. It also turns each
+// code into a diagnosis (a [Finding]), which it stores in the key's Explanation.
 func probeEach(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) ([]kafkawire.ErrorCode, error) {
 	codes, err := probe(ctx, lease, t, keysOfAll(all))
 	for n, code := range codes {

@@ -51,8 +51,9 @@ type Description struct {
 	// topic does not work.
 	ShareState *Explanation
 
-	// The field consumed lists the topics that are assigned to members, or is nil if there are too many. The field
-	// subscription is set only for a stable group. Both are nil if the call has more than MaxDetailed keys.
+	// consumed lists the topics that are assigned to the group's members. It is nil if Kafka's response has more topics for
+	// the group than coordsvc keeps. subscription is nil unless the group is stable. Both fields are nil if the call has
+	// more than [MaxDetailed] keys.
 	consumed     []kafkawire.GroupTopic
 	subscription *subscription
 }
@@ -80,8 +81,8 @@ var (
 	topicsDenied    = &Gap{Kind: GapDescription, Fact: "the state and the members of the group", Cause: DescribeTopics}
 )
 
-// describe asks one coordinator to describe the keys, and stores the descriptions in the explanations. If the coordinator
-// denies access to a key or doesn't serve it, describe changes that key's finding.
+// describe asks one coordinator to describe the keys, and stores the results in the explanations. If the coordinator
+// denies access to a key or doesn't serve it, describe records that as the key's diagnosis (see [Finding]).
 func describe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation, how detail) error {
 	for some := range slices.Chunk(all, describedPerRequest) {
 		var err error
@@ -255,9 +256,9 @@ func clientText(text string) string {
 	return strings.Clone(strings.ToValidUTF8(keytext.Shorten(text, maxClientText), "\uFFFD"))
 }
 
-// refused handles an error code that a coordinator returned instead of a description. If the code means that access is
-// denied or that the broker doesn't serve the key's partition, it changes the finding. For any other code, it sets
-// DescriptionNotSeen.
+// refused records an error code that a coordinator returned instead of a description. The code determines e.Finding if it
+// means that access is denied, or that the broker doesn't serve the key's partition. Any other code goes into
+// e.DescriptionNotSeen.
 func (e *Explanation) refused(code kafkawire.ErrorCode) {
 	if denied(code) || isAboutPartition(code) {
 		e.setFinding(findingOf(code))

@@ -31,8 +31,8 @@ type SomeMembers struct {
 	First []Member
 }
 
-// A detail holds the options for describing the keys of one call: how much to include, and which topic names the caller
-// may see.
+// A detail says how much the descriptions of groups and transactional ids include in one call, and which topic names the
+// caller may see.
 type detail struct {
 	full        bool // the call has at most MaxDetailed keys
 	maySeeTopic func(string) bool
@@ -78,9 +78,9 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
-// judgeMembers marks as Awaited the members that a rebalance is waiting for, mainly those that must give up partitions.
-// Some Kafka versions don't report these partitions, so it looks for members that still have an old epoch. A member that
-// is gaining partitions normally has an old epoch until its next heartbeat, so it is marked only as a last resort.
+// A member is Awaited if a rebalance is waiting for it. Some Kafka versions don't report which partitions a member must
+// still give up, so judgeMembers looks for members with an old epoch instead. An old epoch is normal for a member that is
+// gaining partitions, until its next heartbeat. Such members are Awaited only if no other member is.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"

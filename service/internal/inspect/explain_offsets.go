@@ -16,8 +16,8 @@ const (
 	// maxOffsetChecks limits the check for pending offsets: a call with more keys than this skips the check. Each group
 	// would need its own requests, which compete with heartbeats for the broker's threads.
 	maxOffsetChecks = 500
-	// maxNamedPartitions limits how many partitions the first OffsetFetch request for a group lists. Above the limit, the
-	// request asks for all committed offsets instead.
+	// maxNamedPartitions is the most partitions to name in a group's first OffsetFetch request. If the group's topics have
+	// more, the request names none, which asks for all committed offsets.
 	maxNamedPartitions = 10_000
 	offsetsWindow      = 8 // the most OffsetFetch requests in flight on one connection
 )
@@ -79,9 +79,9 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch sends one OffsetFetch request per group, and returns the groups that may still be stuck. It calls keep for each
-// partition in a response. If keep returns true, fetch stores the partition in h, with the offset that keep returned. The
-// result has the groups with such a partition, and the groups for which no response arrived.
+// fetch sends one OffsetFetch request per group, and returns the groups that may still be stuck. For each partition in a
+// response, keep returns an offset and whether the partition still looks stuck. fetch stores the stuck partitions and
+// their offsets in h. A group is returned if it has a stuck partition, or if its response did not arrive.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {
@@ -124,8 +124,9 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 	return remaining, err
 }
 
-// selection returns the partitions to list in a group's OffsetFetch request. The first request lists the partitions of the
-// topics that the group consumes. Later requests list only the partitions that had a pending offset in every check so far.
+// selection returns the partitions to ask about in a group's next OffsetFetch request. At first, these are all partitions
+// of the topics that the group consumes. Later, they are only those on which the group may still be stuck (see
+// [pendingOffsets]).
 //
 // If the topics are unknown or have too many partitions, selection returns nil, which asks for all partitions that have a
 // committed offset. That is only a fallback, because it misses a partition whose very first offset is pending.

@@ -24,8 +24,8 @@ func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 // Description.OtherType for each missing key that exists with the other type. It asks all working brokers instead of
 // sending FindCoordinator, which could create the other type's internal topic.
 //
-// It skips calls with more than MaxDetailed keys. It also skips callers who may see only some keys (q.MaySee), because
-// that filter doesn't cover keys of the other type.
+// checkOtherType does nothing if the call has more than MaxDetailed keys. Nor does it run if q.MaySee restricts the
+// caller, because q.MaySee can't tell which keys of the other type the caller may see.
 func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explanation, q Question) {
 	var absent []int
 	for n, e := range all {

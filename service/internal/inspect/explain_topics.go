@@ -39,8 +39,8 @@ type subscription struct {
 	topics      []string // sorted
 	isTruncated bool     // the group has more topics than are listed here
 	inUse       []string // the topics of which a member has partitions
-	// owned lists the assigned partitions by topic. It is set only for a classic group. In such a group, one of the members
-	// computes the assignment, and the broker only stores it. See [kafkawire.GroupAssignment].
+	// owned lists the assigned partitions by topic (see [kafkawire.GroupAssignment]). It is set only for a classic group,
+	// whose assignment is computed by a member and not by the broker.
 	owned map[string][]int32
 
 	differs, hasMisassigned, hasStatic bool

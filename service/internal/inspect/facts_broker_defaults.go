@@ -11,16 +11,17 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A brokerDefault is the result of asking the brokers for their default min.insync.replicas. The field
-// highest is the highest of these defaults, or 0 if no broker reported one. The field notSeen says why a
-// broker's default could not be read.
+// A brokerDefault holds the highest default min.insync.replicas that any broker reported, or 0 if none did.
+// The field notSeen says why a broker's default could not be read. A broker that seems to be down is
+// recorded in [Facts.Unread] instead.
 type brokerDefault struct {
 	highest int32
 	notSeen Cause
 }
 
-// internalDefault returns the highest default min.insync.replicas of all brokers, or the zero value if no internal topic
-// inherits that default. It gives readDefault an internal topic to avoid waiting for the list of user topics.
+// internalDefault returns the highest default min.insync.replicas of all brokers. Reading the default can require a topic
+// that inherits it. internalDefault uses an internal topic, so that it doesn't have to wait for the list of user topics.
+// It returns the zero value if no internal topic inherits the default.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -29,9 +30,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. If beginOwnDefaults got no value from a
-// broker, readDefault asks that broker for the configs of the given topic, which must inherit the default. With ZooKeeper
-// this fallback is slow, because coordsvc asks only one broker at a time.
+// readDefault returns the highest default min.insync.replicas of all brokers. It uses the values from
+// [Inspector.beginOwnDefaults]. If a broker's value is missing, it asks that broker for the configs of the given topic, so
+// the topic must not override the default. With ZooKeeper this is slow, because coordsvc asks one broker at a time.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -51,8 +52,9 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 // The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not asked or
 // did not report one.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Some Kafka-compatible servers close the connection on a request for broker configs. So ask only the brokers that the
-	// pool has identified, which normally means that they have already answered such a request.
+	// Some Kafka-compatible servers close the connection if they are asked for broker configs. So ask only the
+	// brokers whose ids the pool has checked. That check normally reads the broker's configs too, so these
+	// brokers should accept the request.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request
 		nodes = nil
@@ -105,9 +107,8 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 // a rolling restart. Kafka applies the default of a partition's leader, and any of these brokers may become the leader.
 // Each broker is asked for the configs of the given topic, which must inherit the default.
 //
-// Each broker first gets a small Metadata request, which shows whether it responds at all. A broker that may simply be
-// down is recorded in [Facts.Unread], and package verdict decides whether that matters. Other failures to read the configs
-// are reported in notSeen.
+// Each broker first gets a small Metadata request, to see whether it responds at all. If a broker seems to be down, the
+// failure goes to [Facts.Unread], and package verdict decides whether it matters. Other failures are returned in notSeen.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {

@@ -19,9 +19,8 @@ type Visibility struct {
 	Hidden []string
 	// Unlisted says why coordsvc could not find out which topics are hidden. If it is set, Hidden is not known.
 	Unlisted Cause
-	// Likely reports that probably no topic is hidden, although coordsvc could not make sure (Unlisted says why). It is set
-	// only if coordsvc is allowed to describe a topic with a random name. With such broad access, it would take a DENY ACL
-	// to hide a topic.
+	// Likely reports that coordsvc probably sees all topics, although it could not make sure (see Unlisted). The evidence is
+	// that it is allowed to describe a topic with a random name. With such broad access, only a DENY ACL could hide a topic.
 	Likely bool
 	// NoACLs reports that the brokers don't support Kafka's ACL APIs. Such brokers might still hide topics through another
 	// kind of authorization. NoACLs is set only if Unlisted is set too.
@@ -82,9 +81,8 @@ func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibili
 	case err != nil:
 		return Visibility{Unlisted: failed(err)}
 	}
-	// A stored topic may be missing from the snapshot because an ACL hides it, or because it was just created
-	// or deleted. To tell these cases apart, request the missing topics by name. Kafka then says which of them
-	// coordsvc isn't authorized to describe.
+	// The broker stores these topics, but the snapshot doesn't list them. Either an ACL hides such a topic, or it was just
+	// created or deleted. To find out, request the topics by name: Kafka then says which ones coordsvc may not describe.
 	omitted := slices.DeleteFunc(slices.Clone(stored), s.has)
 	hidden, err := i.deniedTopics(ctx, f.View, omitted)
 	if err != nil {

@@ -22,8 +22,9 @@ type storedTopics struct {
 
 // storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list.
 //
-// Concurrent calls share one DescribeLogDirs request, so the result may be based on an older snapshot than s. Such a
-// result can miss a topic that a new ACL has since hidden from Metadata, so storedTopicsNotIn then asks the broker again.
+// Concurrent calls share one DescribeLogDirs request, and its response is compared with the snapshot of only one of them.
+// If that snapshot is older than s, the result could miss a topic that an ACL has since hidden from Metadata. In that
+// case, storedTopicsNotIn asks the broker again.
 func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt
@@ -69,9 +70,8 @@ func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snaps
 	return slices.Compact(resp.unknown), nil
 }
 
-// logDirs is a DescribeLogDirs response that is reduced to a list of names: the user topics that the broker stores, but
-// that a Metadata snapshot doesn't list. Decode drops everything else right away, because the memory limit covers the full
-// response only while it is being decoded.
+// logDirs is a DescribeLogDirs response that keeps only the names of the user topics that are missing from a Metadata
+// snapshot. Decode must drop the rest, because the response stops counting toward the memory limit once it is decoded.
 type logDirs struct {
 	kafkawire.DescribeLogDirsResponse
 

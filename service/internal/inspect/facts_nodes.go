@@ -51,9 +51,9 @@ func (view *View) HasReplica(node int32) bool {
 	})
 }
 
-// CheckNode returns an error unless the node is a running broker or a controller. If DescribeQuorum failed, it may also
-// accept an unknown id, which could be a controller's. For a node that Metadata omits, call [Inspector.ReadHosts] first,
-// so that a broker can be recognized by its replicas.
+// CheckNode returns an error unless the node is a running broker or a controller. If DescribeQuorum failed, the
+// controllers are not known, so an id that is not a broker's is normally accepted. If Metadata omits the node, call
+// [Inspector.ReadHosts] first, so that CheckNode can tell from the replicas whether the node is a broker.
 func (f *Facts) CheckNode(node int32) error {
 	valid := runningClause(f.Brokers)
 	if controllers := f.Controllers(); len(controllers) > 0 {

@@ -20,8 +20,8 @@ import (
 // a broker would make it hash the topic's keys to other partitions.
 type Resize struct {
 	Topic *Topic
-	// Changed reports that some broker's coordinator lookups contradict the partition leaders in its own Metadata. That
-	// happens after the count has changed, but also behind a proxy that rewrites keys.
+	// Changed reports that the partition count seems to have changed: some broker names a coordinator that, by its own
+	// Metadata, doesn't lead the key's partition. A proxy that rewrites keys can cause the same mismatch.
 	Changed bool
 	// NotSeen says why coordsvc could not check the partition count. It is set only if the check failed at every broker.
 	NotSeen Cause
@@ -107,8 +107,8 @@ type resizeCheck struct {
 	keys    []string
 	lookUp  LookUp
 
-	// turn is the lock that a goroutine holds while it confirms a mismatch between coordinators and partition leaders. The
-	// goroutines take turns because the first confirmation usually makes the others unnecessary.
+	// turn is a lock that lets only one goroutine at a time call [resizeCheck.confirm]. The first goroutine's result usually
+	// saves the others from making that call.
 	turn    chan struct{} // guards the fields below
 	topic   *Topic
 	changed bool
@@ -130,9 +130,9 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a function that looks up all of s.keys at one broker. Kafka logs every denied key, so the function
-// first tests the ACLs with a single key. It skips that test if *allowed is true, and after the full lookup it records in
-// *allowed whether Kafka granted access.
+// lookUpAll returns a function that asks one broker for the coordinators of all of s.keys. Kafka logs every key that an
+// ACL denies, so the function first tries a single key, unless *allowed is true. *allowed remembers whether Kafka allowed
+// the last full lookup.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
@@ -180,9 +180,10 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether some key's coordinator in found differs from the leader of that key's partition, in every
-// given copy of the topic. COORDINATOR_NOT_AVAILABLE matches a partition without a leader, and other errors are ignored.
-// If no key has a coordinator, the result is false, because the broker is probably just starting.
+// disagrees reports whether the lookup results in found contradict the topic's metadata: a key's coordinator is not the
+// leader of the key's partition. Given several copies of the metadata, the same key must contradict them all.
+// COORDINATOR_NOT_AVAILABLE counts as "no leader", and other errors are ignored. If no key has a coordinator, disagrees
+// returns false, because the broker is probably just starting.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false
@@ -200,10 +201,9 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	return false
 }
 
-// confirm checks whether the partition count has really changed, after a lookup has disagreed with the
-// partitions' leaders. To rule out a mere change of leader, it reads the topic, repeats the lookup, and
-// reads the topic again, all on one connection. Resize.Changed is set if the lookup contradicts both copies
-// of the topic, and Resize.Topic is the latest copy.
+// confirm repeats a lookup whose coordinators didn't match the partitions' leaders. The cause may be a new partition
+// count, or just a new leader. To tell which, confirm reads the topic before and after the lookup, on the same connection.
+// It sets Resize.Changed if the lookup matches neither reading, and returns the latest reading in Resize.Topic.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

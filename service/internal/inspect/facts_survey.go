@@ -17,8 +17,8 @@ type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
 	// Loading lists the brokers that are still loading a partition of an internal topic.
 	Loading []int32
-	// Gaps has an entry for an internal topic if coordsvc has no way to check whether that topic's leaders serve their
-	// partitions, for example because it lacks a permission. An unreachable leader adds no entry.
+	// Gaps has an entry for each internal topic whose leaders coordsvc has no way to check, for example because it lacks a
+	// permission. The check asks whether a leader serves its partitions. An unreachable leader adds no entry.
 	Gaps []Gap
 	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. The field is nil unless coordsvc has found that the
 	// topic is missing and can't be created.
@@ -27,9 +27,9 @@ type Survey struct {
 
 // Survey asks the brokers about themselves, and updates their states in the view. It does four things in parallel:
 //
-//   - It checks that each broker in the parameter nodes responds and has loaded its consumer groups.
+//   - It checks that each broker in nodes responds and has loaded its consumer groups.
 //   - It asks the leaders of each internal topic whether they serve their partitions.
-//   - It counts the keys of the internal topics. The callback in the parameter leaders chooses which brokers to ask.
+//   - It counts groups and transactional ids, on the brokers that leaders(topic) returns.
 //   - It checks whether Kafka can create __consumer_offsets, if that topic is missing.
 func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes, nodes []int32) *Survey {
 	s := new(Survey)
@@ -93,9 +93,9 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
-// askLeaders asks each partition leader of the topic, in parallel, whether it acts as the coordinator for its partitions.
-// It skips the brokers in "except", and records answers and failures in topic.Responses. The returned Cause is set only if
-// the check isn't possible, for example because coordsvc lacks a permission.
+// askLeaders asks the leaders of an internal topic, in parallel, whether they act as coordinators for their partitions. It
+// skips the brokers in "except", and records the outcomes in topic.Responses. It returns a Cause only if coordsvc can't
+// make this check, for example for lack of a permission. A failed request is only recorded, not returned.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)

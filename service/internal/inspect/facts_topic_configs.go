@@ -123,8 +123,9 @@ const (
 	// brokers if possible.
 	requestsInFlight = 6
 
-	// With ZooKeeper, coordsvc sizes each DescribeConfigs request to keep a broker thread busy for about zooKeeperHold.
-	// firstFromZooKeeper is the initial and the smallest batch size, in topics (see nextSize).
+	// These constants size the DescribeConfigs requests in a ZooKeeper cluster. The first request has up to
+	// firstFromZooKeeper topics. The batch size then adapts so that each request occupies a broker thread for about
+	// zooKeeperHold, but it never drops below firstFromZooKeeper (see nextSize).
 	firstFromZooKeeper = 100
 	zooKeeperHold      = 300 * time.Millisecond
 )
@@ -187,8 +188,9 @@ func (i *Inspector) readFromKRaft(ctx context.Context, f *Facts, topics []string
 	return requests.Wait()
 }
 
-// readFromZooKeeper is like readFromKRaft, but sends one request at a time, because each holds a broker's thread until
-// ZooKeeper has responded. As long as the responses are quick, the requests grow, up to topicsPerRequest topics each.
+// readFromZooKeeper is like readFromKRaft, but sends one request at a time, because a request blocks one of the broker's
+// threads until ZooKeeper responds. It starts with firstFromZooKeeper topics per request, and asks for more, up to
+// topicsPerRequest, while the responses are quick.
 func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []string) error {
 	size := firstFromZooKeeper
 	for len(topics) > 0 {
@@ -215,9 +217,9 @@ func nextSize(size int, worked time.Duration) int {
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted checks again each topic that is marked as deleted in the map "read", and updates its entry. The topic may
-// just be new, and unknown to the broker that was asked for its configs. So confirmDeleted asks the broker whose Metadata
-// listed the topic in the snapshot s.
+// confirmDeleted double-checks the topics that the given map marks as deleted, and updates their entries. A new topic also
+// looks deleted to a broker that hasn't heard of it yet. So confirmDeleted requests the configs again, from the broker
+// whose Metadata listed these topics.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

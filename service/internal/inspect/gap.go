@@ -6,7 +6,7 @@ type Gap struct {
 	// Fact names the fact, such as "groups of broker 2".
 	Fact  string
 	Cause Cause
-	// If Topic or Brokers is set, the gap concerns only that internal topic, or only those brokers.
+	// Topic and Brokers are optional. They say which internal topic or which brokers the fact is about.
 	Topic   *Topic
 	Brokers []int32
 	// InSummary reports that the summary text of the call's response already mentions this gap, so a client need not show

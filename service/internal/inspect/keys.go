@@ -126,8 +126,8 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 }
 
 // checkServing sets k.Incomplete if the broker's list may lack keys, for example because the broker doesn't serve all the
-// partitions that it leads. It returns true if the list can't be confirmed as complete, and asking again wouldn't help.
-// The argument "why" is the Cause from askLeader, which must run first.
+// partitions that it leads. Call askLeader first, and pass its Cause. The result is true if the caller should stop trying
+// to confirm that the list is complete, because asking again wouldn't help.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)

@@ -23,8 +23,8 @@ type Count struct {
 	// topic's partitions are unknown.
 	Incomplete []int32
 	Gaps       []Gap
-	// Cut reports that a failure, such as a timeout, kept a broker from returning its whole list (see [Keys.isCutShort]). It
-	// stays false if the broker merely doesn't support listing this type of key.
+	// Cut reports that a failure, such as a timeout, kept a broker from returning all its keys. It is not set for a missing
+	// ACL, or for a broker that doesn't support listing this type of key (see also [Keys.isCutShort]).
 	Cut bool
 
 	loading []int32
@@ -65,9 +65,9 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// Check whether ACLs hide keys. Skip that check if a leader has accepted a made-up transactional id, because coordsvc
-	// can then probably see all ids. Look only at the leaders in nodes, because other goroutines may still be storing the
-	// responses of other brokers.
+	// Check whether ACLs hide keys. coordsvc probes the leaders with made-up keys, so it can skip the check for
+	// transactional ids if a probe has succeeded: it can then probably see every id. Consider only the leaders in nodes,
+	// because other goroutines may still be storing the responses of the other leaders.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
@@ -96,8 +96,9 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		}
 		gaps = append(gaps, of.addressGaps...)
 
-		// The broker may list keys of partitions that it doesn't lead. Count those keys separately, and report them as a gap.
-		// Skip the keys of leaderless partitions, because Topic.Leaderless reports those partitions.
+		// The broker may list keys of partitions that it doesn't lead. Leave those keys out of the partitions'
+		// counts, and report their number in a [Gap]. Ignore the keys of leaderless partitions, because
+		// Topic.Leaderless reports those partitions.
 		elsewhere := 0
 		for i := range of.List {
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
@@ -125,8 +126,8 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 }
 
 // Leaderless returns a [Gap] for the keys that can't be listed because their partitions have no leader, or nil if there is
-// no such gap. The callback selects the partitions to look at. A partition can be leaderless even if all brokers are up,
-// because a broker that has just started doesn't lead anything yet.
+// no such gap. It checks only the partitions for which `chosen` returns true. Call it even if all brokers are up, because
+// a broker that has just started doesn't lead any partition yet.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {
@@ -173,7 +174,8 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 	return []Gap{topic.keysGap("that ACLs may hide", missing(describeAll(topic.KeyType)))}
 }
 
-// hiddenGroups returns the gap to report when coordsvc can't confirm that it is allowed to see all groups.
+// hiddenGroups returns a [Gap] that says that some groups may be hidden from coordsvc. Use it when coordsvc can't confirm
+// that it is allowed to see all groups.
 func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 	if i.cluster.OffersNoACLs() {
 		return topic.keysGap("that the brokers may hide", noPermissionsShown)
@@ -181,8 +183,8 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 	return topic.keysGap("that ACLs may hide", missing(describeCluster))
 }
 
-// keysGap returns a [Gap] which says that coordsvc could not list some of the topic's keys. The qualifier says which ones.
-// For example, for __consumer_offsets, the qualifier "of broker 2" gives the Fact "groups of broker 2" in the result.
+// keysGap returns a [Gap] for keys of this topic that coordsvc could not list. The qualifier says which keys. For example,
+// for __consumer_offsets, the qualifier "of broker 2" gives the Fact "groups of broker 2".
 func (t *Topic) keysGap(qualifier string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
 		cause.Text += "; try again with a longer --timeout"

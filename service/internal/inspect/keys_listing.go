@@ -77,8 +77,8 @@ func (l *Listing) From(first string) iter.Seq[PlacedKey] {
 	}
 }
 
-// Stateless returns a gap for the brokers that are too old to list the state of each group, such as "Stable". It returns
-// nil if there are no such brokers.
+// Stateless returns a [Gap] that names the brokers that listed their groups without a state, such as "Stable". These
+// brokers are too old to report states. If there are none, the result is nil.
 func (l *Listing) Stateless() []Gap {
 	var nodes []int32
 	for _, of := range l.lists {

@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// BrokerStates finds out the state of each broker, such as up or down, and returns the states in the [View.Evidence] of a
-// view without topics. To stay quick in an outage, the [rollCall] skips brokers without an open connection. BrokerStates
-// does try briefly to connect to brokers that Metadata omits (see [Inspector.VisitMissing]).
+// BrokerStates finds out the state of each broker, such as up or down. The returned view has the states in
+// [View.Evidence], and no topics. To stay quick in an outage, BrokerStates relies on the connections that are already
+// open, but it makes a brief attempt to reach the brokers that Metadata omits (see [Inspector.VisitMissing]).
 func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, error) {
 	connections := map[int32]pool.BrokerState{}
 	unreachable := map[int32]error{}

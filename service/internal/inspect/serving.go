@@ -27,7 +27,7 @@ func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int3
 	return p.IfStoppedNow(stopping, t.MinInSync, cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// LostLeaders maps each running follower to the leaders of this topic's partitions in which it is out of sync.
+// LostLeaders returns the running followers that are out of sync in this topic, each with the leaders that it lags behind.
 func (t *Topic) LostLeaders() partitions.LostLeaders {
 	lost := partitions.LostLeaders{}
 	t.addLostLeaders(lost)
@@ -52,8 +52,9 @@ func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
 	return indexes
 }
 
-// hasFailedFollower reports whether the node leads a partition with an in-sync follower that has failed or may have just
-// died. Commits to such a partition hang while the leader waits for that follower.
+// hasFailedFollower reports whether the node leads a partition with an in-sync follower that has failed. Commits to such a
+// partition hang while the leader waits for that follower. A follower that coordsvc could not check counts too, because it
+// may have just died, unless the check merely ran out of time.
 func (t *Topic) hasFailedFollower(node int32) bool {
 	evidence := cmp.Or(t.Evidence, new(partitions.Evidence))
 	hasFailed := func(follower int32) bool {
@@ -104,8 +105,8 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 const refusalTimeout = 2 * time.Second
 
 // askLeader asks a broker whether it serves the partitions that it leads, and records the answers in topic.Responses. If
-// the broker rejects a partition, askLeader may retry for up to refusalTimeout. The result late reports whether it
-// retried. The returned Cause is set only if askLeader got no usable answer.
+// the broker rejects a partition, askLeader may retry for up to refusalTimeout. It returns a Cause if it got no usable
+// answer, and true if it retried.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -164,16 +165,16 @@ func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, n
 		return why, err
 	}
 
-	// The connection was closed during ReadShareGroupStateSummary. Normally only brokers send that request, so a proxy may
-	// be blocking it although the broker is healthy.
+	// The connection was closed during ReadShareGroupStateSummary. Don't count that as a failure of the broker, but report
+	// its partitions as not checked. Normally only brokers send this request, so a proxy may be blocking it.
 	view.noteUnread(topic.unprobedGap(), node, err)
 	topic.Responses.set(indexes, partitions.CannotTell)
 
 	return Cause{Text: reason(err)}, nil
 }
 
-// unprobedGap returns the gap to report when coordsvc has asked a leader whether it serves its partitions, and got no
-// answer.
+// unprobedGap returns a [Gap] that says that coordsvc could not check whether a leader serves its partitions of this
+// topic. [View.noteUnread] fills in the broker and the cause.
 func (t *Topic) unprobedGap() Gap {
 	return Gap{Kind: GapServing, Fact: "the partitions of " + t.Name, Topic: t}
 }
@@ -200,8 +201,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// A leader that doesn't respond may not be serving the partitions, so record that coordsvc could not check them. Skip
-		// that if a follower has failed, which explains the delay: the leader responds only after its earlier writes commit.
+		// If the leader didn't respond, record that coordsvc could not check whether it serves the partitions. A
+		// failed follower is the exception: the silence is then expected, because the leader is waiting for its
+		// earlier writes to commit.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -242,9 +244,10 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation avoids a false alarm while a broker creates the share coordinator's partitions, which can take seconds.
-// If all partitions that the broker refuses or is loading are in their first leader epoch, allowForCreation marks them as
-// [partitions.CannotTell] and returns the reason. Such partitions started out empty, so loading them can't have failed.
+// allowForCreation avoids a false alarm while a broker creates the share coordinator's partitions, which can
+// take seconds. A partition in its first leader epoch started out empty, so loading it can't have failed. If
+// the broker's unserved partitions are all in that epoch, allowForCreation marks them as
+// [partitions.CannotTell], and returns a Cause that says why.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
@@ -258,9 +261,9 @@ func (t *Topic) allowForCreation(node int32) Cause {
 	return Cause{Text: "broker " + decimal(node) + " is probably still creating its partitions"}
 }
 
-// probeIfAllowed asks the broker whether it serves the keys. If ACLs already seem to allow the request, it sends all keys
-// at once. Otherwise it sends a single key first, and stops if Kafka denies that key. The reason is that Kafka logs each
-// key that it denies.
+// probeIfAllowed asks the broker whether it serves the keys, and returns Kafka's error codes. Kafka logs
+// every key that ACLs deny. So while coordsvc's permission is in doubt, probeIfAllowed tries a single key
+// first, and stops if that key is denied.
 func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view *View, topic *Topic, node int32, keys []string) ([]kafkawire.ErrorCode, error) {
 	t := topic.KeyType
 	if t == kafkawire.KeyTypeShare { // the caller has checked for CLUSTER_ACTION, so send all keys at once
@@ -288,8 +291,9 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership handles the partitions (indexes) for which a broker has refused a key and named another coordinator. It
-// checks in that broker's own Metadata who leads each partition, and records the result in t.Responses:
+// checkLeadership finds out whether a broker still leads the partitions whose numbers are in indexes. For each of them,
+// the broker has refused a key and named another coordinator. checkLeadership reads the broker's own Metadata, and updates
+// each partition's entry in t.Responses:
 //
 //   - If the broker no longer leads the partition, or if Metadata can't be read, the entry becomes HasLeft.
 //   - If the broker still leads the partition, we conclude that it hashes keys with an old partition count (see
@@ -366,7 +370,7 @@ func (t *Topic) madeUpKey(n int) string {
 	return kafkawire.SharePartition{GroupID: probeKey + "-" + strconv.Itoa(n/size), TopicID: t.id, Partition: t.Partitions[n%size].Index}.String()
 }
 
-// servingGap returns the gap to report when coordsvc could not check whether some leaders serve their partitions.
+// servingGap returns a [Gap] that says that coordsvc could not check whether the leaders serve the partitions of t.
 func (t *Topic) servingGap(why Cause) Gap {
 	return Gap{Kind: GapServing, Fact: "whether the leaders serve the partitions of " + t.Name, Cause: why, Topic: t}
 }

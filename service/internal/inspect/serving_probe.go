@@ -23,13 +23,13 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 	return lease.Probe(ctx, t, keys)
 }
 
-// shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions. The wait is
-// longer on a slow network. Unless a follower has failed, the wait is at least a third of the call's remaining time. The
-// rest is left for the call's other requests.
+// shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions. That is normally
+// a third of the call's remaining time, which leaves time for other requests. The timeout can be longer on a slow network,
+// and is short if a follower of one of the partitions has failed.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
-	// Wait only briefly if a follower has failed. A share coordinator that doesn't serve the partition says so at once. One
-	// that does serve it responds only after its pending commits finish, and those hang while the follower is down.
+	// If a follower has failed, a long wait gains nothing. A broker that doesn't serve the partition says so at once. A
+	// broker that serves it responds only after its pending commits finish, and they hang while the follower is down.
 	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}
@@ -41,9 +41,9 @@ func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) tim
 // probeShares is like [pool.Lease.Probe], but for share keys. It asks a broker whether it coordinates the keys, and
 // returns one error code per key. All keys must refer to the same topic, and that topic must exist.
 //
-// A timeout or other error doesn't mean that the broker is unhealthy. A broker that serves a key responds only after
-// earlier writes to the key's partition have committed. This wait blocks no broker thread. A broker that doesn't serve the
-// key refuses it immediately.
+// A timeout or other error doesn't mean that the broker is unhealthy. If the broker coordinates a key, it delays its
+// response until earlier writes to the key's partition have committed, without blocking a thread. If it doesn't coordinate
+// the key, it refuses immediately.
 func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout time.Duration) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
@@ -83,9 +83,9 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the partition's error code from resp, if that code denies access or shows whether the broker serves
-// the partition. For any other code it returns an error. For example, COORDINATOR_NOT_AVAILABLE may just mean that a write
-// timed out.
+// shareCode returns the partition's error code from resp. It accepts only the codes that deny access or show whether the
+// broker serves the partition. Any other code proves nothing, so shareCode fails. For example, COORDINATOR_NOT_AVAILABLE
+// may just mean that a write timed out.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {

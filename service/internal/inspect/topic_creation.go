@@ -14,19 +14,21 @@ import (
 // thread waiting for ZooKeeper. When there is such a risk, a call first looks up just one key, the "trial
 // key". The pool sends these trial lookups one at a time.
 
-// trialKeyTimeout is how long CheckCreation waits for the lookup of the trial key, before it reads Metadata to see whether
-// the internal topic exists. Metadata is only the fallback, because its response can be megabytes long.
+// trialKeyTimeout is how long CheckCreation waits for its trial lookup (see [Inspector.lookUpTrialKey]). If the lookup
+// times out, CheckCreation reads Metadata to see whether the internal topic exists. Metadata is only the fallback, because
+// its response can be megabytes long.
 const trialKeyTimeout = 500 * time.Millisecond
 
-// MayCreateTopic reports whether a lookup of key type t might make a broker contact ZooKeeper, to create that key type's
-// internal topic. If so, call [Inspector.CheckCreation] before the lookup. MayCreateTopic sends no request.
+// MayCreateTopic reports whether a lookup might make a broker create the internal topic for key type t in ZooKeeper. If
+// so, call [Inspector.CheckCreation] before the lookup. MayCreateTopic sends no request.
 func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
 	known := i.learned()
 	return t != kafkawire.KeyTypeShare && !known.kraft.Load() && !known.seen[t].Load()
 }
 
-// CheckCreation returns an error if looking up the keys might block a broker's request handler thread until ZooKeeper is
-// back. It ignores all other problems, which the lookup itself will report.
+// CheckCreation returns an error if it is unsafe to look up the keys now. A lookup can make a broker create the internal
+// topic, which blocks a request handler thread for as long as ZooKeeper is down. CheckCreation ignores all other problems,
+// because the lookup will report them.
 func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) error {
 	var cause error
 	for absent := false; ; {
@@ -54,9 +56,10 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup makes the pool stop waiting for an unanswered lookup if the internal topic now exists. Once that topic
-// exists, the lookup can no longer be blocking a broker thread, so we conclude that its response was lost. We ask the
-// broker that received the lookup, because brokers learn of a new topic at different times.
+// checkLostLookup checks whether an unanswered FindCoordinator request can still be blocking a broker thread, and if not,
+// tells the pool to stop waiting for the response. Such a request blocks only while the broker creates the internal topic,
+// so if that topic exists, we conclude that the response was lost. We ask the broker that received the request, because
+// brokers learn of a new topic at different times.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -75,12 +78,13 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// lookUpTrialKey tests whether a lookup would hang while the broker waits for ZooKeeper to create the internal topic. The
-// test is a real lookup, normally of just the first key. It is skipped if a lookup can't cause such a wait (see
-// [Inspector.MayCreateTopic]).
+// lookUpTrialKey sends a real lookup, normally of just the first key, to test whether lookups hang. They can hang while
+// the broker waits for ZooKeeper to create the internal topic. If there is no such risk (see [Inspector.MayCreateTopic]),
+// lookUpTrialKey skips the test.
 //
-// The result harmless is true if the caller can look up the keys without the risk of blocking a broker thread. If it is
-// false, err says why. If it is true, err can be ignored. The test takes at most half of the time that is left in ctx.
+// lookUpTrialKey returns true if the caller can look up the keys without the risk of blocking a broker thread. Otherwise
+// it returns false, and err says why. Ignore err if the result is true. lookUpTrialKey takes at most half of the time that
+// is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

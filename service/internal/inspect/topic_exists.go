@@ -123,15 +123,15 @@ func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 	view.correctMissing(i.checkMissing(ctx, view))
 }
 
-// minConfirmWait is the minimum time that checkMissing still waits for slow brokers once it has a conclusive answer.
+// minConfirmWait is the minimum for two time limits in checkMissing: how slow a broker must be to get skipped, and how
+// long to wait for the remaining brokers once the answer is clear.
 const minConfirmWait = 500 * time.Millisecond
 
 // checkMissing double-checks the internal topics that Metadata reports as unknown. Some Kafka-compatible servers don't
 // show these topics but serve their keys anyway, so checkMissing asks the brokers whether they serve any key.
 //
-// This check runs often, because a cluster that has never used transactions has no __transaction_state. One
-// slow broker should not delay all those calls. So once the answer is clear, checkMissing waits only briefly
-// for the remaining brokers.
+// Once it has a conclusive answer, checkMissing waits only briefly for the remaining brokers. Otherwise one slow broker
+// would delay many calls, because __transaction_state is always missing in a cluster that has never used transactions.
 func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	nodes := view.quickerThan(max(minConfirmWait, 3*view.latency().request))
 	wait := max(minConfirmWait, 6*view.latency().request) // this check may queue behind the call's other requests
@@ -146,9 +146,9 @@ func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	})
 }
 
-// correctMissing updates the internal topics that seemed to be Missing, using the results of checkMissing. If the brokers
-// serve a topic's keys, the topic's state becomes Unlisted. If the check failed, the state becomes Hidden, which means
-// that the topic may or may not exist.
+// correctMissing applies the results of checkMissing to the internal topics whose state is Missing. A topic becomes
+// Unlisted if the brokers serve its keys. It becomes Hidden (it may or may not exist) if the check failed. Otherwise it
+// stays Missing.
 func (view *View) correctMissing(results []keySearch) {
 	for _, r := range results {
 		gap := Gap{Kind: GapPartitions, Fact: "the partitions of " + r.topic.Name, Topic: r.topic}
@@ -238,9 +238,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a request that checks whether a broker serves or is loading any of the keys. If so, the request sets
-// *serves. It asks about probesPerRound keys at a time, and stops once *serves is set, even by a request to another
-// broker. The request returns the keys that Kafka denied, each with its error code.
+// probeUntil returns a [request] that asks one broker about the keys, probesPerRound at a time. If the broker serves or is
+// loading one of them, the request sets *serves. Requests to several brokers share that flag, and all stop early once it
+// is set. The request's result maps each key that Kafka denied to its error code.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

@@ -21,8 +21,8 @@ type View struct {
 	Topics  []Topic
 	// ClusterID is "" before Kafka 0.10.1.
 	ClusterID string
-	// Mixed is set if the bootstrap addresses lead to more than one cluster, or have moved to another cluster than the one
-	// that the pool uses. The view may then describe the wrong cluster.
+	// Mixed is set if the bootstrap addresses lead to several clusters, or if they now lead to a different cluster from the
+	// one that the pool uses. The view may then describe the wrong cluster.
 	Mixed *AddressProblem
 	// Gaps are the facts that coordsvc could not check for this view. A gap usually keeps coordsvc from reporting that a
 	// broker is safe to stop. Package verdict decides the exceptions, such as a topic that the caller ignores.
@@ -127,9 +127,9 @@ const (
 	Unlisted
 )
 
-// bareView reads a view from the Metadata of one broker. It may also ask an old broker whether it has an authorizer.
-// bareView doesn't check the other brokers or the quorum. It doesn't read topic configs either, so its requests never wait
-// for ZooKeeper.
+// bareView builds a view from the Metadata of one broker, without checking the other brokers or the quorum.
+// It reads no topic configs, so its requests never wait for ZooKeeper. If the broker is old, bareView may
+// also ask whether it has an authorizer.
 func (i *Inspector) bareView(ctx context.Context, sources []int32, types []kafkawire.KeyType) (*View, error) {
 	began := time.Now()
 	view, err := askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (*View, error) {
@@ -250,9 +250,9 @@ func (view *View) resetEvidence() {
 	}
 }
 
-// checkAuthorizer asks whether the broker has an authorizer. Without one, nothing is denied, so Hidden topics become
-// Missing. Only old brokers need this check: Metadata before v8 doesn't show coordsvc's permissions, and before v10 a
-// denied topic can look like a missing one.
+// checkAuthorizer asks an old broker whether it has an authorizer. If it has none, the view records that coordsvc may see
+// everything, and topics in the state [Hidden] change to [Missing]. Newer brokers need no such check: Metadata shows
+// coordsvc's permissions from v8 on, and tells a denied topic from a missing one from v10 on.
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
 	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
@@ -284,9 +284,9 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	return nil
 }
 
-// findMissing changes the state of Hidden topics to Missing if they don't exist. On old brokers, denied and missing topics
-// look the same in Metadata. So findMissing sends DescribeConfigs, which returns a different error for each case and never
-// creates a topic.
+// findMissing checks whether the topics in the state [Hidden] exist, and marks those that don't as [Missing]. On old
+// brokers, a denied topic and a missing one look the same in Metadata. So findMissing uses DescribeConfigs, which tells
+// the two apart and never creates a topic.
 func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	if !view.needsExistenceCheck {
 		return nil
@@ -300,9 +300,9 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	return view.noteConfigsFailure(err)
 }
 
-// noteConfigsFailure returns err if a failed request for topic configs must fail the whole call. Otherwise it records the
-// cause in the view and returns nil. The call can go on after a timeout that ZooKeeper has probably caused, and in the two
-// cases below.
+// noteConfigsFailure decides whether the call can go on after a request for topic configs has failed. If so, it records
+// the cause in the view and returns nil. Otherwise it returns err. The call goes on if the request timed out and ZooKeeper
+// is the likely cause, or if one of the following is true.
 //
 //   - A broker still hasn't answered an earlier request, usually because ZooKeeper is down.
 //   - The connection was closed, perhaps by a proxy that blocks this API.
@@ -353,8 +353,8 @@ func (view *View) names(state TopicState) (names []string) {
 // addSettings adds the topic configs to a view. While the request is in flight, addSettings calls whileWaiting, which may
 // change the view.
 //
-// The request hangs if ZooKeeper is down, so addSettings stops waiting early enough to report the outage (see
-// [describeInTime]). For that to work, ctx must have the deadline of this call, and not one that several calls share.
+// The request hangs if ZooKeeper is down, so addSettings gives up before the deadline of ctx, in time to report the outage
+// (see [describeInTime]). The deadline must therefore be the caller's own, and not one that several API calls share.
 func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting func()) error {
 	if view.Redpanda {
 		whileWaiting()

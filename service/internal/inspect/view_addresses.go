@@ -43,9 +43,9 @@ func (view *View) MayBeDown(p *AddressProblem) bool {
 	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
 }
 
-// askNodeOrAddress is like askNode, but falls back to another broker if the node has an [AddressProblem].
-// The fallback is whichever broker responds at the node's advertised address. If that address is known to be
-// unreachable, any broker will do.
+// askNodeOrAddress is like askNode, but for requests that another broker may answer instead. If the node has an
+// [AddressProblem], the request goes to whichever broker is at the node's advertised address, or to any broker if that
+// address is unreachable.
 func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
 	p, isAddressProblem := errors.AsType[*AddressProblem](err)
@@ -61,8 +61,8 @@ func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *V
 	return askAt(ctx, cluster, want, ask)
 }
 
-// Unidentified returns a [Gap] that lists the nodes with unverified addresses, which may lead to the wrong broker. It does
-// so only if coordsvc lacks DESCRIBE_CONFIGS on CLUSTER. Otherwise, or if there are no such nodes, it returns nil.
+// Unidentified returns a [Gap] if coordsvc lacks DESCRIBE_CONFIGS on CLUSTER, and so could not verify that the addresses
+// of the given nodes lead to the right brokers. The Gap lists the unverified nodes. In all other cases, the result is nil.
 func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 	if !i.cluster.IDsDenied() {
 		return nil
@@ -80,12 +80,12 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified discards responses that may have come from the wrong broker, while the pool has paused verifying
-// addresses (see [pool.Cluster.IDsPaused]). If a broker's address is unverified, it marks the partitions that the broker
-// refused to serve as not reached. If the broker seemed to respond, it marks the broker as not checked.
+// distrustUnidentified discards responses that may have come from the wrong broker. It acts only while the pool has paused
+// verifying addresses (see [pool.Cluster.IDsPaused]), and only on brokers whose address is unverified. If such a broker
+// seemed to respond, it is marked as not checked. Any partitions that it refused to serve are marked as not reached.
 //
-// If no address at all is verified, the cluster may be a Kafka-compatible system that never answers the request for a
-// broker id. In that case, a broker is marked as not checked only if it has refused a partition.
+// Some Kafka-compatible systems never answer when the pool asks a broker for its id. So if no address at all is verified,
+// only brokers that refused to serve a partition are marked as not checked.
 func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
@@ -121,16 +121,17 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// canCheckAddress reports whether the broker's address is still unverified, and can be verified from the keys that the
-// broker lists. That requires Kafka's way of assigning keys to partitions, which rules out Redpanda and [Unlisted] topics.
+// canCheckAddress reports whether [Inspector.findAddressProblem] is both needed and possible for a broker. It is needed if
+// the pool has not yet verified which broker is at the address. It relies on listing keys, and on Kafka's way of assigning
+// them to partitions, so it can't be used with Redpanda or an [Unlisted] topic.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// findAddressProblem returns a problem if the node's address leads to another broker, and nil if the address is right or
-// the check is inconclusive. Pass the keys that were listed at that address. The coordinator of those keys shows which
-// broker is really there (see [pool.Lease.Identify]).
+// findAddressProblem returns a problem if the node's address leads to another broker. It returns nil if the address is
+// right or the check is inconclusive. Pass the keys that the broker at this address has listed. Looking up their
+// coordinator reveals that broker's id (see [pool.Lease.Identify]).
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -142,8 +143,8 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// A list that is already marked as incomplete needs no check, unless the cause is that the broker refuses partitions
-	// that it should serve. Such refusals are a typical sign that coordsvc has reached the wrong broker.
+	// Skip a list that is already marked as incomplete. But do check it if the broker refuses partitions that Metadata says
+	// it leads (unserved), because that is a typical sign that coordsvc has reached the wrong broker.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -156,8 +157,8 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals double-checks the keys that their coordinator, the given node, seems to have rejected. If the node's
-// address leads to another broker, the rejections came from that broker, so checkRefusals marks the keys as Unreachable.
+// checkRefusals finds out whether the keys in refused were really rejected by their coordinator, the given node. If the
+// node's address turns out to lead to another broker, checkRefusals changes each key's finding to Unreachable.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
@@ -181,10 +182,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists looks for brokers that returned the same list of keys, which shows that their addresses
-// lead to one broker. It discards the extra lists and marks them incomplete, but keeps the list from the
-// leader of the first key's partition. This is a backup for checkList, which can miss a wrong address if
-// coordsvc isn't authorized to describe the keys.
+// dropDuplicateLists keeps only one of any identical lists of keys, because such lists show that several addresses lead to
+// the same broker. It prefers the list from the leader of the first key's partition, and empties the others and marks them
+// incomplete. This catches wrong addresses that checkList can miss if coordsvc isn't authorized to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List

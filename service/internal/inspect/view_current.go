@@ -15,8 +15,8 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// read fetches the view from the brokers. If this field is nil, [Inspector.bareView] is used. Neither function is called
-	// if the call's first Metadata response already provides an up-to-date view.
+	// read is the function that fetches the view from the brokers. Nil means [Inspector.bareView]. The fetch is skipped if
+	// the first Metadata response already provides an up-to-date view.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
 	// complete adds more facts to the view once the view has been read. It runs in parallel with the request for the quorum.
 	// It runs again if currentView has to read the view a second time.
@@ -29,8 +29,8 @@ type viewPlan struct {
 	// rollWait is how long currentView waits for a broker to return its broker list. Zero means minSilence.
 	// [Inspector.rollWait] lengthens the wait on a slow network, and shortens it if the call's deadline is near.
 	rollWait time.Duration
-	// mayAsk reports whether currentView may ask a broker for its broker list. It doesn't apply to the first request, which
-	// may go to any broker. Nil allows all brokers.
+	// mayAsk selects the brokers that currentView may ask for their broker lists. Nil allows all brokers. Even with this
+	// filter, the first Metadata request can go to any broker.
 	mayAsk func(node int32) bool
 }
 
@@ -47,7 +47,7 @@ const (
 // returns stale Metadata. currentView avoids such brokers in these steps:
 //
 //  1. It asks any broker for the list of brokers.
-//  2. It asks several brokers for their own lists (the roll call, see view_witnesses.go). Those that respond and appear
+//  2. It asks several brokers for their own lists (the roll call, see view_rollcall.go). Those that respond and appear
 //     in all lists count as up to date, and are called sources.
 //  3. It reads the view from one source, and usually the state of the quorum in parallel (see quorumFor).
 //  4. It drops any source that the quorum shows to be behind, and then reads the view again if a source is left.
@@ -93,9 +93,9 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned returns a view with the facts that plan.complete adds. It reuses the view of the [rollCall] if there is one,
-// and otherwise reads a new view. plan.read may share another call's Metadata request, but only if that request was sent
-// after the time "began".
+// readPlanned gets a view, and calls plan.complete to add more facts to it. It uses roll.view if that is set, and
+// otherwise reads a view from the brokers. began is passed on to plan.read, which must not reuse a Metadata request that
+// was sent before that time.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -138,17 +138,18 @@ func (i *Inspector) completeView(ctx context.Context, view *View) error {
 	})
 }
 
-// completeForVerdict is like completeView, but doesn't check the missing internal topics. [Inspector.Complete] does that
-// later, in parallel with its other requests, which saves round trips.
+// completeForVerdict adds the topic configs to a view, and checks that all bootstrap addresses lead to the same cluster.
+// Unlike completeView, it doesn't double-check the internal topics that seem to be missing. To save round trips,
+// [Inspector.Complete] checks those topics later, in parallel with its other requests.
 func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	i.allowProbes(view)
 
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes records that ACLs allow probes (requests about made-up keys), if the view shows that coordsvc is
-// unrestricted. That saves a round trip in probeIfAllowed, which otherwise tries a single key first, because Kafka logs
-// every key that it denies.
+// allowProbes records that coordsvc may send probes (requests about made-up keys), if view.unrestricted is true.
+// probeIfAllowed can then send all keys at once. Otherwise it spends a round trip on testing a single key, because Kafka
+// logs every key that it denies.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

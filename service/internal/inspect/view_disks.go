@@ -30,9 +30,9 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting finds out whether brokers with only offline replicas are restarting or have a failed disk. With ZooKeeper
-// the two can look the same, so it asks each of these brokers for Metadata. A broker that reports one of its own replicas
-// as offline is added to view.lostDisks, and the rest to view.restarting.
+// findRestarting tells a restart from a failed disk, for each broker whose replicas are all offline. With ZooKeeper the
+// two can look the same, so it asks the broker itself for Metadata. A broker that reports one of its own replicas as
+// offline is added to view.lostDisks. The others are added to view.restarting.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {
@@ -44,8 +44,8 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 
 	responded := view.roll.responded()
 	confirmed := each(suspects, func(node int32) bool {
-		// After an error, the broker counts as restarting. That is safe: its replicas still count as offline, so the cluster
-		// can't look healthier than it is.
+		// If the request fails, assume that the broker is restarting. This can't make the cluster look healthier than it is,
+		// because the broker's replicas still count as offline.
 		return responded.Has(node) && orZero(askNode(ctx, i.cluster, node, readOffline)).Has(node)
 	})
 

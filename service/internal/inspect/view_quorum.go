@@ -102,14 +102,15 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 	}
 }
 
-// quickQuorum is how long quorumFor waits for the state of the controller quorum when it is given quorumIfQuick. To allow
-// for a slow network, quorumFor adds twice the time that it took to get the [firstResponse].
+// quickQuorum is the base timeout for reading the state of the controller quorum with [quorumIfQuick]. To allow for a slow
+// network, quorumFor adds twice the time that the [firstResponse] took.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the state of the controller quorum, in at most half of the remaining time. If coordsvc is known to lack
-// permission, or the cluster is Redpanda, it returns nil without asking. Pass quorumAlways to ask anyway.
+// quorumFor reads the state of the controller quorum, in at most half of the remaining time. It returns nil without asking
+// if the first response doesn't confirm that coordsvc has permission, or if the cluster is Redpanda. Pass quorumAlways to
+// ask anyway.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
-	// DescribeQuorum needs DESCRIBE on CLUSTER. SeesAllGroups is true if coordsvc is known to have that permission.
+	// DescribeQuorum needs the same permission as listing all groups, which is DESCRIBE on CLUSTER.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
 	if wouldBeDenied && use != quorumAlways {
 		return nil
@@ -129,8 +130,8 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
 	// would need another connection.
 	sources := rotate(roll.sources, 1)
-	// With ZooKeeper, ask the controller last. The cluster may be migrating to KRaft, and checkMigration can't test the
-	// quorum through the broker that Metadata names as the controller.
+	// A cluster that uses ZooKeeper may be migrating to KRaft, and then has a quorum too. [Quorum.checkMigration] can't test
+	// that quorum through the broker that Metadata names as the controller, so ask that broker last.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -144,9 +145,9 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		// A missing response doesn't prove that the quorum is down: the broker may be cut off from the controllers, or a proxy
-		// may have lost the response. So send more copies of the request while waiting, early enough that even the last copy
-		// has time to complete. perBroker limits the copies, so that a connection stays free for other work.
+		// Repeat the request while waiting, because one missing response doesn't prove that the quorum is down. The broker may
+		// be cut off from the controllers, or a proxy may have lost the response. The interval is short, so that even the last
+		// request has time to complete. The limit perBroker leaves a connection free for other work.
 		const maxRequests, perBroker = 4, 2
 		requests := min(maxRequests, perBroker*max(1, len(sources)))
 		return askHedged(ctx, i.cluster, sources, requests, enough/maxRequests, i.quorumWait.timed(readQuorum))
@@ -174,9 +175,9 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum turns a skipped check of the controller quorum into a failed check if any broker supports DescribeQuorum.
-// The check may have been skipped only because the brokers that were asked lack this API. Call requireQuorum as late as
-// possible, because the pool may still be connecting to a broker that has the API.
+// requireQuorum handles a view whose quorum check was skipped because the broker that coordsvc asked lacks DescribeQuorum.
+// If another broker supports that API, requireQuorum marks the check as failed. Call it as late as possible, because the
+// pool may still be connecting to such a broker.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 	if wasSkipped && i.quorumDescribers() != nil {
@@ -195,9 +196,9 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
-// A quorumWait measures how long the controller quorum has left our requests unanswered, not counting the initial wait for
-// a connection. The measurement continues if a request times out and another follows soon. That is needed because
-// concurrent calls share requests, and one call may have to wait through several requests in a row.
+// A quorumWait measures how long we have been waiting for the controller quorum to respond, starting when the first
+// request has a connection. If a request times out and another follows soon, the two count as one wait. This is because
+// concurrent calls share requests, so one call may wait for several requests in a row.
 type quorumWait struct {
 	mu           sync.Mutex
 	inFlight     int
@@ -244,8 +245,8 @@ func (w *quorumWait) duration() time.Duration {
 	return time.Since(w.since)
 }
 
-// refusalSince returns the error of the latest response, if that error shows that the quorum has no leader. It ignores a
-// response that arrived before the time "began", and returns nil if there is no such error.
+// refusalSince returns the error with which a broker has reported, since the given time, that the quorum has no leader. It
+// returns nil if there was no such report, or if a later result has superseded it.
 func (w *quorumWait) refusalSince(began time.Time) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -88,8 +88,8 @@ func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstR
 	return r
 }
 
-// extendRollCall asks the given brokers for their broker lists, and adds the replies to r. If a broker has failed or the
-// lists disagree, it asks the remaining brokers too, except those that askForLists skips.
+// extendRollCall asks the witnesses for their broker lists, and adds the replies to r. If any broker in r has failed or
+// returned a different list than r.first, it also asks the other brokers (see [Inspector.askForLists]).
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
@@ -97,9 +97,9 @@ func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses p
 	}
 }
 
-// askForLists asks the given brokers for their broker lists, waits briefly, and records the replies in r. It skips a
-// broker that was already asked, that r.mayAsk rules out, or that the first Metadata response omits. Before Kafka 0.10 it
-// only connects, because the Metadata response would include all topics.
+// askForLists asks each given broker for its list of brokers, waits briefly, and records the replies in r. It asks only
+// brokers that are in r.first.nodes, pass r.mayAsk, and have not been asked yet. For a broker older than Kafka 0.10, it
+// connects but sends no Metadata request, because the response would include all topics.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -131,9 +131,9 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	r.chooseSources()
 }
 
-// awaitDNS gives a broker extra time if DNS is holding up the dial, so that slow DNS doesn't make the broker seem
-// unresponsive during the brief wait in askForLists. It uses at most half of the call's remaining time, and reports
-// whether a DNS lookup ended while it waited.
+// awaitDNS waits while a DNS lookup is holding up the dial to a broker, and reports whether such a lookup has ended.
+// askForLists can then ask the broker again, instead of mistaking slow DNS for an unresponsive broker. The wait takes at
+// most half of the call's remaining time.
 func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 	const poll = 100 * time.Millisecond
 
@@ -181,8 +181,9 @@ func (r *rollCall) isUnanimous() bool {
 	return true
 }
 
-// chooseSources sets r.sources to the brokers whose metadata is up to date: those that have replied, and that no other
-// broker's list omits. It sets r.view to r.first.view, or to nil if the first Metadata response may be stale.
+// chooseSources sets r.sources to the brokers whose metadata seems up to date. Such a broker has replied, and the other
+// brokers still list it (see listedByAll). chooseSources also sets r.view to the view from the call's first Metadata
+// response, or to nil if that response may be stale.
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
 	r.view = nil
@@ -195,8 +196,8 @@ func (r *rollCall) chooseSources() {
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
-// listedByAll returns those of the given nodes that appear in the broker list of every reply. It ignores a list that is
-// empty, or is the same as in the call's first Metadata response.
+// listedByAll returns the given nodes, except those that some broker has left out of its broker list. A list doesn't count
+// if it is empty, or if it equals the list in the first Metadata response (r.first).
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
 		if !slices.Equal(reply.listed, r.first.nodes) {

@@ -12,8 +12,8 @@ import (
 // square of the cluster size. Calls such as ok-to-stop do it anyway, because they need the state of each broker. Most
 // other calls ask only a few brokers, called witnesses, and ask the rest only if they see a sign of a fault.
 
-// fewWitnesses is how many brokers coordsvc asks for their broker lists when it doesn't ask them all. They come on top of
-// those that matter to the call, such as the replicas of a key's partition (see viewPlan.concerned).
+// fewWitnesses is the size of the sample of brokers that coordsvc asks for their broker lists. In addition to the sample,
+// it asks the brokers that matter to the call, such as those with a replica of a key's partition (see viewPlan.concerned).
 const fewWitnesses = 5
 
 // witnesses chooses which brokers to ask first for their broker lists. It normally returns a small sample. It returns all
@@ -30,9 +30,9 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
-// laterWitnesses returns the brokers to ask for their broker lists in a second round. Normally these are
-// just the ones that matter to this call (see viewPlan.concerned). If the view or the quorum shows a fault,
-// it returns all brokers in the view.
+// laterWitnesses chooses which brokers to ask for their broker lists once the view and the quorum have been read. If
+// either shows a sign of a fault, it chooses all brokers in the view. Otherwise it chooses those that matter to the call
+// (see viewPlan.concerned).
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
@@ -41,8 +41,8 @@ func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes 
 	return plan.concernedIn(view)
 }
 
-// concernedIn returns the brokers that matter to this call, and so should be asked for their broker lists. The function
-// plan.concerned picks them from the view. The result is nil if the view or plan.concerned is nil.
+// concernedIn returns the brokers that the call needs to ask for their broker lists, such as the replicas of a key's
+// partition. It returns nil if the view or plan.concerned is nil.
 func (plan viewPlan) concernedIn(view *View) partitions.Nodes {
 	if view == nil || plan.concerned == nil {
 		return nil
