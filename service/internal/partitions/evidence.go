@@ -17,7 +17,7 @@ type Evidence struct {
 	Voters Nodes
 	// Frozen reports that the controller quorum or ZooKeeper is down, so that no leader and no ISR can change.
 	Frozen bool
-	// ZooKeeperDown reports that Frozen is set because ZooKeeper is down, rather than a KRaft quorum.
+	// ZooKeeperDown reports that ZooKeeper is down. The field Frozen is then true as well.
 	ZooKeeperDown bool
 
 	mu      sync.Mutex

@@ -68,9 +68,8 @@ type Outage struct {
 	evidence    *Evidence
 }
 
-// Outage returns the nodes that are failing. The argument "ignored" lists nodes that the operator knows to
-// be lost. Outage leaves them out, so that the advice doesn't say to start them. However, a broker in the
-// state BrokerSilent is always included.
+// Outage returns the failing nodes, for the advice on how to bring them back. It leaves out the ignored nodes, which the
+// operator has given up on, unless their state is BrokerSilent.
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 	return Outage{
@@ -107,9 +106,9 @@ func (o Outage) Advice() string {
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
 
-// CoversAll reports whether [Outage.Advice] also deals with any stopped controllers, and with any brokers that are cut off
-// from the controllers. It does so if the cluster is not frozen (see [Evidence.Frozen]) and a broker is unresponsive,
-// because all other nodes must be back before that broker is restarted.
+// CoversAll reports whether [Outage.Advice] includes the steps for stopped controllers and for brokers that are cut off
+// from the controllers, so that callers need not repeat them. The advice includes these steps before the restart of an
+// unresponsive broker, because all other nodes must be back by then.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. Normally the first step is to
@@ -182,9 +181,9 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. This helps to explain
-// why a broker is missing from Metadata. If it keeps up, it is not cut off from the controllers. It has probably just been
-// unfenced, and the other brokers don't know that yet.
+// HearsAll reports whether all the given brokers keep up with the controller quorum's metadata log. A broker that keeps up
+// is not cut off from the controllers, even if it is missing from Metadata. It has probably just been unfenced, and the
+// other brokers don't know that yet.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
 // CutOffClause returns a clause such as "broker 3 is cut off from the controllers".

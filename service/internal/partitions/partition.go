@@ -66,7 +66,8 @@ func Read(m *kafkawire.MetadataResponse, r Release, topic string) (list []Partit
 	return list, m.Topics[i].ErrorCode
 }
 
-// A Reader reads the partitions of one Metadata response. The field Running holds the brokers that the response lists.
+// A Reader converts each partition of one Metadata response into a [Partition]. Its field Running holds the ids of the
+// brokers that the response lists.
 type Reader struct {
 	Release
 

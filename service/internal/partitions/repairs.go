@@ -27,7 +27,7 @@ func SeveralBrokers(running []int32, list []Partition) bool {
 // A Loss describes brokers or disks that may never come back. Its methods return the last-resort advice for that case.
 type Loss struct {
 	Brokers []int32
-	// OnlyDisks reports that the brokers are running, and that each has a failed log directory.
+	// OnlyDisks is true if only disks are lost: each of the Brokers is still running, but has a failed log directory.
 	OnlyDisks bool
 	// Leaderless reports that a partition has no leader. Replacing a broker is then dangerous: an empty broker with the
 	// same id could become the leader, and make the other replicas erase their data.

@@ -3,10 +3,10 @@ package partitions
 import "github.com/coordsvc/coordsvc/kafkawire"
 
 // This file has the messages about an internal topic whose partition count changed while the brokers were running. The
-// commands explain, ok-to-stop and is-whole share them, so that they all say the same.
+// commands "explain", "ok-to-stop" and "is-whole" all use these messages, so that their advice is consistent.
 
-// RestartCost returns a clause for a warning about an internal topic to which partitions have been added. The clause says
-// what would break if a broker now restarted. t is the type of the keys in that topic.
+// RestartCost says what a broker restart would break after partitions were added to the internal topic for key type t. The
+// result is a clause for use in a warning.
 func RestartCost(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
