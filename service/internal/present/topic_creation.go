@@ -15,8 +15,8 @@ func CannotCreate(e *inspect.Explanation) string {
 	return message + " No consumer group can work without this topic. " + advice
 }
 
-// creationWarnings returns a warning if Kafka can't create __consumer_offsets. It returns nil if the topic has turned out
-// to exist, and was only hidden from coordsvc.
+// creationWarnings returns a warning if __consumer_offsets is missing and Kafka can't create it. It looks at the topic's
+// current state, because another check may have found that the topic exists after all.
 func creationWarnings(s *inspect.Survey) []string {
 	if s.NoOffsetsTopic == nil || s.NoOffsetsTopic.Topic.State != inspect.Missing {
 		return nil
