@@ -95,7 +95,8 @@ func Reserve(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// refuse cancels the call for lack of memory. It does nothing if ctx is marked [Optional] or is already canceled.
+// refuse cancels the call because memory has run out, and records a MemoryError for the call to report. It does nothing if
+// ctx comes from [Optional] or is already canceled, because the call can then do without the data.
 func (c *call) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
 	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // the response is no longer needed, as when another broker was faster
@@ -114,8 +115,8 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// If no other call holds memory, Need also includes what this call already holds. Otherwise that sum could mislead,
-	// because a call that competes for memory does its reads in a different order than it would alone.
+	// Add the memory that this call already holds to Need, but only if no other call holds any. When calls compete for
+	// memory, they do their reads in a different order, so the total could be misleading.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

@@ -9,15 +9,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
-// Shared lets concurrent calls share one read from Kafka. That is worthwhile because listing the groups of a busy broker,
-// or the topics of a large cluster, returns megabytes and takes seconds. An ID identifies what is read, for example the
-// broker whose groups are listed. Reads with the same ID run one after another, except that an urgent call may start a
-// second read (see the field bypass). A call never gets the result of a read that started before the call began.
+// Shared lets concurrent calls share one read from Kafka, because listing the groups of a busy broker, or the topics of a
+// large cluster, returns megabytes and takes seconds. A call never gets the result of a read that started before the call
+// began. The ID says what to fetch, such as the groups of broker 3. Reads with the same ID run one at a time, unless an
+// urgent call uses the field bypass.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared, which urgent calls such as ok-to-stop use while a list call holds a large result for the
-	// same ID (see [ForList]). Without it, they could wait a long time: each ID allows only maxLargeResults large results,
-	// and a list call keeps its result while it waits for a hung broker.
+	// bypass is a second Shared that keeps urgent calls, such as ok-to-stop, from waiting behind list calls (see [ForList]).
+	// Only maxLargeResults large results may be in use for each ID, and a list call can hold one for a long time if a broker
+	// hangs. While a list call holds such a result, urgent calls for the same ID use bypass.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -71,8 +71,8 @@ const (
 	keepFor = 5 * time.Second
 
 	// maxLargeResults is how many large results may be in use at once for each ID of a [Shared]. Without a limit, results
-	// would pile up in calls that are waiting for a hung broker. At the limit, new calls wait and share the next read. If
-	// memory is tight, only one large result is allowed. Shared.bypass counts its results separately.
+	// would pile up in calls that are waiting for a hung broker. At the limit, new calls wait and share the next read. The
+	// limit drops to one if memory is tight. Shared.bypass is a second Shared, and so has a limit of its own.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
@@ -83,20 +83,20 @@ type Reader[T any] func(ctx context.Context, a *Account) (T, error)
 
 type noLingerKey struct{}
 
-// WithoutLinger returns a context in which a shared read skips its brief wait for more calls to join.
+// WithoutLinger returns a context in which a [Shared] starts a read without its usual brief wait for more calls to join.
 func WithoutLinger(ctx context.Context) context.Context {
 	return context.WithValue(ctx, noLingerKey{}, true)
 }
 
 type listKey struct{}
 
-// ForList marks ctx as belonging to a list call (ListKeys or ListPartitions). Such a call can hold a large result for a
-// long time. More urgent calls, such as ok-to-stop, then start a separate read instead of waiting (see Shared.bypass).
+// ForList marks ctx as belonging to a list call (ListKeys or ListPartitions), which can hold a large result for a long
+// time. While it does, more urgent calls such as ok-to-stop use a separate read instead of waiting (see Shared.bypass).
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
-// Get returns the result of a read from Kafka for id. It joins another call's read if it can, and otherwise starts one
-// with the given [Reader]. The value may be shared, so callers must not modify it. The argument "began" is usually the
-// start time of the calling RPC. Get never uses a read that started earlier.
+// Get returns the value for id, fresh from Kafka. It shares another call's request if it can, and otherwise runs the given
+// [Reader]. Callers must not modify the value, because other calls may have it too. The value never comes from a request
+// that started before the time "began", which is usually the start of the calling RPC.
 func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
 		of *Shared[ID, T]
@@ -132,9 +132,9 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 	return value, err
 }
 
-// noteWait records in ctx how long a call has waited for the shared read, and why. The cause is normally
-// [waits.SharedRead]. But if the read had a wait of its own that was at least half as long, such as for memory, noteWait
-// records the cause of that wait instead.
+// noteWait records in ctx how long a call has waited for r, and why. The recorded cause is normally [waits.SharedRead].
+// But r may itself have been held up, for example by a lack of memory. If that delay lasted at least half as long as the
+// call's wait, noteWait records the delay's cause instead.
 func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
@@ -145,8 +145,8 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	waits.Of(ctx).Add(w)
 }
 
-// leave drops one reference to a result. When no references remain, it frees the result's memory and stops sharing the
-// result. But if no memory is charged for the result, sharing continues until [Shared.forget] ends it.
+// leave drops one reference to a result. After the last one, it frees the result's memory and stops sharing the result. A
+// result whose account is empty has no memory to free, so it stays available until [Shared.forget] removes it.
 func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,9 +186,9 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
-// join returns the [sharedRead] whose result a call will get, and counts the call as one of its users. The result must be
-// fresh, so join picks the latest read only if it started after the call began. Otherwise it picks the next read, and
-// schedules one if necessary.
+// join returns the [sharedRead] that will provide a call's result, and counts the call as one of its users. The call needs
+// fresh data, so it can't use a sharedRead that started before the call began. If the latest one is too old, the call gets
+// the next one, which join schedules if necessary.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
