@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A choice is advice that lets the operator either remove a risk with a remedy, or accept it by adding flags to the
-// command. A choice without flags offers only the remedy. That is for risks that the operator should not accept, such as
-// one that stopping fewer nodes avoids.
+// A choice is advice with two options: remove a risk with the remedy, or accept the risk by adding the flags to the
+// command. The field flags is empty if the operator should not accept the risk, for example when the remedy is simply to
+// stop fewer nodes.
 type choice struct{ cause, remedy, flags string }
 
 var (
@@ -40,9 +40,9 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns the steps of r's advice, adapted to the other reasons in the same report. Reasons with the same
-// remedy get identical advice that lists all their --ignore flags, so that the report can print it just once. No flags are
-// listed if any reason advises stopping fewer nodes.
+// stepsAmong returns r's advice for a report with the given reasons. If several reasons have the same remedy, each offers
+// the --ignore flags of them all, so that the report can print that advice just once. If any reason advises stopping fewer
+// nodes, the advice offers no flags.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
@@ -114,8 +114,8 @@ func (t *tally) choice() choice {
 		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
-	// The topics may have different obstacles, and t.obstacle is only the worst one. So with several topics, don't claim
-	// that they all have only one replica.
+	// With several topics, don't claim that all of them have only one replica. t.obstacle describes only the
+	// worst case among them.
 	if t.obstacle == oneReplica && t.withObstacle.Count > 1 {
 		c.cause = factorTooLow
 	}

@@ -35,8 +35,8 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether the verdict depends on topic configs that coordsvc failed to read for the given cause. A
-// verdict on stopping brokers always depends on them. The verdict of `coordsvc is-whole` often doesn't (see
+// needsConfigs reports whether it matters to the verdict that coordsvc could not read topic configs. cause says why it
+// could not. If brokers are to be stopped, it always matters. For `coordsvc is-whole`, it often doesn't (see
 // [inspect.Facts.HealthNeedsConfigs]).
 func (s *Stop) needsConfigs(cause inspect.Cause) bool {
 	if !s.whole {
@@ -85,7 +85,8 @@ func (s *Stop) needsFact(gap inspect.Gap) bool {
 	}
 }
 
-// concernedBrokers returns the brokers whose topics matter: the stopping brokers, or all brokers for is-whole.
+// concernedBrokers returns the brokers whose topics matter to the verdict. These are the stopping brokers, or all brokers
+// if the command is "is-whole".
 func (s *Stop) concernedBrokers() []int32 {
 	if s.whole {
 		return s.facts.Brokers

@@ -92,9 +92,9 @@ func (s *Stop) removesInSync(p *placement) bool {
 	return slices.ContainsFunc(p.InSync, func(node int32) bool { return s.stops(node) && !slices.Contains(p.OnFailedDisk, node) })
 }
 
-// inSync reports whether a node counts as an in-sync replica of the partition. With ZooKeeper, Metadata must also list the
-// broker, because a dead one stays in the ISR for a moment. With KRaft, the ISR alone decides, because an unlisted broker
-// may just lack the listener that coordsvc uses. So with KRaft, a dead broker can count as in sync.
+// inSync reports whether a node counts as an in-sync replica of the partition. A dead broker stays in the ISR for a
+// moment, so with ZooKeeper, a broker that Metadata doesn't list is not counted. With KRaft, such a broker is counted
+// although it may be dead, because it may also just lack the listener that coordsvc uses.
 func (s *Stop) inSync(p *placement, node int32) bool {
 	justDied := s.facts.Quorum.ZooKeeper && !s.runs(node)
 	return slices.Contains(p.InSync, node) && !justDied
@@ -118,9 +118,9 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether a broker holds up a reassignment by not running. Call it for a broker that the reassignment
-// is adding as a replica. The result is false for ok-to-stop, for a broker in --ignore-broker, and for a broker that
-// coordsvc could not check.
+// blocksMove reports whether a reassignment that adds a replica on node has to wait, because that broker is not running.
+// Only is-whole considers this, so the result is always false for ok-to-stop. A broker doesn't count if it is in
+// --ignore-broker, or if coordsvc could not check it.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
@@ -141,16 +141,16 @@ func (s *Stop) isGivenUp(p *placement) bool {
 	return left < len(p.Replicas) && left < p.needed()
 }
 
-// repairs reports whether a stopping broker has a replica of p on a failed disk. That broker has to stop before its disk
-// can be repaired, so the verdict must not wait for p to recover first.
+// repairs reports whether one of the brokers to stop has a replica of p on a failed disk. Repairing the disk requires
+// stopping that broker, so the verdict must not refuse the stop just because p is already failing.
 func (s *Stop) repairs(p *placement) bool { return slices.ContainsFunc(p.OnFailedDisk, s.stops) }
 
 // An obstacle is a problem that waiting can't fix, such as a replication factor of 1, or too many brokers stopping
 // together. It would harm a partition even if all lagging replicas caught up.
 type obstacle int
 
-// The order of these constants matters. If partitions have different obstacles, the advice addresses the one that comes
-// last in this list.
+// The [obstacle] values are ordered from the mildest to the worst. If partitions have different obstacles, the advice
+// addresses the worst one.
 const (
 	noObstacle obstacle = iota
 	noListener

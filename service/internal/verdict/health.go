@@ -40,9 +40,9 @@ func (s *Stop) repairDisks(message string) *Reason {
 	}
 }
 
-// failedDisksOf returns the brokers whose failed disks keep p from recovering. Brokers in --ignore-broker don't count.
-// Neither do stopping brokers, because the repair requires a stop anyway. But if the command is-whole reports p as
-// leaderless, every failed disk counts.
+// failedDisksOf returns the brokers whose failed disks keep p from recovering. Unless [Stop.awaitsLeader] is true for p,
+// it leaves out two kinds of brokers: those in --ignore-broker, and those that are stopping, because a disk repair
+// requires a stop anyway.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk

@@ -8,8 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ignorableBrokers returns the stopped brokers for which a Wait verdict can suggest --ignore-broker, or nil if the flag
-// wouldn't help. To find out, it pretends that the flag is set, and reruns the rules that blamed a broker for being down.
+// ignorableBrokers returns the brokers to suggest for --ignore-broker in a Wait verdict. These are the stopped brokers
+// that the report blames. It reruns the rules that blamed them as if the flag were set, and returns nil if any of those
+// rules still fails.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	var stopped partitions.Nodes
 	var caused []string
@@ -55,22 +56,22 @@ func (r *Report) goOnWithout(brokerText string) string {
 	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), brokerText, state)
 }
 
-// awaitsLeader reports whether is-whole must report the partition as leaderless: it has no leader, and --ignore-broker
-// doesn't excuse all of its replicas (see [Stop.isGone]). For ok-to-stop, the result is always false.
+// awaitsLeader reports whether p has no leader and the is-whole command must count that as a problem. The partition is
+// excused if --ignore-broker covers all of its replicas (see [Stop.isGone]). For ok-to-stop, the result is always false.
 func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
 
-// noteIndispensable handles a partition that needs a leader (see [Stop.awaitsLeader]). If --ignore-broker lists all the
-// brokers that should be started for p, it adds them to s.indispensable, so that the advice still says to start them.
+// noteIndispensable adds brokers to s.indispensable if p needs a leader (see [Stop.awaitsLeader]), and all the brokers to
+// start for p are in --ignore-broker. The advice then tells the operator to start these brokers despite the flag.
 func (s *Stop) noteIndispensable(p *placement) {
 	if s.awaitsLeader(p) && partitions.NodesOf(p.ToStart()).Without(s.IgnoreBrokers) == nil {
 		s.indispensable = partitions.NodesOf(s.indispensable, p.ToStart())
 	}
 }
 
-// abandoned returns the brokers that the advice must not tell the operator to start. These are the ones in
-// --ignore-broker, unless a partition needs them to get a leader.
+// abandoned returns the brokers in --ignore-broker, except for those without which some partition can't get a leader. The
+// advice must not tell the operator to start an abandoned broker.
 func (s *Stop) abandoned() partitions.Nodes {
 	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
 }

@@ -103,9 +103,9 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, clusterSize int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addResilientTopics adds the stopping broker's resilient topics to the totals of checked topics and partitions. A topic
-// is resilient if it can safely lose any single broker. The method does nothing unless [Judge.IndexByBroker] has been
-// called, only one broker stops, and that broker is running.
+// addResilientTopics counts the stopping broker's [resilientTopics] as checked. A topic is resilient if it can safely lose
+// any single broker. The method does nothing unless [Judge.IndexByBroker] has been called, exactly one broker stops, and
+// that broker is running.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return
@@ -121,9 +121,10 @@ func (s *Stop) addResilientTopics() {
 	}
 }
 
-// concernedTopics yields each user topic that the verdict must check, with the positions of the partitions to check. These
-// may include partitions that aren't on a stopping broker. The slice is valid only until the next iteration. Topics that
-// addResilientTopics counts as safe are skipped.
+// concernedTopics yields the user topics that have a replica on a stopping broker, or all user topics for
+// the is-whole command. It skips the topics that [Stop.addResilientTopics] has already counted as safe. Each
+// topic comes with the partitions to check, which may include some that are not on a stopping broker. That
+// slice is valid only until the next iteration.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

@@ -38,8 +38,8 @@ type matcher struct {
 	having [utf8.RuneSelf][]nameSet
 	// ofLength[n] are the names with n characters.
 	ofLength []nameSet
-	// matching is scratch space for [matcher.match], which reads the pattern from left to right. matching[n] holds the
-	// names that fit the part read so far, assuming that the stars in that part have consumed n characters in total.
+	// matching is scratch space for [matcher.match]. matching[n] holds the names that fit the pattern so far if its stars
+	// stand for n characters in total. For example, after "a*c", matching[2] holds the names that begin like "a??c".
 	matching []nameSet
 }
 
@@ -105,9 +105,8 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	return found
 }
 
-// stretch applies a star in the pattern. matching[n] holds the names that still match if the stars so far have consumed n
-// characters. A star can consume any number of characters, so matching[n] becomes the union of matching[0] through
-// matching[n].
+// stretch updates matching (see [matcher]) for a "*" in the pattern. A star can consume any number of characters, so a
+// name in matching[n] is added to all later elements.
 func stretch(matching []nameSet) {
 	var earlier nameSet
 	for n, names := range matching {
@@ -116,9 +115,9 @@ func stretch(matching []nameSet) {
 	}
 }
 
-// narrow applies one pattern character other than a star, and reports whether any name still matches. Both slices are
-// indexed by how many characters the stars have consumed (see stretch). having[n] holds the names whose next character
-// fits the pattern character, and narrow removes all other names from matching[n].
+// narrow applies one pattern character other than a star: it drops the names that don't fit this character from matching
+// (see [matcher]), and reports whether any name is left. having[n] holds the names that fit the character if the stars so
+// far have consumed n characters.
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 	for n, names := range having[:len(matching)] {

@@ -34,9 +34,9 @@ func (s *Stop) votersLeft() int {
 	return len(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.Nodes).Without(s.LaggingVoters()))
 }
 
-// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag allows a stop even if it would break the
-// controller quorum, or if coordsvc can't read the quorum. While the quorum is known to be down, the flag applies only to
-// dedicated controllers, because Kafka can't move leaders off a broker then.
+// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag allows a stop even if the stop would break
+// the controller quorum, or if coordsvc can't read the quorum. While the quorum is known to be down, the flag applies only
+// to stopping dedicated controllers, because Kafka can't move leaders off a broker without a quorum.
 func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
 
 func (s *Stop) maySkipQuorum() bool {
@@ -45,9 +45,9 @@ func (s *Stop) maySkipQuorum() bool {
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority is the quorum check that still applies with --ignore-quorum. Call it only if that flag is set. It returns a
-// reason if the quorum has a leader but has already lost its majority, because Kafka then can't move partition leaders. It
-// returns nil if only dedicated controllers stop, because they host no partitions (see [Stop.skipsQuorum]).
+// lostMajority returns a reason if the quorum still has a leader but has lost its majority. Kafka then can't move
+// partition leaders, so --ignore-quorum doesn't allow a broker to stop. Dedicated controllers host no partitions, and may
+// still stop (see [Stop.skipsQuorum]). Call lostMajority only if --ignore-quorum is set.
 func (s *Stop) lostMajority() *Reason {
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
@@ -57,8 +57,9 @@ func (s *Stop) lostMajority() *Reason {
 	return r
 }
 
-// noMajority objects if too few up-to-date voters would be left for a majority. It objects even if no voter stops, because
-// Kafka needs that majority to move partition leaders. With --ignore-quorum, it checks only [Stop.lostMajority].
+// noMajority returns a reason if the up-to-date voters that keep running would not be a majority. This applies even if no
+// voter stops, because Kafka needs that majority to move partition leaders. With --ignore-quorum, noMajority checks only
+// [Stop.lostMajority].
 func noMajority(s *Stop) *Reason {
 	if s.IgnoreQuorum {
 		return s.lostMajority()
@@ -99,8 +100,8 @@ func (s *Stop) awaitedVoters() []int32 {
 	return filter(s.remaining(s.LaggingVoters()), func(node int32) bool { return !slices.Contains(s.IgnoreBrokers, node) })
 }
 
-// waitForVoters returns a reason whose advice is to wait until the lagging voters have caught up. If one of them was
-// reformatted, it will never catch up, so the advice is to repair the quorum instead.
+// waitForVoters returns a [Reason] that tells the operator to wait until the lagging voters have caught up. A reformatted
+// voter never catches up, so if there is one, the Reason says how to repair the quorum instead.
 func (s *Stop) waitForVoters(message string) *Reason {
 	nodes := s.awaitedVoters()
 	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })

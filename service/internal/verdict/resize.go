@@ -9,8 +9,9 @@ import (
 )
 
 // resizes returns the results of checking whether the partition counts of the internal topics have changed. It returns nil
-// with --ignore-partition-count, or if only dedicated controllers stop. --ignore-topic has no effect here, because it
-// accepts only a temporary outage, and a restart after such a change loses offsets or transaction state.
+// with --ignore-partition-count, or if only dedicated controllers stop. The flag --ignore-topic doesn't skip this check.
+// With that flag, the operator accepts only a temporary outage, but restarting a broker after the count has changed loses
+// offsets or transaction state.
 func (s *Stop) resizes() []inspect.Resize {
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil
@@ -53,9 +54,9 @@ func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 	return gaps
 }
 
-// isDoubt reports whether a partition count that coordsvc could not check counts as a [doubt]. It does if the operator can
-// fix the cause, by trying again or by granting an ACL. Other causes are permanent, so mentioning them would clutter the
-// message of every verdict.
+// isDoubt reports whether the failure to check a topic's partition count is a [doubt]. Only failures that the operator can
+// fix, by trying again or by granting an ACL, are doubts. The other failures are permanent, and would clutter the message
+// of every verdict.
 func isDoubt(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }

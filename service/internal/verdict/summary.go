@@ -119,8 +119,8 @@ func (s *Summary) addNotChecked(gaps []inspect.Gap) {
 	}
 }
 
-// headline starts a Summary whose headline joins [Report.answer], the separator and the cause. If that doesn't fit in
-// maxHeadline bytes, the cause goes into Summary.Effects instead.
+// headline returns a Summary whose headline is the verdict in words, followed by the separator and the cause. If that line
+// would be longer than maxHeadline bytes, the cause goes into Summary.Effects instead.
 func (r *Report) headline(separator, cause string) Summary {
 	answer := r.answer(r.clusterName())
 	if cause == "" {
@@ -188,8 +188,8 @@ func (s *Summary) addEffects(clauses []string, except ...string) {
 	}
 }
 
-// lead returns the Reason that the headline gives as the cause of the verdict. It is the most urgent of the candidates
-// from [Report.leading].
+// lead returns the main Reason for the verdict, which the summary names in its headline. It is the most urgent of the
+// reasons that [Report.leading] returns.
 func (r *Report) lead() Reason {
 	return slices.MinFunc(r.leading(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
 }
@@ -213,8 +213,8 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns the operator's next step. That is normally the action of lead, the reason in the headline. If waiting
-// would resolve lead, the step may instead come from a reason that waiting won't resolve.
+// action returns what the operator should do next. It normally takes the action from the argument "lead", which is the
+// Reason that the headline names. If that problem will go away by itself, action may pick a Reason that won't.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {

@@ -6,8 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// markGapsInSummary sets InSummary on each gap that the action in the summary already deals with. A gap is a fact that
-// coordsvc could not check.
+// markGapsInSummary sets InSummary on the gaps (facts that coordsvc could not check) that a client need not show
+// separately, because [Summary.Action] already tells the user what to do about them.
 func (r *Report) markGapsInSummary() {
 	for _, reason := range r.Reasons {
 		if reason.covers == nil || reason.action != r.Summary().Action {

@@ -99,8 +99,8 @@ func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waiti
 
 // UserTopics says what would happen to user topics if the requested brokers stopped.
 type UserTopics struct {
-	// Checked and CheckedPartitions count the topics and partitions that have a replica on a stopping broker (for is-whole,
-	// on any broker). Ignored topics don't count.
+	// Checked and CheckedPartitions count the topics and partitions that have a replica on a stopping broker. The command
+	// is-whole stops no broker, and counts the whole cluster instead. Ignored topics are left out.
 	Checked, CheckedPartitions int
 	// Affected counts the topics with an [Effect] other than NoEffect. AtRisk counts those that would fail if the brokers
 	// stopped.

@@ -97,8 +97,9 @@ type Reason struct {
 	suspects      []int32 // brokers that could not be checked, but look as if they have just failed
 }
 
-// complete fills in a reason that a rule has returned. It copies the rule's name and verdict, and gives defaults to empty
-// fields. If r.outageFirst is set, it makes the advice begin with how to bring back the failed nodes (s.outage).
+// complete fills in the rest of a Reason that the given rule has returned. It sets Name and Verdict from the rule, and
+// gives empty fields their defaults. If r.outageFirst is set, it puts s.outage, the advice for bringing back failed nodes,
+// in front of r.Advice.
 func (r *Reason) complete(from rule, s *Stop) {
 	r.Name, r.Verdict = from.name, from.verdict
 	r.isFault = r.isFault || r.Verdict != Unknown
@@ -130,8 +131,8 @@ type Report struct {
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists the facts that coordsvc could not check. The field NotChecked lists those of them that could hide a
-	// problem, but don't make the verdict Unknown.
+	// Gaps lists the facts that coordsvc could not check. NotChecked lists only the unchecked facts that could hide a
+	// problem and yet don't make the verdict Unknown.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 

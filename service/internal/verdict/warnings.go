@@ -70,8 +70,8 @@ func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	return list
 }
 
-// failuresElsewhere warns about partitions of internal topics that are already failing, but have no replica on a stopping
-// broker.
+// failuresElsewhere returns warnings about internal topic partitions that are already failing. It covers only the
+// partitions that the stop doesn't affect, because they have no replica on a stopping broker.
 func (s *Stop) failuresElsewhere() (list []string) {
 	for t := range s.facts.Topics {
 		topic := &s.facts.Topics[t]
