@@ -35,11 +35,12 @@
 //   - In two, Kafka is healthy, but coordsvc has a slow link, a lost or late response, or connections that are reset or
 //     silently dropped. In some of these states, topics are being created and reassigned instead.
 //
-// Six out of sixty seeds get a transient fault instead of one of the first two states above. For each Kafka version, one
-// seed kills a broker and restarts it at once, and another pauses a broker until its session expires. When the broker is
-// back, the drill keeps one of its replicas out of sync for a while. The drill polls ok-to-stop and is-whole throughout,
-// on the command line and over REST, and coordsvc reaches Kafka through proxies that accept every connection. The drill
-// also makes four calls span the whole fault, by holding back their ListGroups responses until the broker is back.
+// Six out of sixty seeds get a transient fault instead of a state from the first two items of this list. For each Kafka
+// version, one seed kills a broker and restarts it at once, and another pauses a broker until its session expires.
+// Afterward, the drill keeps one of that broker's replicas out of sync for a while. It polls ok-to-stop and is-whole the
+// whole time, on the command line and over REST. Proxies between coordsvc and Kafka accept connections even while the
+// broker is down. They also hold back the ListGroups responses of four extra calls, so that these calls begin before the
+// fault and end after the broker is back.
 //
 // After the drill has repaired the faults, coordsvc must recover within two minutes. After a fault that leaves Kafka
 // healthy, such as a slow link, the limit is one minute.
@@ -57,16 +58,15 @@
 //   - A broker reported as starting must be loading its logs.
 //   - The first step of coordsvc's advice must do no harm, and must be able to help. If possible, the drill takes that step.
 //   - If a metric would fire an alert about Kafka, Kafka must really have that fault.
-//   - If Kafka has no fault, an UNKNOWN answer, an error or a refused stop must name the problem that coordsvc really has.
-//     A single cut connection is no such problem, because coordsvc must retry the request.
+//   - If Kafka has no fault, an UNKNOWN answer, an error or a refused stop must name coordsvc's own problem, such as a slow
+//     link. A single cut connection doesn't justify such an answer, because coordsvc must retry the request.
 //
-// A transient fault hits one of three brokers. Meanwhile, the drill keeps reading one partition's ISR from the other two
-// brokers, and asks ok-to-stop about that partition's leader. Once both have reported for more than a second that only the
-// leader is in sync, SAFE and "healthy" are wrong answers until the ISR grows again. The drill allows that second because
-// the ISR may shrink while coordsvc's answer is on its way.
+// A transient fault hits one of three brokers. During the fault, the drill keeps reading one partition's ISR from the two
+// other brokers, and asks ok-to-stop about that partition's leader. SAFE and "healthy" are wrong answers while these two
+// brokers agree that only the leader is in sync. The first second of that state is exempt, because the ISR may shrink
+// while coordsvc's answer is on its way.
 //
-// A repetition of the transient fault counts only if it could have caught a wrong answer. That requires both of these:
+// A repetition of a transient fault counts only if it could have caught a wrong answer. That requires both of these:
 //   - Each polled command answered SAFE or "healthy" before the fault, and again after the repair.
-//   - The four calls that the drill delayed, by holding back their ListGroups responses, finished while SAFE or "healthy"
-//     would have been wrong.
+//   - Each call whose ListGroups response was held back ended at a time when SAFE or "healthy" would have been wrong.
 package drill
