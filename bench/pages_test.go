@@ -11,7 +11,7 @@ import (
 var update = flag.Bool("update", false, "write the saved results into the documents")
 
 // The figures in the documentation must match the saved benchmark results. -update writes the results into the pages.
-func TestPagesShowTheSavedBenchmarkResults(t *testing.T) {
+func TestManualPagesShowTheSavedBenchmarkResults(t *testing.T) {
 	if *update {
 		require.NoError(t, writePages())
 	}
@@ -40,7 +40,7 @@ func TestRatioOfTwoBenchmarkResultsUsesTheirMedians(t *testing.T) {
 	require.ErrorContains(t, err, `no "p99" of "coordsvc" in "load"`)
 }
 
-func TestResultsAreRoundedToTwoSignificantDigits(t *testing.T) {
+func TestBenchmarkResultsAreRoundedToTwoSignificantDigits(t *testing.T) {
 	for x, want := range map[float64]string{0: "0", 0.453: "0.45", 9.97: "10", 109: "110", 16387: "16,000"} {
 		require.Equal(t, want, rounded(x))
 	}

@@ -51,7 +51,7 @@ func TestConnectionsAreReused(t *testing.T) {
 	})
 }
 
-func TestThousandCallersCauseOnlyTwoDialsToADeadBroker(t *testing.T) {
+func TestPoolDialsADeadBrokerOnlyTwiceFor1000AcquireCalls(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		c := newCluster(t, network, []string{"dead:9092"})
 		var callers sync.WaitGroup

@@ -49,7 +49,7 @@ func bothNetworks(t *testing.T, test func(t *testing.T, network *kafkatest.Netwo
 	t.Run("memory", func(t *testing.T) { simulated(t, test) })
 }
 
-func TestExchangeReturnsResponsesInRequestOrder(t *testing.T) {
+func TestPipelinedRequestsGetTheirResponsesInOrder(t *testing.T) {
 	for name, handler := range map[string]kafkatest.Handler{
 		"whole frames": kafkatest.Default,
 		"split frames": kafkatest.InPieces(3, kafkatest.Default),
@@ -95,7 +95,7 @@ func TestConnectionReadsSeveralResponsesThatArriveTogether(t *testing.T) {
 	})
 }
 
-func TestExchangeLimitsRequestsInFlightByCountAndBytes(t *testing.T) {
+func TestPipelinedRequestsAreLimitedByCountAndBytes(t *testing.T) {
 	for name, test := range map[string]struct {
 		keyLength, window, outstanding int
 	}{

@@ -27,7 +27,7 @@ func (r *healthRig) lookupFails(closed bool) {
 }
 
 // The cases follow the table at the top of health.go. The durations have up to 20% of jitter, which the checks allow for.
-func TestBrokerIsAvoidedForTheDocumentedTimeAfterEachKindOfFailure(t *testing.T) {
+func TestKindOfFailureDeterminesHowLongThePoolAvoidsABroker(t *testing.T) {
 	failDials := func(kind ErrorKind, open bool, n int) func(*healthRig) {
 		return func(r *healthRig) {
 			for range n {
@@ -140,7 +140,7 @@ func TestBrokerIsAvoidedForTheDocumentedTimeAfterEachKindOfFailure(t *testing.T)
 	}
 }
 
-func TestResponseCountsAsLateAfterAtMostHalfTheRequestTimeout(t *testing.T) {
+func TestSlowResponseThresholdIsCappedAtHalfTheRequestTimeout(t *testing.T) {
 	h := newHealth(&activity{}, 300*time.Millisecond)
 	require.Equal(t, 150*time.Millisecond, h.lateAfter)
 }

@@ -182,7 +182,7 @@ func TestPoolDetectsASecondClusterDespiteManyDeadBootstrapAddresses(t *testing.T
 	})
 }
 
-func TestPoolDetectsThatManySlowBootstrapAddressesNowLeadToAnotherCluster(t *testing.T) {
+func TestPoolDetectsASwitchToAnotherClusterEvenWithManySlowBootstrapAddresses(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.east.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
 		m.west.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
@@ -209,7 +209,7 @@ func TestPoolDetectsThatManySlowBootstrapAddressesNowLeadToAnotherCluster(t *tes
 // The pool reports a move to another cluster only if no bootstrap address still leads to its own cluster (east). Here "a"
 // has moved to west, and connections to "b" cycle through a timeout, west and east. Reaching west once doesn't prove that
 // "b" has moved too, and the timeout before it must not count as confirmation. So the pool must report no problem.
-func TestPoolToleratesATimeoutThenOneWrongClusterIDAtABootstrapAddress(t *testing.T) {
+func TestPoolStaysReadyIfABootstrapAddressTimesOutThenGivesAWrongClusterIDOnce(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)

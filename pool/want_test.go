@@ -136,7 +136,7 @@ func TestErrorSaysWhetherARequestedBrokerIsUnknownDownOrNoLongerListed(t *testin
 	})
 }
 
-func TestPoolOffersOnlyBootstrapBrokersIfDiscoveryIsOff(t *testing.T) {
+func TestPoolUsesOnlyBootstrapBrokersIfDiscoveryIsOff(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0], stubs[1]), withoutDiscovery)

@@ -152,7 +152,7 @@ func TestKeysThatMakeBrokersDisconnectDoNotFailOtherCallersLookups(t *testing.T)
 
 // After two closed connections, the Finder suspects a bad key and retries the keys in small batches, one batch at a time.
 // If one of these batches gets no response, it must not hold up the others for long.
-func TestOneHungBatchDoesNotStallALookupThatIsRetriedInSmallBatches(t *testing.T) {
+func TestLookupFinishesQuicklyEvenIfOneRetriedBatchHangs(t *testing.T) {
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var seen atomic.Int64
 		r.onLookup(kafkatest.After(time.Millisecond, func(q *kafkatest.Request) {

@@ -24,7 +24,7 @@ func alterBrokers(change func(m *kafkawire.MetadataResponse)) func(int32, kafkaw
 	}
 }
 
-func TestRPCsWarnOrReturnUnknownIfBootstrapAddressesBelongToDifferentClusters(t *testing.T) {
+func TestOkToStopSaysUnknownIfBootstrapAddressesBelongToDifferentClusters(t *testing.T) {
 	t.Parallel()
 	var bootstrap []string
 	for _, id := range []string{"first", "second"} {

@@ -158,7 +158,7 @@ func TestOkToStopReturnsAnErrorForABrokerThatIsStarting(t *testing.T) {
 	})
 }
 
-func TestAdviceOnQuorumLossPutsVotersBeforeOtherBrokers(t *testing.T) {
+func TestAdviceAfterQuorumLossIsToRestoreTheVotersFirst(t *testing.T) {
 	for want, voters := range map[string][]int32{
 		`^Start broker 3\. If that doesn't bring the quorum back`:                      {1, 2, 3},
 		`^Check that a majority of the controllers.* Once the quorum is back, start b`: {7, 8, 9},
@@ -303,7 +303,7 @@ func TestIgnoreQuorumOptionDoesNotHideALostControllerQuorum(t *testing.T) {
 	}
 }
 
-func TestBrokerStatesFromListBrokersMatchThoseFromTheIsWholeRPC(t *testing.T) {
+func TestListBrokersReportsTheSameBrokerStatesAsTheClusterHealthCheck(t *testing.T) {
 	for _, scene := range []string{"staging", "one-down", "crashed", "frozen", "behind", "cut-off", "loading-logs", "no-controllers", "no-listener", "hung", "silent quorum"} {
 		t.Run(scene, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -175,7 +175,7 @@ func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
 }
 
 // The test repeats a lookup, as the watch command does. The only bootstrap address is that of broker 2, which is fenced.
-func TestLookupsFindTheNewCoordinatorIfTheBootstrapBrokerIsFenced(t *testing.T) {
+func TestRepeatedLookupsFindTheNewCoordinatorIfTheBootstrapBrokerIsFenced(t *testing.T) {
 	var fenced atomic.Bool
 	fenced.Store(true)
 	synctest.Test(t, func(t *testing.T) {

@@ -48,7 +48,7 @@ func broker4HangsOnISRRead(node int32, kind string) time.Duration {
 	}
 }
 
-func TestUnrelatedBrokersStaySafeToStopWhileOneBrokerHangs(t *testing.T) {
+func TestBrokersThatShareNoTopicWithAHungBrokerStaySafeToStop(t *testing.T) {
 	for name, tc := range map[string]struct {
 		delay func(int32, string) time.Duration
 		want  []string

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-func TestCallCanceledWhileItEvaluatesTopicsReturnsACanceledError(t *testing.T) {
+func TestRPCReturnsCanceledIfTheClientCancelsWhileTopicsAreBeingChecked(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Topics: []democluster.Topic{{Name: "orders", Replicas: []int32{1}, MinInSync: 1}}})
 	patterns := []string{"order?"}
 	listPartitions := func(patterns []string) func(context.Context) error {

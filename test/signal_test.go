@@ -85,7 +85,7 @@ func TestServeStopsOnSIGHUPExceptUnderNohup(t *testing.T) {
 
 // By default, a Go program dies of SIGPIPE if it writes to standard output or standard error after the reader has exited.
 // The service must outlive its log collector. It logs its shutdown, so a clean exit shows that it survived such a write.
-func TestServeKeepsRunningAfterTheReaderOfItsLogExits(t *testing.T) {
+func TestServeShutsDownCleanlyEvenIfItsLogPipeIsClosed(t *testing.T) {
 	t.Parallel()
 	cmd := command("serve", "--kafka-brokers", "127.0.0.1:1", "--shutdown-drain-delay", "0s",
 		"--grpc-address", "127.0.0.1:0", "--http-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0")

@@ -173,7 +173,7 @@ func TestStartupProbeDoesNotMistakeAnEchoedQueryParameterForAHealthyCluster(t *t
 
 // The probe searches the entire response for the text "whole":true, so no other field of the response may be named
 // "whole".
-func TestIsWholeResponseHasOnlyOneJSONFieldNamedWhole(t *testing.T) {
+func TestOnlyOneResponseFieldCanMatchTheTextThatTheStartupProbeLooksFor(t *testing.T) {
 	var matches []protoreflect.FullName
 	var visit func(protoreflect.MessageDescriptor)
 	visit = func(message protoreflect.MessageDescriptor) {

@@ -60,7 +60,7 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 // coordsvc's messages link to sections of docs/repairs.md, so readers skip the top of that page. Each linked section must
 // therefore have a "Conditions" paragraph that links to "Before you begin". The section on restoring the quorum is exempt,
 // because "Before you begin" itself sends readers there.
-func TestRepairAdviceLinksToGuideSectionsThatHavePreconditions(t *testing.T) {
+func TestRepairGuideSectionsLinkedFromMessagesStateTheirPreconditions(t *testing.T) {
 	source, err := os.ReadFile("../service/internal/partitions/repairs.go")
 	require.NoError(t, err)
 	links := regexp.MustCompile(`repairs \+ "#([a-z-]+)`).FindAllStringSubmatch(string(source), -1)

@@ -121,7 +121,7 @@ func TestProtobufAndJSONIncludeTheExplanationOfAResult(t *testing.T) {
 	require.Contains(t, string(text), `"explanation":{"finding":"NO_LEADER"`)
 }
 
-func TestCodecEncodesAResponseWithAHintToTheSameBytesAsProtobufGo(t *testing.T) {
+func TestProtobufCodecPreservesTheHintFieldOfAResponse(t *testing.T) {
 	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Hint: new("a list")})
 }
 

@@ -200,7 +200,7 @@ func TestOnlyALimitedNumberOfCallsWaitForAHungJWKSFetch(t *testing.T) {
 	require.Zero(t, a.jwts.keys.waiting.Load())
 }
 
-func TestIssuerOutageFailsOnlyTokensWhoseKeyIsNotCached(t *testing.T) {
+func TestOIDCIssuerOutageAffectsOnlyTokensWhoseSigningKeyIsNotCached(t *testing.T) {
 	i := newIssuer(t, false)
 	key := newKey(t, "1", jose.ES256)
 	i.publish(key)

@@ -33,7 +33,7 @@ func TestProxyCredentialsAreHiddenWhenTheSettingIsPrintedOrRejected(t *testing.T
 	}
 }
 
-func TestConfigKeysInMessagesArePrefixedWithTheSelectedCluster(t *testing.T) {
+func TestSettingNamesInErrorMessagesIncludeTheClusterName(t *testing.T) {
 	l := &Loaded{Cluster: "kafka"}
 	const addresses = " kafka.proxy:1080 kafka.brokers.example my-kafka.proxy"
 	const want = "check clusters.kafka.brokers, clusters.kafka.tls.* and clusters.kafka.tls.ca-file." + addresses

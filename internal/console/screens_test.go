@@ -228,7 +228,7 @@ func TestMaliciousGroupNamesAreDisplayedSafely(t *testing.T) {
 	c.get("explain?cluster=staging&key="+long).requireText(t, http.StatusOK, "The full key 32,767 bytes "+long)
 }
 
-func TestCurlCommandOnAPageReturnsTheJSONShownThere(t *testing.T) {
+func TestConsoleShowsACurlCommandThatReturnsTheDisplayedJSON(t *testing.T) {
 	for _, program := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("the copied commands need %s", program)

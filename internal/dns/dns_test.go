@@ -58,7 +58,7 @@ func TestParentContextDeadlineEndsADNSQuery(t *testing.T) {
 	})
 }
 
-func TestDialerStartsItsTimeoutAfterResolving(t *testing.T) {
+func TestDialTimeoutExcludesTheTimeSpentOnDNS(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := kafkatest.NewNetwork()
 		network.SetSilent("10.0.0.1:80", true)

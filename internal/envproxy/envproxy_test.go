@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestProxyIsDescribedWithItsURLAndTheVariableThatSetIt(t *testing.T) {
+func TestProxyDescriptionNamesTheURLAndTheEnvironmentVariable(t *testing.T) {
 	kafkatest.SetProxy(t, "https_proxy", "ada:s3cret@lower:1")
 	require.Equal(t, " (through the proxy http://lower:1 in https_proxy)", Route("https://service"))
 	require.Empty(t, Route("http://service"))

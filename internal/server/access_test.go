@@ -426,7 +426,7 @@ func openFiles(t *testing.T) int {
 }
 
 // This test checks open file descriptors and the server's count of calls in flight. TestMain checks for leaked goroutines.
-func TestRefusedCallsLeakNoFileDescriptors(t *testing.T) {
+func TestCallsThatFailAuthenticationLeakNoFileDescriptors(t *testing.T) {
 	ca, strangers := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "strangers")
 	folder := newTLSDir(t, issue(t, ca, "server", time.Hour), ca)
 	r := start(t, &fakeService{}, withTokenAuth(t), folder.enableMutualTLS)

@@ -194,7 +194,7 @@ func TestDrainTimeoutCancelsCallsAndWaitsForThemToReturn(t *testing.T) {
 	calls.Wait()
 }
 
-func TestShutdownDoesNotWaitForCallsThatIgnoreCancellation(t *testing.T) {
+func TestShutdownFinishesEvenIfCallsIgnoreCancellation(t *testing.T) {
 	t.Parallel()
 	entered, release := make(chan struct{}, 2), make(chan struct{})
 	svc := &fakeService{get: func(context.Context, *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {

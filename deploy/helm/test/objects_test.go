@@ -394,7 +394,7 @@ var settingWithDefault = regexp.MustCompile(`"([a-z]+\.[-.a-z]+)" "([^"]+)"`)
 
 // The templates hard-code the names of some coordsvc settings, such as kafka.brokers, and some default values. Those
 // settings must exist in coordsvc, with the same defaults.
-func TestSettingNamesAndDefaultsInTemplatesMatchCoordsvc(t *testing.T) {
+func TestHelmTemplatesUseTheSameSettingNamesAndDefaultsAsCoordsvc(t *testing.T) {
 	defaults := map[string]string{}
 	for s := range config.All() {
 		defaults[s.Path] = s.Default

@@ -27,7 +27,7 @@ import (
 // Templates easily mistake 0 and false for "not set". So this test flips each boolean and sets each number to 0. If
 // values.yaml already has a 0, the test uses 1 instead. Each change must either alter the output, or be rejected with an
 // error that names the value.
-func TestChangingABooleanOrNumberValueAltersTheChartOutputOrIsRejected(t *testing.T) {
+func TestHelmChartDoesNotSilentlyIgnoreBooleanOrNumericValues(t *testing.T) {
 	bases := valuesFiles(t)
 	program := helms["Helm 4"]
 	before := map[string]string{}

@@ -51,7 +51,7 @@ func beginWithDNS(t *testing.T, lookup dns.LookupFunc, kdcs ...string) (took tim
 	return took, err
 }
 
-func TestWrongKeyCausesOnlyOneFailedLoginEvenIfDNSIsSlow(t *testing.T) {
+func TestWrongKeytabCausesOnlyOneFailedLoginEvenIfDNSIsSlow(t *testing.T) {
 	for _, delay := range []time.Duration{0, time.Second, kdcTimeout, 3 * kdcTimeout} {
 		var failures atomic.Int32
 		took, err := beginWithDNS(t, dnstest.Slow(delay, "127.0.0.1"), withHostName(strictKDC(t, &failures, 0)), withHostName(strictKDC(t, &failures, 0)))

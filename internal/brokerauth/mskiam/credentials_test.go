@@ -324,7 +324,7 @@ func TestMissingCredentialsErrorSaysHowToProvideThem(t *testing.T) {
 	require.ErrorContains(t, explain(sdk, ""), "found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: no EC2")
 }
 
-func TestOversizedAWSFilesAreRejected(t *testing.T) {
+func TestOversizedAWSConfigAndCredentialFilesAreRejected(t *testing.T) {
 	for _, variable := range []string{"AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CA_BUNDLE", "AWS_WEB_IDENTITY_TOKEN_FILE"} {
 		t.Run(variable, func(t *testing.T) {
 			useProfile(t, keyLines("ONE", ""))

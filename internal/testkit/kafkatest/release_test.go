@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestBrokerVersionDeterminesJarsKeyTypesAndKRaftMode(t *testing.T) {
+func TestBrokerVersionDeterminesWhichJarsAndFeaturesATestClusterUses(t *testing.T) {
 	tests := []struct {
 		version   string
 		kraft     bool

@@ -277,7 +277,7 @@ func gapTexts(gaps []Gap) (list []string) {
 	return list
 }
 
-func TestGroupIsCountedOnlyIfListedByTheLeaderOfItsOffsetsPartition(t *testing.T) {
+func TestGroupCountsOmitGroupsListedByABrokerThatIsNotTheirCoordinator(t *testing.T) {
 	s := newFakeCluster(t)
 	inPartition := make(map[int32][]string) // group names by partition of __consumer_offsets
 	i, view := s.view(t)
@@ -421,7 +421,7 @@ func TestKeyGeneratedForAPartitionHashesToThatPartition(t *testing.T) {
 	}
 }
 
-func TestSearchForAKeyThatHashesToANonexistentPartitionTerminates(t *testing.T) {
+func TestGeneratingAKeyForANonexistentPartitionDoesNotLoopForever(t *testing.T) {
 	topic := &Topic{Partitions: make([]partitions.Partition, 50)}
 
 	require.Equal(t, []string{probeKey}, topic.madeUpKeys([]int32{50}))

@@ -91,7 +91,7 @@ func TestBrokerFailuresAreDiagnosedWithAStateACauseAndAdvice(t *testing.T) {
 
 // Without the state of the controller quorum, coordsvc can't tell some broker conditions apart, such as a crash and a
 // firewall. Even then, it must not advise a restart that would be harmful in the broker's real condition.
-func TestNoHarmfulBrokerRestartIsAdvisedEvenIfTheQuorumStateIsUnknown(t *testing.T) {
+func TestUnknownQuorumStateDoesNotLeadToHarmfulRestartAdvice(t *testing.T) {
 	for _, c := range conditions {
 		for _, reply := range c.replies {
 			for _, quorum := range []Hearing{c.quorum, QuorumUnknown, QuorumSilent} {

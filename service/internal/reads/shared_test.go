@@ -32,7 +32,7 @@ func TestCacheFetchesAtOnceIfTheContextDisablesTheBatchingDelay(t *testing.T) {
 
 // While calls hold maxLargeResults large results for one id, a new call for that id waits. If it times out, it fails with
 // a memory error. A retry succeeds after one of those calls has ended. If memory is tight, the limit is one large result.
-func TestNewReadFailsWhileOtherCallsHoldTheMaximumNumberOfLargeResults(t *testing.T) {
+func TestCallGetsAMemoryErrorWhileOtherCallsHoldTooManyLargeResponses(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -73,7 +73,7 @@ func TestNewReadFailsWhileOtherCallsHoldTheMaximumNumberOfLargeResults(t *testin
 	}
 }
 
-func TestMemoryLimitCancelsTheCallForRequiredDataButNotForOptionalData(t *testing.T) {
+func TestExceedingTheMemoryLimitCancelsACallUnlessTheDataIsOptional(t *testing.T) {
 	ctx, end := NewMemory(10).BeginCall(t.Context())
 	require.Error(t, Reserve(Optional(ctx), 11))
 	require.NoError(t, ctx.Err())
@@ -83,7 +83,7 @@ func TestMemoryLimitCancelsTheCallForRequiredDataButNotForOptionalData(t *testin
 	require.Equal(t, &MemoryError{Need: 12, Max: 10}, end())
 }
 
-func TestLimitOnLargeResultsAppliesSeparatelyToListingAndNonListingRPCs(t *testing.T) {
+func TestListRPCsAndOtherRPCsHaveSeparateLimitsOnTheNumberOfLargeResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory(100 * largeResult)
 		lists := NewShared[int, string](m)
@@ -141,7 +141,7 @@ func TestCacheRefreshDoesNotReuseAnEarlierCallersFetchFunction(t *testing.T) {
 
 // The function passed to Get may capture a lot of memory, such as all topics of the cluster, even if its result is small.
 // Caching the result must not keep that memory alive.
-func TestCachedResultDoesNotKeepItsReadFunctionInMemory(t *testing.T) {
+func TestCacheDoesNotRetainMemoryCapturedByTheLoaderFunction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shared := NewShared[int, byte](Unlimited())
 		topics := new([largeResult]byte)

@@ -235,7 +235,7 @@ func TestOkToStopChecksThatTheControllerQuorumWouldKeepAMajority(t *testing.T) {
 
 // In each case, stopping fewer brokers would avoid some of the damage. The advice must not suggest an --ignore flag,
 // because a user who copied that flag would accept more damage than necessary.
-func TestAdviceForAnUnsafeStopOfTwoBrokersIsToStopFewerNotToAddIgnoreFlags(t *testing.T) {
+func TestOkToStopAdvisesStoppingFewerBrokersInsteadOfAddingIgnoreFlags(t *testing.T) {
 	const fewer = "Stop fewer brokers at the same time."
 	roomy := []change{noTopic, voters("189", ""), func(c *cluster) { c.view.Brokers = nodes("1235") }}
 	for name, c := range map[string]struct {
@@ -313,7 +313,7 @@ func TestOkToStopListsTheWorstAffectedTopicsFirst(t *testing.T) {
 	require.Equal(t, 30, lagging)
 }
 
-func TestAdviceToIgnoreATopicOmitsTopicNamesWithSpecialCharacters(t *testing.T) {
+func TestSuggestedIgnoreTopicFlagOmitsTopicNamesWithSpecialCharacters(t *testing.T) {
 	for name, want := range map[string]string{
 		"a.b_c-1": " a.b_c-1", "-a": "=-a",
 		"*": " PATTERN", "a?": " PATTERN", "a,b": " PATTERN", "a b": " PATTERN", "a;id": " PATTERN", "$(id)": " PATTERN", "a\u202e": " PATTERN",
