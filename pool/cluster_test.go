@@ -187,13 +187,26 @@ func TestAcquirePrefersTheBrokerWithTheFewestConnectionsInUse(t *testing.T) {
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
 		c.Start()
 		synctest.Wait()
-		inUse := map[string]int{}
+
+		leases := map[string][]*Lease{}
 		for range 12 {
-			inUse[acquire(t, c).Addr()]++
+			lease := acquire(t, c)
+			leases[lease.Addr()] = append(leases[lease.Addr()], lease)
 		}
-		require.Equal(t, map[string]int{stubs[0].Addr(): 4, stubs[1].Addr(): 4, stubs[2].Addr(): 4}, inUse)
 		for _, s := range stubs {
+			require.Len(t, leases[s.Addr()], 4)
 			require.Equal(t, 4, s.Open())
+		}
+
+		// Give each broker an idle connection, but leave three in use at brokers 1 and 2, and none at broker 3.
+		leases[stubs[0].Addr()][0].Release()
+		leases[stubs[1].Addr()][0].Release()
+		for _, lease := range leases[stubs[2].Addr()] {
+			lease.Release()
+		}
+
+		for range 3 {
+			require.Equal(t, stubs[2].Addr(), acquire(t, c).Addr())
 		}
 	})
 }
