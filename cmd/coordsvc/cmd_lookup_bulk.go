@@ -116,9 +116,9 @@ func failedCallText(done, part, keys, failedCalls int, err error) string {
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is the smallest batch in which [bulkLookup.ask] retries failed keys. One timeout may be too short for a large
-// batch, because brokers older than Kafka 3.0 take one key per request, and a new cluster must first create its internal
-// topic. Each retry gets a new timeout.
+// manyKeys is the smallest batch in which [bulkLookup.ask] retries failed keys. A large batch may need more
+// than one timeout, because brokers before Kafka 3.0 take one key per request, and a new cluster must first
+// create its internal topic.
 const manyKeys = 100
 
 // ask looks up one batch of keys. In a large batch (see manyKeys), it retries the keys that failed with a retriable error,

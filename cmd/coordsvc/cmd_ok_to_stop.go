@@ -110,7 +110,8 @@ func printOutcomes(out io.Writer, resp *coordsvcv1.OkToStopResponse) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if nodes := resp.GetNodeIds(); len(shown) > 0 {
 		failing := ""
-		// Only rows with failing partitions have examples. The worst row comes first, so checking that one is enough.
+		// The last column names a few partitions that would fail, so it needs a heading only if any would. Failures are sorted
+		// to the top, so checking the first row is enough.
 		if _, names := outcomeTexts(shown[0]); names != "" {
 			failing = "EXAMPLES"
 		}

@@ -45,14 +45,15 @@ func (c *serveCmd) Run(inv *invocation) error {
 	return app.Serve(inv.ctx, loaded, thisBuild().Build, inv.network, log.Logger)
 }
 
-// serviceLog returns the log for a command that runs the service, and redirects inv.err to that log. If nothing is reading
-// standard error, the log drops lines, whereas printing the command's final error directly could block forever.
+// serviceLog returns the log for a command that runs the service, and redirects inv.err to that log.
 func (inv *invocation) serviceLog(settings config.Log) (*app.ServiceLog, error) {
 	log, err := app.NewServiceLog(inv.ctx, inv.err, settings)
 	if err != nil {
 		return nil, err
 	}
 
+	// Printing the command's final error could block forever if nothing reads standard error. Send the error through the
+	// log, which drops lines instead of blocking.
 	inv.err = log
 	return log, nil
 }

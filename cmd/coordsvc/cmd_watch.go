@@ -171,8 +171,8 @@ func (w *watcher) outOfTime(stableFor time.Duration) error {
 // show prints a key's result if it has changed, or if the previous call failed. It returns true if the key has a new
 // coordinator or a new error. If only the warning has changed, show prints the result but returns false.
 //
-// Once a key has been printed, show skips its timeouts and its errors with the finding NOT_CHECKED, because they don't
-// mean that anything has changed in Kafka.
+// A lookup that times out or reports NOT_CHECKED doesn't mean that anything has changed in Kafka. Such a result is printed
+// only if it is the first one for its key.
 func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]

@@ -35,8 +35,8 @@ const (
 	// at most maxPause. The pause is cut short when --wait or --stable-for runs out.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
-	// confirmFor is how long --wait keeps trying if the responses say that waiting won't help, but could be false alarms
-	// (see mayBeMomentary).
+	// confirmFor keeps a brief false alarm from ending --wait early. If a failure looks permanent but may be such an alarm
+	// (see mayBeMomentary), --wait gives up only after the failure has lasted this long.
 	confirmFor = 10 * time.Second
 )
 

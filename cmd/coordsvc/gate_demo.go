@@ -21,8 +21,8 @@ func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gate
 	}
 
 	overridden := t.OverriddenTargets(t.terminal)
-	// A user who passes the demo's address with --server probably wants the demo. So ignore the other targets in the
-	// settings, except for brokers that are set in an environment variable.
+	// Passing the demo's address with --server is probably deliberate, even if a settings file names a real cluster. In that
+	// case, only brokers in an environment variable still count as a conflict.
 	if t.terminal.Server.Origin.Source == config.SourceFlag {
 		overridden = slices.DeleteFunc(overridden, func(other config.Target) bool { return !isBrokersVariable(other) })
 	}
@@ -51,9 +51,9 @@ func isBrokersVariable(other config.Target) bool {
 	return other.Origin.Source == config.SourceEnv && len(other.Brokers) > 0
 }
 
-// mayBeLeftOver reports whether the target could come from a setting that the user forgot to remove after trying "coordsvc
-// demo". That can be a service URL, or kafka.brokers in an environment variable. Any other way to choose the brokers
-// counts as deliberate.
+// mayBeLeftOver reports whether the command may be connecting to an address that the user forgot to remove after trying
+// "coordsvc demo". The suspects are a service URL, and brokers from an environment variable. Brokers that are chosen in
+// any other way count as deliberate.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
 		return true

@@ -14,8 +14,8 @@ func summaryOf(a gateAnswer) *coordsvcv1.Summary {
 	}
 	s := &coordsvcv1.Summary{Headline: a.GetMessage(), Action: a.GetAdvice()}
 	for _, reason := range a.GetReasons() {
-		// The reasons are sorted worst first. Assume that the headline already covers those with the worst verdict, and list
-		// only the milder ones.
+		// Each reason has its own verdict, and the worst comes first. Add a line only for reasons with a milder verdict,
+		// because the headline should already describe the worst problems.
 		if reason.GetVerdict() != a.GetReasons()[0].GetVerdict() {
 			s.Effects = append(s.Effects, "Also: "+reason.GetMessage()+".")
 		}
