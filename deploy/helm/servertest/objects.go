@@ -120,8 +120,8 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// seen waits until the watch has recorded a moment with at most the given number of ready Pods. The time before all Pods
-// were first ready doesn't count. It has to wait because events arrive with a delay.
+// seen lets the watch catch up, because Pod events arrive with a delay. It waits until w.fewest, the lowest number of
+// ready Pods since all were first ready, is at most the given number.
 func (w *watch) seen(ctx context.Context, few int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
