@@ -50,9 +50,9 @@ func (d *Direct) Close() {
 // ZooKeeper is down. Such a thread stays blocked until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout is how many dial timeouts must fit into a command's timeout, unless the user sets kafka.dial-timeout.
-// A new connection can use up three: Kafka 0.9.0 lets two ApiVersions requests time out, and then Metadata may time out
-// too. The fourth leaves time to report a broker that never answers.
+// dialsWithinTimeout caps the default kafka.dial-timeout at a quarter of a command's timeout, which leaves time to report
+// a broker that never answers. Connecting can take three dial timeouts: two for ApiVersions requests that Kafka 0.9.0
+// ignores, and one for Metadata.
 const dialsWithinTimeout = 4
 
 // FitTimeouts adjusts the settings to the timeout of a CLI command (lookup.default-timeout). Call it before Connect. It

@@ -13,8 +13,8 @@ const (
 	// By default, Go collects when the heap has doubled. The live heap of coordsvc is only a few MiB, so that would mean
 	// hundreds of collections per second under load.
 	heapRoom = 16 << 20
-	// maxGCPercent caps the GC percentage (GOGC). Go doesn't collect before the heap has reached 4 MiB × percentage/100.
-	// At maxGCPercent, that threshold already equals heapRoom, so a higher percentage would only waste memory.
+	// maxGCPercent caps the GC percentage (GOGC), because Go also scales its minimum heap size by that percentage. The
+	// minimum is 4 MiB at 100%, and reaches the 16 MiB of heapRoom at 400%. A higher percentage would only waste memory.
 	maxGCPercent = 100 * heapRoom / (4 << 20)
 )
 

@@ -16,9 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// newLogin describes how coordsvc logs in to Kafka. Except with AWS_MSK_IAM, that includes the principal that a broker
-// with default configs would assign. Both arguments may be nil. newLogin modifies sasl to learn the principal from
-// OAUTHBEARER and GSSAPI logins, so call it before passing sasl to the pool.
+// newLogin describes how coordsvc logs in to Kafka. Where possible, it predicts the principal, such as "User:alice",
+// assuming that the brokers have default configs. Both arguments may be nil. Call newLogin before passing sasl to the
+// pool, because newLogin wraps the OAUTHBEARER and GSSAPI callbacks in sasl to observe each login.
 func newLogin(secure func() *tls.Config, sasl *pool.SASL) service.Login {
 	login := service.Login{Secured: secure != nil || sasl != nil}
 	switch {
