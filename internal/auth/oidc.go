@@ -89,8 +89,9 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 		return "", refusal
 	}
 
-	// The cache stores the token with a key set, and trusts the token while that set is current. Load the set before calling
-	// v.keys.find, because a set that is loaded afterward could be newer, and lack the token's signing key.
+	// The cache trusts a token only until the issuer's keys change, so it needs a snapshot of those keys. Take the snapshot
+	// before looking up the signing key. Otherwise a key that is revoked in between would go unnoticed, and the token would
+	// stay trusted.
 	keys := v.keys.current.Load()
 	key, refusal := v.keys.find(ctx, header)
 	if refusal != nil {
