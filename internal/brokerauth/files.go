@@ -27,8 +27,9 @@ type contents struct {
 // loadReloadable reads the files, and calls the function `parse` to build a value from them. It returns a function that
 // reads the files again and returns the current value, or the last good value if the files have become unusable.
 //
-// A secret or a certificate may also be written directly in kafka.properties-file. In that case, pass a reload.File with
-// the path of the properties file. The function `parse` then gets only the secret or certificate, not the whole file.
+// An entry in files may point to kafka.properties-file, which can contain secrets and certificates inline.
+// For such an entry, loadReloadable extracts the value that belongs to the entry's Setting, and passes only
+// that value to the callback.
 func loadReloadable[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
 	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
 	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })
@@ -95,8 +96,8 @@ func (f secretFile) secret(kafka *config.Kafka, fixedSecret string, logger *slog
 
 	inClient := f.Path == kafka.PropertiesFile
 	if !inClient {
-		// The secret has its own file. Pass empty settings, so that loadReloadable doesn't also read the properties file.
-		// Otherwise a mistake in the properties file would block reloads of the secret.
+		// loadReloadable also reads any properties file that the Kafka settings name. This password or token is stored
+		// elsewhere, so pass empty settings. Otherwise a mistake in the properties file would block reloads.
 		kafka = new(config.Kafka)
 	}
 	current, err := loadReloadable(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {

@@ -35,9 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Register g in refreshTokens now, instead of at its first request. Another cluster's grant may share the
-	// refresh token and get a replacement for it. Unless g is registered, that replacement is lost when the
-	// other grant's token file changes.
+	// Clusters can share a refresh token, which the endpoint may replace on each use. refreshTokens remembers the
+	// replacement only while a registered grant still refers to the shared token. So register g now, in case the other
+	// clusters move to a new token before g's first request.
 	g.sharedRefreshToken()
 	return g, nil
 }
