@@ -26,8 +26,8 @@ type Client struct {
 	tickets  tickets
 	backoff  outage.Backoff
 	dns      resolver
-	// resolving records how long ticket fetches wait for DNS, so that [Client.Begin] can leave that time out of its timeout.
-	// All fetches share it, because several of them may be waiting for the same login, and so for the same DNS queries.
+	// resolving tracks the time spent waiting for DNS, which doesn't count toward the timeout of [Client.Begin]. There is
+	// one Watch for the whole Client, because several calls can be waiting for the same login and its DNS queries.
 	resolving dns.Watch
 }
 

@@ -60,13 +60,14 @@ func (c *conf) kdcsOf(realm string, q *queries) *kdcList {
 	return list
 }
 
-// kdcsForLogin is like kdcsOf, but puts the primary KDCs first, because a new key may not have reached the replica KDCs
-// yet. kinit instead tries a replica, and falls back to the primary. We avoid kinit's order, because a wrong key would
-// count as two failed logins.
+// kdcsForLogin is like kdcsOf, but puts the primary KDCs first, because a new key may not have reached the replicas yet.
 func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list := c.kdcsOf(realm, q)
 	list.primaries = c.primaryKDCs(realm)
 	replicas := slices.DeleteFunc(list.addrs, list.isPrimary)
+
+	// The kinit tool asks a replica first, and retries on the primary if the key is refused. Don't copy that order: both
+	// KDCs would refuse a wrong key, which counts as two failed logins.
 	list.addrs = slices.Concat(list.primaries, replicas)
 	return list
 }

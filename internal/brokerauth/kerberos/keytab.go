@@ -160,14 +160,16 @@ var typeNames = map[int32]string{
 	etypeID.AES128_CTS_HMAC_SHA256_128: "aes128-cts-hmac-sha256-128",
 }
 
-// keyForKDC returns a key from the keytab, trying the KDC's encryption types (keyTypes) in order. keyTypes must not be
-// empty. If no key fits, it returns an error. The KDC has not counted a failed login in that case, so coordsvc may log in
-// again without waiting for refusalPause.
+// keyForKDC picks a key from the keytab that the KDC can use, or returns an error if there is none. keyTypes lists the
+// KDC's encryption types in order of preference, and must not be empty.
 func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
 	key, found := k.firstOf(keyTypes)
 	if found {
 		return key, nil
 	}
+
+	// The KDC has not seen a wrong key, so it has not counted a failed login. This error therefore doesn't start the pause
+	// that protects the account from a lockout (see refusalPause).
 	name := cmp.Or(typeNames[keyTypes[0]], fmt.Sprint("number ", keyTypes[0]))
 	return key, fmt.Errorf("the keytab has no key for %s with an encryption type that the KDC uses (%s); export a keytab that has this type, and replace %s",
 		k.owner, name, keytabSetting)

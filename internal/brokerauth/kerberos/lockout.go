@@ -11,10 +11,9 @@ import (
 // This file limits failed logins with an outdated keytab. Too many of them make the KDC lock the account, which also
 // locks out every other program that uses it.
 
-// refusalPause is how long coordsvc waits before it logs in again with a key that the KDC has refused. A typical KDC locks
-// the account after five failed logins, and resets its count after 30 minutes without a failure. With this pause, even
-// three instances of coordsvc that share the account don't lock it. Together they fail three times in two hours. That
-// leaves a gap of at least 40 minutes, in which the KDC resets its count.
+// refusalPause is how long coordsvc waits before it retries a key that the KDC has refused. A typical KDC locks the
+// account after five failed logins, but resets the count after 30 minutes without a failure. Two hours leaves room for
+// that reset even if three instances share the account: evenly spread, their failures are 40 minutes apart.
 const refusalPause = 2 * time.Hour
 
 // A loginHistory records the last time that a KDC refused a login with a Kerberos key from the keytab. coordsvc then
