@@ -17,9 +17,9 @@ type settingAt struct {
 	origin Origin
 }
 
-// sameInClient lists settings that correspond to exactly one Kafka client config. Messages can call such a setting by its
-// name in the user's client file. Settings that end in -file are treated the same way without being listed.
-// kafka.tls.enabled and kafka.sasl.mechanism don't qualify, because security.protocol also affects them.
+// sameInClient lists settings that match exactly one Kafka client config, so that a message can say bootstrap.servers
+// instead of kafka.brokers. kafka.tls.enabled and kafka.sasl.mechanism are left out, because security.protocol also
+// affects them.
 var sameInClient = []string{
 	brokersSetting, "kafka.tls.version", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify",
 	"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.aws.profile", kerberosPrincipal, kerberosService, kerberosDomain,

@@ -121,8 +121,8 @@ func renamePaths(text string, rename func(path string) string) string {
 	return named.String() + text[done:]
 }
 
-// restOfAddress matches the end of an address that begins like a setting's path, such as ".example" in
-// kafka.proxy.example, or ":9092" in kafka.proxy:9092. renamePaths leaves such addresses unchanged.
+// restOfAddress helps renamePaths tell an address from a setting's path. If kafka.proxy is followed by text such as
+// ".example" or ":9092", it is part of an address and must not be renamed.
 var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
 
 // OwnNames rewrites the setting paths in text for this cluster: kafka.tls.ca-file becomes clusters.NAME.tls.ca-file.
@@ -150,9 +150,9 @@ var kafkaPaths = func() *regexp.Regexp {
 	return regexp.MustCompile(`\b(` + strings.Join(paths, "|") + `)\b|\bkafka(\.[a-z]+)+\.\*`)
 }()
 
-// replaces maps a setting to the related settings that it invalidates. For example, a named cluster that sets its own
-// user name doesn't inherit the password from the kafka section. Otherwise, coordsvc could send one user's password with
-// another user's name.
+// replaces keeps credentials from different places from being mixed, such as one user's name with another user's password.
+// If a named cluster has a setting that is a key of this map, the cluster doesn't inherit the listed settings from the
+// kafka section.
 var replaces = map[string][]string{
 	"kafka.sasl.username":                 {"kafka.sasl.password", "kafka.sasl.password-file"},
 	"kafka.sasl.password":                 {"kafka.sasl.password-file"},
@@ -188,13 +188,15 @@ func tlsAndSASL() []string {
 	return paths
 }
 
-// withCluster returns the settings of a named cluster: a copy of l in which the cluster's values override the kafka
-// section. Flags in turn override the cluster's values, except for --kafka-brokers and --kafka-properties-file.
+// withCluster returns the settings of a named cluster. It starts with a copy of l, and applies the cluster's own values
+// and then the flags.
 func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error) {
 	cluster := *l
 	cluster.Cluster, cluster.Warnings, cluster.named, cluster.parent = c.name, nil, nil, l
 	cluster.origins, cluster.shown, cluster.own = maps.Clone(l.origins), maps.Clone(l.shown), make(map[string][]located)
 	for _, v := range slices.Concat(c.values, flags) {
+		// Skip --kafka-brokers and --kafka-properties-file. These two flags belong to the top-level kafka section, and don't
+		// override a named cluster's own values.
 		if v.origin.Source != SourceFlag || v.path != brokersSetting && v.path != propertiesFile {
 			cluster.own[v.path] = append(cluster.own[v.path], v)
 		}

@@ -45,9 +45,9 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// If the properties file has security.protocol, that config decides whether to use SASL, so the JAAS file
-	// must not turn on GSSAPI. To detect security.protocol, look for kafka.tls.enabled, which package
-	// clientfile sets for every valid protocol.
+	// A JAAS file normally turns on GSSAPI, but security.protocol in the properties file takes precedence.
+	// Package clientfile sets kafka.tls.enabled for every valid security.protocol, so that setting shows
+	// whether a protocol was given.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

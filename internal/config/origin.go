@@ -36,8 +36,8 @@ func (o Origin) String() string {
 
 // Error is one mistake in the settings.
 type Error struct {
-	// Setting is the path of the setting, or the name that the user wrote, such as an unknown name or a key in a Kafka
-	// client file. It is empty if Origin alone locates the mistake, as for a settings file that can't be read.
+	// Setting names the setting that is wrong, such as kafka.brokers. It can also be a name as the user wrote it, such as a
+	// typo or a Kafka client config. It is empty if the error needs no name, as for a settings file that can't be read.
 	Setting string
 	Origin  Origin
 	Reason  string

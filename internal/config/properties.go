@@ -16,9 +16,8 @@ const propertiesFile = "kafka.properties-file"
 // maxProperties limits the size of a properties or JAAS file, in bytes. It leaves room for inline certificates.
 const maxProperties = 1 << 20
 
-// relatedSettings lists sets of settings that must come from the same source. For example, a user name from a flag must
-// not be combined with the password from a properties file. So if a stronger source, such as a flag, has any setting in a
-// row, the file's values for that whole row are ignored. A row applies only if the file has the row's first setting.
+// relatedSettings lists groups of settings that must not be mixed from different sources. For example, if a flag gives the
+// user name, the password in the properties file may belong to someone else, and is ignored. See overriddenIn.
 var relatedSettings = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
 	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
@@ -32,8 +31,7 @@ var relatedSettings = [][]string{
 }
 
 // addProperties adds the settings from the properties file and the JAAS file to valuesByPath, with lower precedence than
-// the values already there. The named clusters are needed only to check whether an OAuth login is complete, because they
-// may supply settings that the properties file lacks (see [Loaded.variablesFor]).
+// the values already there.
 func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []namedCluster) []error {
 	named := valuesByPath[propertiesFile]
 	if named == nil {
@@ -52,6 +50,8 @@ func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []nam
 	}
 	file, wrong := clientfile.Read(path, text)
 	if wrong == nil {
+		// Environment variables may fill in an incomplete OAuth login. A named cluster can supply the missing parts too, so
+		// variablesFor needs the clusters to tell whether the login is complete.
 		if l.Kafka.Variables = l.variablesFor(file, valuesByPath, clusters); l.Kafka.Variables != nil {
 			file, wrong = clientfile.Read(path, text, l.Kafka.Variables...)
 		}
@@ -96,21 +96,23 @@ func (l *Loaded) reportClientFile(path string, file *clientfile.File, wrong []*c
 	return mistakes
 }
 
-// overriddenIn returns the paths of the settings to ignore in a Kafka client file, because a stronger source, such as a
-// flag, sets a related setting. For example, a user name from a flag doesn't fit the file's password. valuesByPath holds
-// the values from the stronger sources.
+// overriddenIn returns the settings to ignore in a Kafka client file. For example, if a flag gives the user name, the
+// file's password is ignored, because it may belong to another user. valuesByPath holds the values that take precedence
+// over the file, such as flags.
 func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[string]bool {
 	overridden := make(map[string]bool)
 	for _, pair := range relatedSettings {
+		// Ignore a group of settings only if the file has the group's first setting. For example, a file with a user name but
+		// no password can still get its password from a flag.
 		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return valuesByPath[path] != nil }) {
 			for _, path := range pair {
 				overridden[path] = true
 			}
 		}
 	}
-	// If a stronger source, such as a flag, chooses a keytab or a ticket cache, ignore the file's conflicting Kerberos
-	// settings. Setting only the principal must not discard the file's keytab, because the login would then use the default
-	// ticket cache.
+	// A keytab or ticket cache that is chosen outside the file, as with a flag, replaces the file's conflicting Kerberos
+	// settings. kerberosPrincipal is deliberately missing from this list. Otherwise, giving only a principal would discard
+	// the file's keytab, and the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -150,9 +152,9 @@ func isRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// inlineSecret copies a secret from the properties file into the setting, so that, for example, kafka.sasl.password-file
-// becomes kafka.sasl.password. This is needed if the properties file is a pipe, which can be read only once. A setting
-// that has no inline form is returned unchanged.
+// inlineSecret handles a properties file that is a pipe, from which a secret can't be read again later. It replaces a
+// setting such as kafka.sasl.password-file with kafka.sasl.password, which holds the secret itself. A setting without such
+// a counterpart is returned unchanged.
 func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)

@@ -24,13 +24,14 @@ func (l *Loaded) isNonDefault(path string) bool {
 	return s != nil && s.format(&l.Settings) != s.Default
 }
 
-// rejectUnused reports a mistake if a setting that would have no effect differs from its default. But it silently resets a
-// value that comes from a Kafka client file or is inherited from the kafka section, because such a value is often meant
-// for another client or cluster.
+// rejectUnused is called for a setting that has no effect, such as a CA file while TLS is off. If the setting differs from
+// its default, rejectUnused either reports a mistake or resets the setting.
 func (l *Loaded) rejectUnused(broken brokenRule, path, format string, args ...any) {
 	switch {
 	case !l.isNonDefault(path):
 	case l.origins[path].Source == SourceProperties || l.inherits(path):
+		// The value comes from a Kafka client file, or from the kafka section that named clusters share. Such a value is often
+		// meant for another client or cluster, so drop it silently.
 		l.mustReset(path)
 	default:
 		broken(path, format, args...)

@@ -15,9 +15,9 @@ import (
 // check the range of a number that is written as a string.
 func JSONSchema() string { return jsonSchema(table) }
 
-// FileSchema returns the text of docs/coordsvc.schema.json. That is JSONSchema plus the settings that only the
-// command-line client uses, such as server and token-file. The Helm chart uses JSONSchema, because FileSchema can miss an
-// indentation mistake: it would accept an unindented auth.token-file as the client's token-file.
+// FileSchema returns the text of docs/coordsvc.schema.json. Unlike [JSONSchema], it also allows the command-line client's
+// settings, such as a top-level token-file. The Helm chart must not use this schema, which would accept a token-file that
+// the user forgot to indent under "auth".
 func FileSchema() string { return jsonSchema(table, terminalTable...) }
 
 func jsonSchema(table []*Setting, terminal ...*Setting) string {

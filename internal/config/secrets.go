@@ -50,8 +50,8 @@ var plainName = regexp.MustCompile(`^[\pL\d_. -]*$`)
 // typo can turn a secret into a key. For example, password=SECRET is parsed as one key. In {password: abc,xyz}, the comma
 // makes xyz a key without a value.
 //
-// To count as harmless, a key with a value must look like a name or be close to a known key. A key without a value must
-// meet both conditions.
+// An ordinary typo should still be shown, so mayBeSecret checks whether the key looks like a name or
+// resembles a known key.
 func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	if len(key) > 64 || !plainName.MatchString(key) || redact.Needed(key) {
 		return true
@@ -63,6 +63,8 @@ func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	}
 	known := near(clustersSection) || slices.ContainsFunc(r.table, func(s *Setting) bool { return slices.ContainsFunc(strings.Split(s.Path, "."), near) })
 	if _, null := plainyaml.WithoutComment(value).(*ast.NullNode); null {
+		// A key without a value may be the rest of a password, so be stricter. To be shown, the key must both resemble a known
+		// key and look like a name.
 		return !known || !redact.IsName(key)
 	}
 	return !known && !redact.IsName(key)
@@ -100,8 +102,8 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // If the setting takes a file path, the user may have given a secret by mistake. So hideSecret redacts the value before an
 // error can show it. A path that exists is left unchanged, and still works.
 //
-// If s is a text setting and v is unquoted YAML that spans several lines, hideSecret makes [Loaded.Entries] show only the
-// first line, because the later lines may be a wrongly indented secret.
+// If the user indents a line such as "password: hunter2" too far, YAML can take that line for part of the unquoted text
+// above. So hideSecret makes [Loaded.Entries] show only the first line of such a text.
 func (l *Loaded) hideSecret(s *Setting, v located) {
 	delete(l.shown, s.Path)
 	value, isText := s.field(&l.Settings).(*string)

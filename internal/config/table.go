@@ -628,7 +628,8 @@ var table = []*Setting{
 		Path:    "tls.client-auth",
 		Default: "off",
 		Doc:     "Require a certificate from each client (require), or do not ask for one (off).",
-		// Also accept the values of Kafka's ssl.client.auth, and booleans, because YAML 1.1 reads off as false.
+		// "none" and "required" are the spellings of Kafka's ssl.client.auth. Booleans are accepted because YAML 1.1 turns an
+		// unquoted "off" into false.
 		Limit: oneOf("off", "require").or(map[string]string{"none": "off", "false": "off", "required": "require", "true": "require"}),
 		field: func(s *Settings) any { return &s.TLS.ClientAuth },
 	},

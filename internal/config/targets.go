@@ -12,9 +12,9 @@ type Target struct {
 	Origin  Origin
 }
 
-// OverriddenTargets returns the targets that are configured but unused, such as the brokers in a settings file when
-// --server is also given. The target in use is taken to be t.Server if that is set, and otherwise the top-level
-// kafka.brokers. Named clusters always count as unused.
+// OverriddenTargets returns the services and brokers that the settings name besides the one in use. For example, with
+// --server, the result includes the brokers in the settings file. It assumes that the command connects to t.Server, or to
+// the top-level kafka.brokers if t.Server is empty.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings
@@ -24,6 +24,7 @@ func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 		}
 	}
 
+	// Include every named cluster, without checking whether the command has selected one.
 	for _, cluster := range l.named {
 		targets = appendBrokers(targets, cluster.Kafka.Brokers, cluster.Origin(brokersSetting))
 	}

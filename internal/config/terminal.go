@@ -67,9 +67,9 @@ var similarServiceSettings = map[string]string{
 
 // keepTerminal saves the settings of the command-line client, such as server and token, for [Loaded.Terminal].
 //
-// The argument "listens" is true if the settings are for the service. keepTerminal then warns about client settings that
-// look misplaced. For example, if auth.token-file loses its indentation, it becomes the client's token-file, and the
-// service would silently run without authentication.
+// When the settings are for the service (listens is true), such a setting may be an indentation mistake, so keepTerminal
+// can add a warning. For example, a token-file that is not indented under "auth" would silently leave the service without
+// authentication.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
 		similar := similarServiceSettings[s.Path]
