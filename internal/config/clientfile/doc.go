@@ -6,10 +6,9 @@
 // The package ignores configs that a lookup doesn't need, but an unsupported kind of login is an error. It warns about
 // ignored TLS and login configs that may matter (unused.go), and about values that look like mistakes (doubts.go).
 //
-// Secrets and certificates that are written in the properties file itself are not copied into the settings. For example,
-// if the file has a password, Read sets kafka.sasl.password-file to the path of the properties file. To get the password,
-// coordsvc later reads that file again and calls File.Text. So a changed password needs no restart, as long as the
-// properties file is a regular file and not a pipe.
+// A properties file can contain secrets and certificates inline. Read keeps them out of the settings, so that coordsvc can
+// reload them without a restart. A setting such as kafka.sasl.password-file then points to the properties file itself, and
+// File.Text extracts the password. Reloading doesn't work for a pipe, which can be read only once.
 //
 // # Terms
 //

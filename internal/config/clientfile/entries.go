@@ -91,13 +91,15 @@ func (t *translator) setValue(path string, names ...string) bool {
 	return ok
 }
 
-// setInline translates a config whose value is a secret or a certificate, and reports whether it found the config. Unlike
-// setValue, it doesn't copy the value into the setting. The setting, such as kafka.sasl.password-file, gets the path of
-// the properties file instead, and [File.Text] returns the value.
+// setInline is like setValue, but for a secret or a certificate that is written in the properties file. It saves the text
+// for [File.Text], and reports whether the file has the config.
 func (t *translator) setInline(path string, names ...string) bool {
 	e, ok := t.find(names...)
 	if e.value != "" {
 		t.file.texts[path] = e.value
+
+		// The setting expects a file name, as kafka.sasl.password-file does. Point it to the properties file, so that coordsvc
+		// can reload the secret or certificate from there.
 		t.set(path, t.path, e)
 	}
 	return ok

@@ -44,9 +44,9 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Skip a variable that would not change the login. Such a variable repeats the file's value or, if the file has none,
-		// is empty or matches what coordsvc does anyway (see equivalentValues). Never skip an empty endpoint identification
-		// algorithm, because it turns off the host name check.
+		// Keep only variables that would change the login. An empty endpoint identification algorithm always counts as a
+		// change, because it turns off the host name check. For an option that the file lacks, equivalentValues lists the
+		// values that change nothing.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})

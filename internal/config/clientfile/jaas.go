@@ -11,8 +11,8 @@ type login struct {
 	class   string
 	options map[string]string
 	written map[string]string // the values of the options with their quotes and escapes
-	// remaining is the number of bytes from the class name to the end of the text. ReadJAAS computes the line number
-	// from it.
+	// remaining records where this login module starts, as a number of bytes before the end of the JAAS text. ReadJAAS turns
+	// that position into a line number for messages.
 	remaining int
 }
 

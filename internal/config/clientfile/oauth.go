@@ -80,9 +80,9 @@ func (t *translator) orderedNames(strimziOption string, others ...string) []stri
 	return append(others, option(strimziOption))
 }
 
-// secret translates one of Strimzi's token options to the coordsvc setting with the given path, and reports whether it
-// found a token. For example, for the name oauth.access.token, it prefers the file named by oauth.access.token.location.
-// If there is no such readable file, it uses the value of oauth.access.token itself.
+// secret translates a token that Strimzi accepts in two forms: inline, as in oauth.access.token, or in a file, as in
+// oauth.access.token.location. A readable file takes precedence. secret points the coordsvc setting with the given path to
+// the file that holds the token, and reports whether it found a token.
 func (t *translator) secret(path, name string) bool {
 	if e, ok := t.find(option(name + ".location")); ok {
 		if _, ok := t.readOptionalFile(e); ok {

@@ -32,9 +32,9 @@ type File struct {
 	OAuthTruststorePassword string
 
 	texts map[string]string // inline secrets and certificates, by setting path; see Text
-	// overridable holds the login module options that Strimzi's OAuth client also reads from environment variables. It maps
-	// each option's name to the value in the file, or to "" if the file doesn't set the option. [File.Variables] uses these
-	// values to find the environment variables that would change the login.
+	// overridable has an entry for each login module option that Strimzi's OAuth client lets an environment variable
+	// override. The entry holds the file's own value, or "" if there is none. [File.Variables] compares the environment with
+	// these values, to skip variables that merely repeat the file.
 	overridable map[string]string
 }
 
@@ -48,8 +48,8 @@ func (f *File) Value(path string) string {
 	return ""
 }
 
-// Text returns a secret or PEM text that is written in the client file itself, or "" if there is none. The argument is
-// the path of the coordsvc setting that would normally name a file with this text, such as kafka.sasl.password-file.
+// Text returns a secret or PEM text that is written inline in the client file, or "" if there is none. For example,
+// Text("kafka.sasl.password-file") returns the SASL password.
 func (f *File) Text(setting string) string { return f.texts[setting] }
 
 // Error is a mistake in the file. It never contains a secret.
@@ -106,8 +106,8 @@ type translator struct {
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// activePrefixes holds name prefixes that depend on the file's security protocol and SASL mechanism, such as "ssl." if
-	// the file uses TLS. warnAboutEntries warns about an unused config only if it has one of these prefixes.
+	// activePrefixes limits the warnings about unused configs to features that matter for this file. For example, if the
+	// file turns on TLS, the list includes "ssl.", and an unused ssl.* config can get a warning.
 	activePrefixes []string
 }
 

@@ -72,11 +72,12 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame returns the config names to read for one credential. It always returns the Java name (first). It adds the
-// librdkafka name (second) only if both have the same value, to avoid a warning that the duplicate is unused. Falling back
-// to the librdkafka name could combine one client's user name with the other's password.
+// orSame chooses the config names to read for a credential that has both a Java name (first) and a
+// librdkafka name (second). Only the Java value counts, because mixing the two could pair one client's user
+// name with the other's password.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
+		// The librdkafka config only repeats the Java value. Include its name, so that no warning calls it unused.
 		return []string{first, second}
 	}
 	return []string{first}

@@ -68,8 +68,9 @@ func shownVariable(name string) string {
 
 var (
 	plainName = regexp.MustCompile(`^[\w.-]{1,80}$`)
-	// startOfSecret splits a config name after a word such as "password", unless a dot follows that word. If the user forgot
-	// the "=", as in "ssl.key.passwordhunter2", the second submatch is the secret.
+	// startOfSecret finds a secret that became part of a config name because the user forgot the "=". For
+	// "ssl.key.passwordhunter2", the submatches are "ssl.key.password" and "hunter2". A dot after a word such as "token"
+	// just continues the name, as in "oauth.token.endpoint.uri".
 	startOfSecret = regexp.MustCompile(`^(.*(?:password|passphrase|[sS]ecret(?:AccessKey)?|[tT]oken|assertion))([^.].*)?$`)
 	knownOption   = regexp.MustCompile(`^(aws[A-Z]|oauth\.|ssl\.|sasl\.|client(Id|Secret)$|username$|password$|scope$|(try|use)FirstPass$|(store|clear)Pass$)`)
 )
