@@ -76,10 +76,10 @@ func (t *brokerTable) EvenShares() string {
 	return english.And(counts)
 }
 
-// An evenShare marks the average on the bar chart of keys per broker. Keys is the average per running broker, and X is the
-// marker's position in percent. Keys is 0, which hides the marker, if the cluster is unhealthy or the average is unknown
-// or below minEvenShare.
+// An evenShare is the marker for the average on the bar chart of keys per broker. X is the marker's position in percent.
 type evenShare struct {
+	// Keys is the average number of keys per running broker, or 0 to hide the marker. The marker is shown only for a healthy
+	// cluster whose average is known and at least minEvenShare.
 	Keys int
 	X    float64
 }

@@ -18,9 +18,9 @@ func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {
 	return notices
 }
 
-// healthNotices holds the notices for unhealthy partitions, by the value of KeyPartition.health. Each predicate completes
-// a sentence such as "The keys in 3 partitions ...". The table leaves out partitions without a leader and partitions where
-// commits fail, because [brokerTable.problems] builds their notices separately.
+// healthNotices says how to report unhealthy partitions, by the value of KeyPartition.health. The text in each row is
+// appended to words such as "The keys in 3 partitions". Missing leaders and failing commits have no row, because
+// [brokerTable.problems] builds their notices separately.
 var healthNotices = []struct {
 	health, predicate string
 	tone              tone

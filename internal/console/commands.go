@@ -31,8 +31,9 @@ func (c *copies) Entries() []copyEntry {
 	return []copyEntry{{"coordsvc " + c.name, c.command}, {"curl", c.curl}, {"JSON", c.json()}}
 }
 
-// elementText escapes text for use between HTML tags. It is used for the JSON response, because html/template would also
-// escape each quotation mark. That would nearly double the JSON's size, and slow the browser.
+// elementText escapes the JSON that a page embeds for its "Copy as" button, so that the JSON is safe between
+// HTML tags. Unlike html/template, it leaves quotation marks alone. Escaping those would nearly double the
+// JSON's size, and slow the browser.
 var elementText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 func (c *copies) json() template.HTML {

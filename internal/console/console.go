@@ -125,13 +125,14 @@ func isGetOrHead(r *http.Request) bool {
 // treat as a link to another host.
 var plainPath = regexp.MustCompile(`^(/[\w.~%:@+=-]+)+$`)
 
-// forwardedPrefix returns the path prefix that proxies have stripped from the URL, according to X-Forwarded-Prefix. Each
-// proxy adds the part that it stripped, either in another header or after a comma. Some proxies repeat the previous part,
-// so a part is skipped if the prefix already ends with it.
+// forwardedPrefix returns the path prefix that proxies have stripped from the URL, according to X-Forwarded-Prefix. With
+// several proxies, the parts are joined: "/tools, /kafka" becomes "/tools/kafka".
 func forwardedPrefix(r *http.Request) string {
 	var prefix strings.Builder
 	for part := range strings.SplitSeq(strings.Join(r.Header.Values("X-Forwarded-Prefix"), ","), ",") {
 		part = strings.TrimSuffix(strings.TrimSpace(part), "/")
+
+		// Some proxies repeat what the previous proxy reported, so "/kafka, /kafka" means just "/kafka".
 		if !strings.HasSuffix(prefix.String(), part) {
 			prefix.WriteString(part)
 		}
@@ -140,10 +141,11 @@ func forwardedPrefix(r *http.Request) string {
 	return prefix.String()
 }
 
-// startLink returns the URL that / redirects to, which is the console's start page. The URL is an absolute path if a proxy
-// has reported its path prefix. A relative URL would lose that prefix if the browser's URL has no trailing slash.
+// startLink returns the URL of the console's start page, to which / redirects.
 func startLink(r *http.Request) string {
 	if prefix := forwardedPrefix(r); plainPath.MatchString(prefix) {
+		// Behind a proxy, a relative link could lose the prefix. For example, a browser at /kafka would resolve "console" to
+		// /console instead of /kafka/console.
 		return prefix + root
 	}
 

@@ -224,8 +224,8 @@ func groupFacts(d *coordsvcv1.KeyDescription) (facts []fact) {
 		facts = append(facts, fact{"Assignor", link{Text: shortName(d.GetAssignor()).String()}})
 	}
 
-	// Skip the Topics row for a transactional id, which has no group type. The summary or the problem text
-	// already lists its topics.
+	// An empty group type means that the key is a transactional id. Such a key needs no Topics row, because the summary or
+	// the problem text already lists its topics.
 	if d.GetType() == "" || len(d.GetTopics()) == 0 {
 		return facts
 	}

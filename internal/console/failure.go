@@ -146,13 +146,16 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess fills in the result of a lookup that the access policy denied, and suggests a rule that would allow the
-// lookup. Of the keys in allKeys, n were denied. namedKeys lists the denied keys, or only the first few of them.
+// requestAccess fills in the answer to a lookup that the access policy has denied, and suggests a rule that would allow
+// the lookup. allKeys holds the keys that were requested, and n is the number of denied keys.
 func (p *page) requestAccess(a *answer, kind *keyKind, allKeys, namedKeys []string, n int) {
 	what := fmt.Sprintf("%d of %s", n, kind.count(len(allKeys)))
 	if n == len(allKeys) {
 		what = english.Form(n, "this "+kind.Noun, "these "+kind.Noun+"s")
 	}
+
+	// namedKeys holds the denied keys that the error names. If the error names only some of them, base the suggested rule on
+	// all requested keys.
 	if n > len(namedKeys) {
 		namedKeys = allKeys
 	}

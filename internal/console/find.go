@@ -104,8 +104,8 @@ func byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
 		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
-		// Ignore the advice for keys that Kafka denies access to, and for keys that don't exist. Their advice contains the
-		// key's name, so comparing it would put each key into its own section.
+		// Keys with different advice normally go into different sections. But the advice for a denied or nonexistent key
+		// contains the key's name, so each such key would get a section of its own.
 		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist {
 			return order
 		}

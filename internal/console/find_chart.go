@@ -17,8 +17,8 @@ type chartBar struct {
 	Node   string // the broker's id; empty in the bar that counts the keys without a known coordinator
 	Anchor string
 	Keys   int
-	// Width is used if the chart is one horizontal bar with a piece for each broker. Only the ratio of the widths matters,
-	// because the stylesheet shrinks the pieces to fit. Height is used if the chart has columns instead.
+	// Width and Height are the size of this bar. A chart with columns uses only Height. Any other chart lays its bars end to
+	// end and uses only Width, which the stylesheet scales down until all bars fit.
 	Width, Height int
 }
 

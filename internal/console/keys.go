@@ -157,9 +157,8 @@ func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysRespo
 	}
 
 	switch {
-	// Don't show "Page x of y" if either number is uncertain. x is unknown if the request has a page token. y may be too
-	// high if the response says that keys are missing (its Gaps field), because the total can include keys that the access
-	// policy hides.
+	// Leave out "Page x of y" when a number could be wrong. A page token doesn't tell how many pages came before it. In a
+	// response with Gaps, the total may count keys that the access policy hides from this user.
 	case token != "", next != "" && len(resp.GetGaps()) > 0:
 		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":

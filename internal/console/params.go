@@ -71,17 +71,17 @@ func (p *page) fill(req request, ownParams ...string) error {
 	return nil
 }
 
-// withExtraSecond returns a context whose deadline is one second after that of ctx. The service needs the extra second to
-// check the cluster again before it reports "safe to stop" or "healthy". To keep the first check from using up that
-// second, the caller must pass the original timeout in its API request (see [verdictTimeout]).
+// withExtraSecond returns a context that ends one second later than ctx. The service needs that second to double-check the
+// cluster before it reports "safe to stop" or "healthy". The caller must also set the request's timeout with
+// [verdictTimeout], or the service could spend the extra second on its main check.
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))
 }
 
-// verdictTimeout returns the timeout to set in an OkToStop, IsWhole or ListPartitions request. It keeps req's timeout if
-// there is one, and otherwise returns the time left until ctx's deadline. Don't pass the context from
-// [page.withExtraSecond], because the timeout must not include that second.
+// verdictTimeout returns the timeout for an OkToStop, IsWhole or ListPartitions request: req's own timeout, or else the
+// time until ctx's deadline. Pass the original context, not the one from [page.withExtraSecond], because the timeout must
+// not include the extra second.
 func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
 	if given := req.GetTimeout(); given != nil {
 		return given

@@ -16,8 +16,8 @@ type unchecked struct {
 	Reasons []notice
 }
 
-// maxNamedFacts limits the "Could not check" line, which lists what coordsvc could not check. While collapsed, the line
-// names at most this many items, and only counts the rest.
+// maxNamedFacts is how many items the "Could not check" line names before the user expands it. Any further items appear as
+// a count, such as "and 3 more".
 const maxNamedFacts = 2
 
 // NeedsGrant reports whether any of u.Reasons has a command that grants a missing permission.

@@ -81,8 +81,8 @@ func (a *answer) addSummary(resp verdictResponse) {
 		if last := summary.GetLastResort(); last != nil {
 			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 		}
-		// Say what the "ignore" options excluded. A response without problems needs no such notice, because its summary
-		// already mentions what was excluded.
+		// The check has found problems, so add a notice about what the "ignore" options excluded. When a check passes, its
+		// summary already says that.
 		if ignored := resp.GetIgnored().GetSummary(); ignored != "" {
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
 		}
