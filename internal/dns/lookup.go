@@ -78,7 +78,8 @@ func Query[T any](ctx context.Context, name string, ask func(context.Context, st
 // that such a name doesn't exist. In Go's error, only an undocumented message distinguishes SERVFAIL from an
 // unreachable name server, so a test checks that message.
 func isUnknownToSystemd(name string, failed *net.DNSError) bool {
-	// failed.Name can have dots even if name has none, because an SRV query adds a prefix such as "_kerberos._tcp." to it.
+	// Check the name that was actually queried (failed.Name) too. An SRV query for "CORP" asks for "_kerberos._tcp.CORP",
+	// and SERVFAIL for a name with dots is a real failure.
 	isSingleLabel := !strings.ContainsAny(name, ".:") && !strings.Contains(failed.Name, ".")
 	return isSingleLabel && failed.IsTemporary && failed.Err == "server misbehaving"
 }

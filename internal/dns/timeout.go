@@ -37,8 +37,8 @@ func WithTimeout(parent context.Context, timeout time.Duration) (context.Context
 	}
 }
 
-// A timeoutContext is a context whose timeout can be paused. It needs its own type, because a standard context returns
-// [context.DeadlineExceeded] only for a deadline that was fixed when the context was created.
+// A timeoutContext is a context whose timeout can be paused. A standard context won't do, because its deadline can't be
+// moved. Canceling one from a timer would report [context.Canceled] instead of [context.DeadlineExceeded].
 type timeoutContext struct {
 	context.Context
 
