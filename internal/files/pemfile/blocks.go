@@ -30,9 +30,9 @@ func (b block) errorPrefix() string {
 }
 
 var (
-	// boundary matches BEGIN and END lines, even if they are indented, have lost a dash or share a line with other text.
-	// It also matches headings that people write in the same style. Each word of the label after BEGIN or END may have at
-	// most 16 characters, because errors show the label, and a longer word may be part of a private key.
+	// boundary matches the BEGIN and END lines of a PEM block, even untidy ones that are indented or have lost a dash. Each
+	// word of the label, such as "PRIVATE KEY", may have at most 16 characters. Error messages quote the label, and a longer
+	// word may be part of the key itself.
 	boundary = regexp.MustCompile(`(?i)[-–—]+ *(BEGIN|END) +([A-Z0-9]{1,16}\b(?: +[A-Z0-9]{1,16}\b){0,7}) *[-–—]{0,5}`)
 	// data matches a line that looks like base64 data, because it begins with at least 32 base64 characters.
 	data    = regexp.MustCompile(`(?m)^\s*[A-Za-z0-9+/]{32}`)
