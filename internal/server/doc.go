@@ -20,12 +20,16 @@
 // # Terms
 //
 //   - A step is one interceptor in the chain.
-//   - An inspection is a list (ListKeys, ListPartitions), a check (OkToStop, IsWhole), or a lookup with explanations.
-//   - A permit counts a call against the limit on calls in flight, and holds the call's reservation.
-//   - A reservation is the estimated memory of one call, which counts against the limit for all calls.
-//   - A share is the part of a limit that one cluster, or one kind of call, may use.
-//   - A slot is one place under a limit on the number of inspections. A waiting inspection holds slots too.
-//   - A turn is an inspection's permission to run, for which it may have to wait in a queue (turns.go).
+//   - An inspection is an expensive call: a list (ListKeys, ListPartitions), a check (OkToStop, IsWhole), or a lookup
+//     with explanations.
+//   - A reservation is the memory set aside for one call, based on an estimate. It counts against MaxMemory.
+//   - A permit is what a call gets when the server admits it. It counts against MaxCallsInFlight, and holds the
+//     call's reservation.
+//   - A share is the part of a limit that one cluster, or one kind of call, may use. For example, inspections may use
+//     a quarter of MaxCallsInFlight.
+//   - A slot counts one inspection, running or waiting, against such a share. An inspection needs a slot in each share
+//     that applies to it, such as its cluster's and the whole server's.
+//   - A turn is an inspection's permission to start running. The inspection may have to queue for it (turns.go).
 //
 // # Adding an RPC
 //

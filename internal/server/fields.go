@@ -30,13 +30,15 @@ func newRequestFields(request proto.Message, path map[string]string) *requestFie
 	return &requestFields{request: request, path: path, values: url.Values{}}
 }
 
-// find returns the field with this name, in either spelling: keyType or key_type. A field that the URL's path has set
-// counts as unknown. nameSource tells the error message where the name appeared, such as "query parameter".
+// find returns the request's field with the given name, in either spelling: keyType or key_type. The error for an unknown
+// name includes nameSource, a phrase such as "query parameter".
 func (f *requestFields) find(nameSource, name string) (protoreflect.FieldDescriptor, error) {
 	fields := f.request.ProtoReflect().Descriptor().Fields()
 	var names []string
 	for i := range fields.Len() {
 		field := fields.Get(i)
+
+		// The query or the body must not set a field that the URL's path has already set, so treat its name as unknown.
 		if _, inPath := f.path[string(field.Name())]; inPath {
 			continue
 		}

@@ -142,8 +142,8 @@ func newLimiter(cfg Config) *limiter {
 type permit struct {
 	limits *limiter
 	memory reservation
-	// leaveShare frees what the call has taken from its shares, and is nil if the call uses none. A share is the part of the
-	// server's limits that one cluster, or the expensive calls, may use (see shares.go).
+	// Besides the server-wide limits, a call can count against narrower ones, such as the limit for its cluster (shares.go).
+	// leaveShare stops counting the call against those narrower limits. It is nil if there is nothing to undo.
 	leaveShare func()
 }
 
@@ -197,8 +197,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// A console page makes several API calls with one permit. Stop counting the previous call toward the limits in
-			// shares.go, before this call is counted.
+			// A console page reuses one permit for several API calls in a row. So first stop counting the page's previous call
+			// against its shares, such as the per-cluster limits.
 			permit.endShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit

@@ -61,13 +61,15 @@ func (c Config) Memory() int64 {
 	return chooseMemory(debug.SetMemoryLimit(-1), c.largestCall())
 }
 
-// chooseMemory returns the memory limit for all calls together: half of processLimit, or defaultMemory if the process has
-// no limit, but always enough for largestCall. The other half is for Kafka's responses (service.LimitResponses). The
-// garbage collector needs no extra room, because the estimates for calls include garbage.
+// chooseMemory returns the memory limit for all calls together, normally half of the process's memory limit. The result is
+// always large enough to run a call that needs largestCall bytes.
 func chooseMemory(processLimit, largestCall int64) int64 {
 	if processLimit == math.MaxInt64 {
 		return max(defaultMemory, minMemory(largestCall))
 	}
+
+	// Leave the other half for Kafka's responses (service.LimitResponses). The garbage collector needs no extra room,
+	// because each call's estimate includes the garbage that the call creates.
 	return max(processLimit/2, minMemory(largestCall))
 }
 
@@ -83,8 +85,9 @@ func (c Config) largestCall() int64 {
 // memory tracks and limits the total memory of all gRPC and REST calls, in bytes.
 type memory struct{ quota }
 
-// limitFor returns how much memory all calls together may use, if a call of the given size is among them. Both amounts are
-// in bytes. Only small calls may use the last quarter of m.max (see smallCall).
+// limitFor returns the limit on total memory use that applies when a call asks for memory. A large call may fill only
+// three quarters of m.max, so that there is still room for small calls (see smallCall). The argument is the call's size,
+// and all amounts are in bytes.
 func (m *memory) limitFor(call int64) int64 {
 	if call > smallCall {
 		return m.max - m.max/4

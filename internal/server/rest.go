@@ -376,11 +376,14 @@ func (h *restHandler) writeError(ctx context.Context, _ *runtime.ServeMux, _ run
 // body is longer, net/http closes the connection.
 const netHTTPDiscardBytes = 256 << 10
 
-// hasLongBody reports whether the client may be sending a body that is longer than net/http would discard by itself. It is
-// false for HTTP/2, which can end such a request without closing the connection. It is also false if the request has an
-// Expect header, because that client waits for permission before it sends the body.
+// hasLongBody reports whether the server needs [restHandler.discardBody] if it leaves the request's body unread. net/http
+// discards a short body by itself. On a long body it closes the connection instead, and a client that is still sending may
+// lose the response.
 func hasLongBody(r *http.Request) bool {
+	// A client that sends an Expect header waits for permission before it sends the body.
 	waits := r.Header.Get("Expect") != ""
+
+	// HTTP/2 can end a request without closing the connection.
 	return r.ProtoMajor < 2 && !waits && (r.ContentLength < 0 || r.ContentLength > netHTTPDiscardBytes)
 }
 

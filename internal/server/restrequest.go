@@ -53,10 +53,11 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	return c.permit, err
 }
 
-// releasePermitEarly releases the call's [permit] without waiting for the response to be written. It is for calls that
-// fail with RESOURCE_EXHAUSTED, so that clients that keep retrying them don't crowd out other clients. A console page
-// keeps its permit, because the page may make more API calls.
+// releasePermitEarly releases the [permit] of a call that has failed with RESOURCE_EXHAUSTED, before the response is
+// written. Otherwise, a client that keeps retrying could fill the limit on calls in flight with refused calls, and lock
+// out other clients.
 func (c *restCall) releasePermitEarly() {
+	// A console page keeps its permit, because the page may make more API calls.
 	if !c.isConsolePage {
 		c.permit.release()
 		c.permit = nil

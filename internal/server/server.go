@@ -78,9 +78,10 @@ type Config struct {
 	// Reading the documentation needs no token.
 	Reflection, Docs bool
 
-	// Console turns on the web pages for operators on the REST port. DefaultTimeout applies to calls that have neither a
-	// timeout nor a deadline. The web pages also use it as their default timeout.
-	Console        bool
+	// Console turns on the web pages for operators on the REST port.
+	Console bool
+	// DefaultTimeout applies to calls that have neither a timeout nor a deadline, and to console pages on which the user has
+	// set no timeout.
 	DefaultTimeout time.Duration
 
 	// Metrics, Tracing and Settings may be nil. Settings is the JSON that the admin port shows at /configz, so it must not

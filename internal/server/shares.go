@@ -26,8 +26,8 @@ import (
 //	memory of waiting inspections            1/8 of MaxMemory
 //	memory of lists kept for later pages     1/4 of MaxMemory
 //
-// (*) This limit is halved if there are several clusters. The table doesn't cover the memory of plain lookups; see
-// admitLookup.
+// The limits marked (*) are halved if there are several clusters. The memory of lookups without explanations is limited
+// separately, by [shares.admitLookup].
 type shares struct {
 	limits         *limiter
 	several        bool // there is more than one cluster
@@ -134,8 +134,8 @@ func sharing(s *shares) step {
 }
 
 // admitLookup keeps the lookups for one cluster from taking the memory that other clusters need. If there are several
-// clusters, it refuses a lookup when earlier lookups for the same cluster hold more memory than is still free.
-// service.Clusters applies a similar rule to the number of calls in flight.
+// clusters, each may fill about half of the available memory: its lookups are refused once they hold more than is left
+// free. service.Clusters applies a similar rule to the number of calls in flight.
 func (s *shares) admitLookup(p *permit, cluster string) error {
 	if !s.several {
 		return nil

@@ -17,9 +17,8 @@ const streamsPerConnection = 16
 // can begin such a request without authentication, and then send it slowly.
 const checksPerConnection = 32
 
-// openStreams counts and limits the open streams of each connection, which it identifies by the client's
-// address. The server has one instance for health and reflection streams, and another for health check
-// requests that are still being read.
+// openStreams limits how many health and reflection calls each connection may have open at once. The server uses one
+// instance to enforce [streamsPerConnection], and another to enforce [checksPerConnection].
 type openStreams struct {
 	max int
 	mu  sync.Mutex
@@ -32,6 +31,7 @@ func newOpenStreams(maxStreams int) *openStreams {
 
 // enter admits a stream. The caller must call leave when the stream ends.
 func (o *openStreams) enter(ctx context.Context) (leave func(), err error) {
+	// The client's address identifies the connection.
 	client := ""
 	if p, ok := peer.FromContext(ctx); ok && p.Addr != nil {
 		client = p.Addr.String()

@@ -28,9 +28,9 @@ func newQueue(size int64, running *quota) *queue {
 	return &queue{turns: semaphore.NewWeighted(size), size: size, running: running}
 }
 
-// An inspection tracks how much one expensive call, such as OkToStop, uses of the limits on concurrent calls
-// and memory. See [queue] for which calls are inspections. Always call [inspection.release] at the end, even
-// if [inspection.admit] fails.
+// An inspection records what one expensive call, such as OkToStop, holds: its memory and its places under the limits on
+// concurrent calls. [queue] lists the expensive calls. Always call [inspection.release] at the end, even if
+// [inspection.admit] fails.
 type inspection struct {
 	shares *shares
 	memory *reservation // the memory reserved for the call, which belongs to its permit
