@@ -39,10 +39,10 @@ func logOpenTelemetry(logger *slog.Logger) {
 // variables, so otelLog drops all attributes except errors about a file.
 type otelLog struct{ slog.Handler }
 
-// level maps OpenTelemetry's log levels to coordsvc's. OpenTelemetry logs through the logr library, where a
-// warning has verbosity 1, and details have verbosity 4 or 8. logr negates the verbosity to get the slog
-// level, so l is -1 for a warning.
+// level returns the level at which coordsvc logs a message from OpenTelemetry. Errors and warnings are logged as warnings,
+// and everything else as debug messages.
 func (otelLog) level(l slog.Level) slog.Level {
+	// OpenTelemetry's warnings arrive with level -1, because they have logr verbosity 1, and logr negates the verbosity.
 	if l >= -1 {
 		return slog.LevelWarn
 	}

@@ -174,9 +174,9 @@ func (t *Tracing) Call(ctx context.Context, fullMethod, protocol, requestID stri
 	return ctx, CallSpan{span}
 }
 
-// OpenTelemetry has replaced these attributes, but dashboards still search for them. So spans carry both the old and the
-// new attributes. There is no old name for rpc.method, because OpenTelemetry changed only its value, which now includes
-// the service name. Spans carry only the new value.
+// These attribute names are obsolete in OpenTelemetry, but dashboards still search for them. So spans carry them in
+// addition to their replacements. rpc.method is not listed, because it kept its name; only its value changed, to include
+// the service.
 const (
 	oldRPCSystem     = "rpc.system"
 	oldRPCService    = "rpc.service"
