@@ -58,8 +58,8 @@ var (
 // Path returns a file path in a form that is safe to show, because users sometimes give a secret where a path is
 // expected. A path that exists is returned unchanged. Otherwise, Path replaces the part that doesn't exist with Mark.
 //
-// The exception is a value that is clearly a path, in which Path hides only what [Text] would hide. Such a value ends in a
-// known extension such as .pem, or consists of a directory followed by ordinary file names.
+// A value that clearly looks like a path is shown even if it doesn't exist, though it still goes through [Text]. Such a
+// value has a known extension (ca.pem), or is a directory followed by ordinary file names (/etc/kafka/token).
 func Path(path string) string {
 	if path == "" || exists(path) {
 		return path
@@ -86,8 +86,9 @@ func Path(path string) string {
 // PathAdvice is the text to append to an error about a path that Path has redacted.
 const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
 
-// Join is like filepath.Join, but returns name alone if the file doesn't exist and name may be a secret. With a directory
-// in front, the secret could look like a real path, and [Path] would not redact it.
+// Join is like filepath.Join, for a file name from the user, who may have given a secret by mistake. If the file doesn't
+// exist and the name may be a secret, Join returns the name unchanged. Adding the directory could make the secret look
+// like an ordinary path, which [Path] would not redact.
 func Join(dir, name string) string {
 	if path := filepath.Join(dir, name); exists(path) || Path(name) == name {
 		return path
