@@ -13,9 +13,9 @@ import (
 // Quote quotes text as a single word for bash and zsh. The result contains only visible characters and spaces, so it is
 // safe to print.
 //
-// If text has invisible characters or invalid UTF-8, Quote escapes them with $'…'. Some shells, such as dash, lack that
-// syntax. They still read the result as one word and execute nothing in it, but the word keeps the dollar sign and the
-// escapes. A result that doesn't use $'…' means the same in every POSIX shell.
+// Quote escapes invisible characters and invalid UTF-8 with $'…', which some shells, such as dash, don't support. Such a
+// shell passes the wrong text to the command, but still as one word, and executes nothing in it. Results without $'…' work
+// in every POSIX shell.
 //
 // A command's argument can't contain a zero byte. If text has one, don't print the command. [Line] checks for zero bytes.
 func Quote(text string) string {
