@@ -81,7 +81,7 @@ func (s slip) fits(a, b Folded) bool { return s.a <= len(a) && s.b <= len(b) }
 func swapped(a, b Folded) bool { return a[0] == b[1] && a[1] == b[0] }
 
 // countSlips returns the number of typos between a and b, or 3 if there are more than two. The caller must have removed
-// their common prefix and suffix. The first typo is then at the very start, and a second one can only be at the very end.
+// their common prefix and suffix.
 func countSlips(a, b Folded) int {
 	switch longer := max(len(a), len(b)); {
 	case longer <= 1:
@@ -89,6 +89,9 @@ func countSlips(a, b Folded) int {
 	case len(a) == 2 && len(b) == 2 && swapped(a, b):
 		return 1
 	}
+
+	// Without a common prefix or suffix, a and b differ at both ends. So two typos are enough only if one is at the start
+	// and the other is at the end.
 	for _, first := range allSlips {
 		possible := first.fits(a, b) && (first != swap || swapped(a, b))
 		if possible && differAtEnd(a[first.a:], b[first.b:]) {
