@@ -71,8 +71,8 @@ type api struct {
 // topics shows whether the broker coordinates the group. Kafka has later versions of OffsetFetch, ListTransactions and
 // DescribeConfigs, but they add nothing that we need, and current brokers still accept ours.
 //
-// ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We don't send v0, because a v0 request makes a Kafka
-// 4.1 broker log errors. The broker logs one error for each partition that it loaded after its last metadata change.
+// ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. We avoid v0, because it can make a Kafka 4.1 broker
+// log errors, up to one per partition.
 var apis = [...]api{
 	{APIKeyMetadata, "Metadata", VersionRange{0, 12}, 9},
 	{APIKeyOffsetFetch, "OffsetFetch", VersionRange{2, 8}, 6},

@@ -1,7 +1,8 @@
 package kafkawire
 
-// The methods in this file handle wire fields that the Go message doesn't keep. When decoding, they skip the field without
-// allocating. When encoding, they write the given value, or zero, an empty array or null if they take no value.
+// The methods in this file handle wire fields that the Go message doesn't keep. Decoding skips such a field without
+// allocating. Encoding writes a placeholder: the method's value argument if it has one, and otherwise an empty value such
+// as 0 or null.
 
 func (c *codec) unusedBool(field string, value bool)   { c.bool(field, &value) }
 func (c *codec) unusedInt8(field string, value int8)   { c.int8(field, &value) }

@@ -27,9 +27,9 @@ type GroupAssignment struct {
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
 	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
 	Stray *StrayAssignment
-	// Owned maps a topic name to the partitions that the topic's subscribers own, sorted and without duplicates. It is set
-	// only for a classic group, and has an entry for each topic in Topics that has a subscriber. Encode ignores Owned, and
-	// assigns consecutive partitions instead.
+	// Owned maps a topic name to the partitions that the topic's subscribers own, sorted and without duplicates. Decode sets
+	// it only for a classic group, with an entry for each topic in Topics that has a subscriber. Encode, which test brokers
+	// use, ignores Owned and gives the members consecutive partition numbers.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
 	// that the group has more than that.
@@ -70,9 +70,9 @@ type GroupTopic struct {
 
 const maxGroupTopics = 100
 
-// An assignmentSums converts between a GroupAssignment, which is only a summary, and the wire format, which lists each
-// member's subscription and assignment. To encode, it makes up lists that match the summary. It handles one group at a
-// time, and is reused for the next.
+// An assignmentSums value builds a group's [GroupAssignment] summary while the group's members are decoded. Test brokers
+// also use it to encode a group, and it then invents subscriptions and assignments that match the summary. It handles one
+// group at a time, and is reused for the next.
 type assignmentSums struct {
 	GroupAssignment
 
@@ -100,8 +100,7 @@ func (s *assignmentSums) start(a *GroupAssignment) {
 	clear(s.positions)
 }
 
-// startMember makes the member at index i the current member. When encoding, the group may have more members than
-// s.Members describes. The extra members are written without a subscription or partitions.
+// startMember makes the group's member at index i the one that is encoded or decoded next.
 func (s *assignmentSums) startMember(i int) {
 	s.index = i
 	s.subscribed = topicSet{}
@@ -109,6 +108,9 @@ func (s *assignmentSums) startMember(i int) {
 		s.member = s.Members[i]
 		return
 	}
+
+	// A caller of Encode may list more members in the group than in its GroupAssignment. Write the extra members without a
+	// subscription or partitions.
 	s.GroupAssignment = GroupAssignment{}
 	s.member = MemberAssignment{}
 }
@@ -156,8 +158,8 @@ func (s *assignmentSums) internalTopic(name []byte) {
 	}
 }
 
-// firstTopic returns the name of the group's first topic, or "". The summary doesn't record which topics a member's
-// partitions belong to, so an encoder writes all of them under this topic.
+// firstTopic returns the name of the group's first topic, or "". Encode lists all of a member's partitions under this
+// topic, because a [GroupAssignment] records only how many partitions the member has.
 func (s *assignmentSums) firstTopic() string {
 	if len(s.Topics) == 0 {
 		return ""
@@ -229,9 +231,9 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions encodes or decodes an array of partition numbers, and returns the highest number plus one, or 0 for an
-// empty array. To encode, it makes up *count numbers: first, first+1, and so on. To decode, it adds the array's length to
-// *count. It also appends the numbers to *kept, unless kept is nil.
+// countPartitions encodes or decodes an array of partition numbers. Decoding adds the array's length to *count, while
+// encoding writes *count consecutive numbers, such as 5, 6, 7 for first=5. The result is the highest number plus one, or 0
+// for an empty array.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {
@@ -241,6 +243,8 @@ func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end in
 		partition := first + int32(i)
 		c.int32("Partitions", &partition)
 		end = max(end, min(partition, math.MaxInt32-1)+1)
+
+		// A caller that needs the partition numbers themselves passes a list to collect them in.
 		if kept != nil {
 			*kept = appendCompactly(*kept, partition)
 		}
