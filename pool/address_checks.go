@@ -36,8 +36,8 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach does the work of the check k: it runs f concurrently for each broker, and returns when all calls have finished.
-// If a broker is slow (see checkTimeout), it closes k.done early, so that the check's waiters can go on.
+// forEach runs f concurrently for each broker, and returns when all calls have finished. If a call takes too long (see
+// checkTimeout), forEach closes k.done early, so that one slow broker doesn't hold up the goroutines that wait for k.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
 		// Wait longer if an ACL hides the brokers' ids. The pool may then have to infer a broker's id from the keys that it
@@ -128,9 +128,8 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
 // cluster id. [identity.verify] calls it.
 //
-// A response from another cluster is recorded only during the first check of a bootstrap address. If the
-// address later leads to another cluster, [identity.verify] rejects its connections, and the periodic checks
-// in visits.go report the change.
+// An address can lead to a different cluster than the one that the pool uses. sawCluster records a response from another
+// cluster only during the first check of a bootstrap address.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -138,6 +137,9 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	defer c.mu.Unlock()
 	b, ours := c.byAddr[strings.ToLower(addr)], c.id.id.Load()
 	foreign := ours != nil && id != *ours
+
+	// If an address starts to lead to a different cluster later, there is no need to record that here. [identity.verify]
+	// rejects its connections, and the periodic checks in visits.go report the change.
 	if b == nil || foreign && (b.clusterChecked || !b.bootstrap) {
 		return
 	}
@@ -166,13 +168,15 @@ func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 }
 
 // recheckBootstrap makes the pool ask the bootstrap addresses for their cluster ids again, because the cluster may have
-// been recreated. It clears the stored ids, unless they differ from each other. Differing ids are a problem that the pool
-// must keep reporting even after it switches clusters. The caller holds c.mu.
+// been recreated with a new id. The caller holds c.mu.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {
 		b.clusterChecked = false
 		b.visits = visits{}
+
+		// If the bootstrap addresses have reported different cluster ids, keep those ids. Starting over doesn't fix that
+		// problem, so the pool must go on reporting it.
 		if !mixed {
 			b.clusterID = ""
 		}

@@ -50,10 +50,10 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists is the last step of [Cluster.CheckBootstrap]. If two bootstrap addresses have returned broker lists
-// that don't overlap, it checks whether they lead to different clusters. Otherwise it returns immediately. The pool
-// repeats this check in the background, but CheckBrokerLists waits only for the first result. [Cluster.AddressProblems]
-// then shows that result.
+// CheckBrokerLists is the last step of [Cluster.CheckBootstrap]. Two bootstrap addresses whose broker lists don't overlap
+// may lead to different clusters, so the pool compares such addresses periodically in the background. CheckBrokerLists
+// starts the first comparison if necessary and waits for its result, which [Cluster.AddressProblems] then shows. It
+// returns immediately if there is nothing to compare.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -61,9 +61,9 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists starts a background [comparison] of the bootstrap addresses if they seem to lead to different clusters.
-// It returns the first comparison of these addresses, or nil if there is none. The pool repeats the comparison
-// periodically, but callers should not wait for the repeats. The caller holds c.mu.
+// checkBrokerLists starts a background [comparison] when one is due, to find out whether the bootstrap addresses lead to
+// different clusters. The comparison is repeated periodically, but callers need to wait only for its first run. So the
+// result is that first run, which may have ended long ago, or nil if there is none. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -131,8 +131,9 @@ func (c *Cluster) compare(suspects []*broker) {
 
 	m.problem = problem
 	if problem == nil && c.IDsPaused() {
-		// The comparison may have missed a difference, because the pool has briefly stopped reading broker configs (see
-		// [Cluster.IDsPaused]). Compare again when that pause ends.
+		// The addresses seem to lead to one cluster, but the pool may have decided that without reading the brokers' listener
+		// configs. It briefly stops requesting configs after such a request fails (see [Cluster.IDsPaused]). Compare the
+		// addresses again when that pause ends.
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
@@ -244,8 +245,8 @@ func (p *profile) readTopics(ctx context.Context, l *Lease) error {
 	return l.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &topicsInto{profile: p})
 }
 
-// topicsInto is a Metadata response that adds each topic's id and hash to a profile, which is used to compare clusters. It
-// decodes the topics one at a time, so that they don't stay in memory.
+// topicsInto decodes a Metadata response into a [profile], so that the topics of two clusters can be compared. To save
+// memory, it decodes one topic at a time. It keeps only the topic's id, and a hash of the name, id and replica assignment.
 type topicsInto struct {
 	kafkawire.MetadataResponse
 	profile *profile
@@ -276,16 +277,18 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether the list gives one of p.listeners as the address of broker p.node. Such a list may come from
-// p's own cluster, as seen through another listener.
+// advertises reports whether a Metadata broker list shows the broker p.node at one of that broker's own listener
+// addresses. One cluster returns a different list on each listener, such as INTERNAL and EXTERNAL. So a match suggests
+// that the list is from this broker's cluster, even if it differs from p.brokers.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether other.brokers seems to use the id p.node for a different broker: it lists that id with an
-// address that is not in p.listeners. The result is false unless p's own broker list does match p.listeners, because
-// otherwise a proxy is probably rewriting addresses.
+// contradicts reports whether two profiles seem to use the same node id for different brokers. For example, p comes from
+// broker 1, but the other profile lists broker 1 at an address that is not in p.listeners.
 func (p *profile) contradicts(other *profile) bool {
+	// First check that the broker's own list matches its listeners. If not, a proxy is probably rewriting addresses, and a
+	// mismatch in the other list proves nothing.
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
 
@@ -305,9 +308,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// The broker lists share no address, which suggests two clusters. But they could also come from two listeners of one
-	// cluster, if they share a node id and both profiles have a cluster id. (Kafka versions without cluster ids allow only
-	// one listener per security protocol.)
+	// Broker lists with no common address suggest two clusters. But they could come from two listeners of one cluster, if
+	// they share a node id and both profiles have a cluster id. Kafka versions without cluster ids allow only one listener
+	// per security protocol.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -115,8 +115,8 @@ func (p *AddressProblem) continues(old AddressProblem) bool {
 // movedToOtherCluster checks whether the bootstrap addresses have moved: at least one now leads to another cluster, and
 // none leads to ours. If so, it returns a slice with a single AddressProblem, and otherwise nil. The caller holds c.mu.
 //
-// After such a move, the pool deliberately doesn't switch to the new cluster. Otherwise a rolling restart script could see
-// that the new cluster is healthy, and stop a broker of the old one.
+// The pool only reports this problem, and deliberately stays with the old cluster. If the pool switched, a rolling restart
+// script would check the health of the new cluster, but then stop a broker of the old one.
 func (c *Cluster) movedToOtherCluster() []AddressProblem {
 	ours := c.id.id.Load()
 	if ours == nil {
@@ -166,8 +166,8 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// A stored cluster id is outdated if the cluster has been recreated since. With discovery off, the pool clears these
-		// ids only if a broker asks it to rebootstrap, so trust only the addresses that have an open connection.
+		// With discovery off, count only the addresses that have an open connection. In that mode, an outage doesn't clear the
+		// stored cluster ids, so an unconnected address may have an id from before the cluster was recreated.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}

@@ -22,11 +22,13 @@ import (
 //  3. A broker serves only the groups that it coordinates. So the pool finds a group that the broker serves, and gets the
 //     id of that group's coordinator from FindCoordinator. See address_whois_keys.go.
 
-// askAgainAfter is how long the pool avoids method 1 or 3 above after Kafka has denied it. The wait is long because Kafka
-// logs each denial. It is also the usual wait before the pool repeats a [comparison] that found only one cluster.
+// askAgainAfter is how long the pool waits to repeat a request for a broker's id after an ACL has denied the request. The
+// wait is long because Kafka logs each denial. The same interval normally applies to rechecking that the bootstrap
+// addresses all lead to one cluster (see [comparison]).
 const askAgainAfter = 10 * time.Minute
 
-// checkAgainAfter is how long the pool stops asking for broker ids after a failure that may be temporary.
+// checkAgainAfter is how long the pool waits before it asks brokers for their node ids again, after such a request has
+// failed. It applies to failures that may be temporary, such as REQUEST_TIMED_OUT.
 const checkAgainAfter = 30 * time.Second
 
 // unexpectedID extracts a broker's own id from the error that Kafka and Redpanda return for another broker's configs.
@@ -71,8 +73,8 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	changed := b.identified != cn || cn.leadsTo != node
 	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
 	cn.identified, cn.leadsTo = true, node
-	// If another connection to this address leads to the wrong broker, keep that connection in b.identified. Replacing it
-	// would stop the pool from reporting the problem.
+	// The pool judges an address by a single connection, b.identified, which is normally the one that was checked last. A
+	// connection that leads to the wrong broker keeps that role, so that the problem stays reported.
 	if changed && (b.identified == cn || !c.leadsToWrongBroker(b)) {
 		b.identified = cn
 		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right

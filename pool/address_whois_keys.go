@@ -14,20 +14,21 @@ import (
 // come from one connection, so this works even if the broker's metadata is stale.
 
 const (
-	// settlePause is how long identifyBy waits before it double-checks an unexpected broker id. The pause lets a leader
-	// change finish. During the change, the old leader may still serve a key while it names the new leader as the
-	// coordinator, so identifyBy would mistake it for the new leader.
+	// settlePause is how long identifyBy waits before it double-checks an unexpected broker id, so that a leader change can
+	// finish. While a group moves from broker 1 to broker 2, broker 1 may still serve the group, yet name broker 2 as the
+	// coordinator. Broker 1 then looks like broker 2.
 	settlePause = 500 * time.Millisecond
-	// inferredFor limits the remaining lifetime of a connection on which identifyBy has found an unexpected broker id. That
-	// id is only inferred from coordinator lookups, so the pool should soon check again on a new connection.
+	// inferredFor is how soon a connection expires after identifyBy has concluded that it leads to the wrong
+	// broker. That conclusion may be a mistake. The pool checks the broker's id once per connection, so only a
+	// new connection brings a new check.
 	inferredFor = time.Minute
 )
 
 // madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default.
 //
-// Kafka picks a group's partition by the name's Java hash code, modulo 50. The names that end in "aa" to "ay" have 25
-// consecutive hash codes. For those that end in "za" to "zy", each code is higher by 25 × 31, which is 25 modulo 50, so
-// they cover the other 25 partitions.
+// The suffixes are chosen so that every partition gets exactly one name. Kafka picks the partition by the name's Java hash
+// code, modulo 50. The suffixes "aa" to "ay" give 25 consecutive hash codes, and "za" to "zy" give the other 25 remainders
+// (each code is higher by 25 × 31).
 var madeUpGroups = func() (keys []string) {
 	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
@@ -60,8 +61,9 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	if seen.denied {
 		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
-	// Trust an unexpected id only if the broker has returned NOT_COORDINATOR for at least one group. On some
-	// Kafka-compatible servers, every node serves every group. Serving a group then says nothing about the node's id.
+	// The id was inferred from the groups that the broker serves. That doesn't work on some Kafka-compatible servers, where
+	// every node serves every group. So believe an unexpected id only if the broker has refused at least one group with
+	// NOT_COORDINATOR.
 	if seen.node != expected && !seen.refuses {
 		return kafkawire.NoNode, err
 	}
@@ -101,9 +103,9 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 // of the keys (group ids or transactional ids) this broker coordinates. FindCoordinator for those keys
 // should then return the broker's own id.
 //
-// probeKeys tries 1 key, then 2, then 4 and so on, and stops early if it finds the expected id. Starting small saves
-// requests if the address is right. It also keeps the broker's log short: Kafka logs every key that an ACL denies, and
-// probeKeys gives up after the first response with a denial.
+// A few keys are often enough to confirm the id that the caller expects, so probeKeys sends them in batches of 1, 2, 4 and
+// so on. Starting small also keeps the broker's log short: Kafka logs every key that an ACL denies, and the first denial
+// ends the search.
 func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32
@@ -126,9 +128,8 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 			case kafkawire.ErrNotCoordinator:
 				seen.refuses = true
 			default:
-				// For any other error code, give up without identifying the broker. The code may mean that the broker is loading a
-				// partition. A loading broker may still serve partitions that it lost minutes ago, so we could mistake it for the
-				// new leader of those partitions.
+				// Give up, because the error may mean that the broker is busy loading a partition. Such a broker can be minutes
+				// behind, and still serve keys that have moved to another broker. We could then mistake one broker for the other.
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}
@@ -147,9 +148,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 	return seen, nil
 }
 
-// coordinators returns the node id of each key's coordinator, or NoNode if the key's lookup returns an error
-// code. A lookup makes Kafka create the internal topic if it is missing. To rule that out, pass only keys
-// that the broker is known to serve.
+// coordinators returns the node id of each key's coordinator, or NoNode if the key's lookup returns an error code. A
+// lookup can make Kafka create a missing internal topic, such as __consumer_offsets. So pass only keys that the broker has
+// already served, which proves that the topic exists.
 func (l *Lease) coordinators(ctx context.Context, t kafkawire.KeyType, keys []string) ([]int32, error) {
 	if len(keys) == 0 {
 		return nil, nil

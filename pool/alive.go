@@ -22,8 +22,9 @@ import (
 //     other connections to that broker. The pool also pings the other brokers immediately, because they are probably
 //     behind the same firewall.
 
-// oldConnGrace is how much longer the pool waits on a silent connection after the same request has succeeded on a new one.
-// A broker that was only paused responds on both at about the same time, so its connection is kept.
+// oldConnGrace gives a silent connection a last chance to respond before the pool replaces it. The time starts when a copy
+// of the request succeeds on a new connection. A broker that was only paused answers both requests at about the same time,
+// so nothing needs replacing.
 const oldConnGrace = 50 * time.Millisecond
 
 var errReplaced = errors.New("a new connection has replaced this one")
@@ -32,14 +33,16 @@ var errReplaced = errors.New("a new connection has replaced this one")
 // firewall has dropped. Without the ping, the request could get stuck, and hold up the requests queued behind it (see
 // [lane]).
 //
-// A ping is expensive on a slow link, so ordinary coordinator lookups never send one. Other requests skip the ping if the
-// connection has responded during this lease, or within the last two round trips (at most a second).
+// A ping costs an extra round trip, which is expensive on a slow link. So ordinary coordinator lookups go without one, and
+// so does any request on a connection that has just responded.
 func (l *Lease) needsPing(kind requestKind) bool {
 	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // unlike a lookup, this Metadata request may need a ping
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
 	if isLookup || l.responded || l.conn.Err() != nil {
 		return false
 	}
+
+	// Ping if the last response is older than twice the broker's latency, or older than one second.
 	return l.cluster.clock.now()-l.conn.respondedAt >= min(2*l.broker.activity.latency.Load(), int64(time.Second))
 }
 
@@ -47,10 +50,11 @@ func (l *Lease) needsPing(kind requestKind) bool {
 // broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
-// ping checks that the broker responds on the connection. It normally sends Metadata, because cutoff.go needs the broker
-// lists to find a broker that has lost contact with the controllers. In a large cluster it sends ApiVersions where it can
-// (see mayPingWithoutList), because the traffic for these lists grows with the square of the cluster size.
+// ping checks that the broker responds on the connection. It normally sends Metadata, because comparing those responses
+// reveals a broker that has lost contact with the controllers (see cutoff.go).
 func (l *Lease) ping(ctx context.Context) error {
+	// In a large cluster, prefer ApiVersions to save traffic. With 100 brokers, one round of Metadata pings would fetch 100
+	// lists of 100 brokers each.
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
 		return err
@@ -129,15 +133,16 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew repeats an unanswered request on a new connection, and returns that connection if it should replace the old
-// one. That is the case if the new connection gets a response, and the old one still has none oldConnGrace later.
-// Otherwise the result is nil. The caller cancels ctx when the request on the old connection ends.
+// tryOnNew tests whether a silent connection is dead, by repeating its request on a new connection. It returns the new
+// connection if only that one gets a response, and otherwise nil. The caller cancels ctx when the request on the old
+// connection ends.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {
 		return nil
 	}
 	if _, err := cn.Exchange(ctx, x.reqs, []kafkawire.Response{discarded{x.resps[0]}}, x.v, 1); err == nil {
+		// Give the old connection a last chance. If its response arrives now, the caller cancels ctx.
 		select {
 		case <-time.After(oldConnGrace):
 			return cn

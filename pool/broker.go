@@ -196,10 +196,11 @@ func (b *broker) whyUnconnected() error {
 	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)):
-		// The dial that is running now might succeed, so say that the error, such as a TLS or SASL failure, is from the
-		// previous attempt. Unreachable and Timeout errors need no such note, because the broker still isn't responding.
+		// The last error is a specific one, such as a TLS or SASL failure. The dial in progress may still succeed, so make
+		// clear that the error is from the previous attempt.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
+		// Even during a new dial, an Unreachable or Timeout error is up to date, because the broker still isn't responding.
 		return b.lastError.err
 	default:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("not connected")}

@@ -21,9 +21,9 @@ type handshake struct {
 	err error // guarded by Cluster.mu
 }
 
-// CheckCertificates rechecks the broker certificates that failed verification in the last handshake, or have expired since
-// then. It makes one new connection to each connected broker with such a certificate, and returns the verification errors
-// by node id. Other dial errors and timeouts are left out, because they say nothing about the certificate.
+// CheckCertificates finds the brokers whose certificates fail verification, although older connections to them still work.
+// It makes one new connection to each connected broker whose last known certificate was rejected or has expired. The
+// result maps node ids to verification errors, and leaves out timeouts and other dial errors.
 func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
 	handshakes := c.beginHandshakes()
 	for _, h := range handshakes {
@@ -35,6 +35,7 @@ func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
 
 	rejected := map[int32]error{}
 	for node, h := range handshakes {
+		// Any error other than a failed verification says nothing about the certificate.
 		if kafkaconn.FailedVerification(h.err) {
 			rejected[node] = h.err
 		}

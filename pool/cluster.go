@@ -67,16 +67,16 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 // If the [Want] names one broker, the caller can distinguish three errors:
 //
 //   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker, or discovery is off and the broker
-//     has no bootstrap address. AcquireFor fetches Metadata before it reports a node id as unknown, so it finds a broker
-//     that has just joined, and works before Start.
-//   - KindOf(err) is [Unreachable] or a more specific kind such as [TLSFailed], without ErrUnknownBroker: the pool has
-//     no connection to the broker. The broker may be down, or the cause may be on our side, such as a DNS failure. This
-//     case includes a broker that Metadata has stopped listing, because the Cluster remembers it.
+//     has no bootstrap address. AcquireFor fetches Metadata before it gives up on a node id, so it works before Start,
+//     and for a broker that has just joined.
 //   - errors.As finds a *[AddressProblem]: the broker may be running, but its address does not lead to it.
+//   - Any other error of kind [Unreachable], or of a more specific kind such as [TLSFailed]: the pool knows the broker,
+//     but has no connection to it. The broker may be down, or no longer listed in Metadata. The cause may also be on
+//     our side, such as a DNS failure.
 //
-// If the [Want] has a node id, AcquireFor asks the broker for its id once per connection, and never lends a connection that
-// leads to another broker. If the id can't be found out (see [Cluster.Identified]), AcquireFor trusts the address,
-// provided that no other broker advertises it.
+// An address can lead to the wrong broker. So if the [Want] has a node id, AcquireFor checks once per connection which
+// broker responds, and fails on a mismatch. It also fails if the wanted broker shares its advertised address with another
+// broker. A broker that can't be identified (see [Cluster.Identified]) is assumed to be the right one.
 func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err error) {
 	if want.Node != nil && isYielding(ctx) {
 		c.giveWay(ctx)
@@ -96,8 +96,8 @@ func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err 
 }
 
 // Shun makes the pool avoid the brokers at addrs for five seconds. Call it when these brokers failed to find coordinators
-// that another broker then found. Shun skips a broker that has returned any coordinator within the last second. That
-// broker works, and probably failed only because the coordinators weren't available yet.
+// that another broker then found. A broker that has returned any coordinator within the last second evidently works, so
+// Shun has no effect on that broker.
 func (c *Cluster) Shun(addrs []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -92,11 +92,11 @@ type Config struct {
 	// every IP address of a host name. Nil means a [net.Dialer], which does both.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 
-	// LookupHost resolves a name, and the pool passes the resulting addresses to Dial one by one. If an address has not
-	// responded after 250 ms, or longer on a slow link, the pool tries the next address as well. LookupHost may take up to a
-	// minute, which doesn't count toward DialTimeout, and doesn't make the broker look unresponsive. For a name that doesn't
-	// exist, it should return a [net.DNSError] with IsNotFound. Nil means that Dial gets the name, and must resolve it
-	// within DialTimeout.
+	// LookupHost resolves a host name to the IP addresses that the pool passes to Dial. Nil means that Dial gets the name,
+	// and must resolve it within DialTimeout.
+	//   - For a name that doesn't exist, LookupHost should return a [net.DNSError] with IsNotFound.
+	//   - The pool waits up to a minute for LookupHost. The wait counts neither toward DialTimeout nor against the broker.
+	//   - If an IP address stays silent for 250 ms, the pool dials the next one in parallel. A slow link gets more time.
 	LookupHost func(ctx context.Context, host string) ([]string, error)
 
 	// AddressMap redirects dials from a bootstrap or advertised address (the key) to another address (the value). Both
@@ -110,10 +110,10 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler makes the pool try not to tie up more than one request handler thread in the cluster while ZooKeeper is
-	// down. A request that waits for ZooKeeper occupies a thread even after its connection is lost, so a retry would occupy
-	// another. If OneHandler is true, such a lost connection makes the pool refuse all requests that need ZooKeeper. The
-	// function [OneHandler] says for how long. If the field is false, the pool tries again, possibly after a pause.
+	// OneHandler makes the pool try to block at most one request handler thread in the cluster while ZooKeeper is down. A
+	// request that waits for ZooKeeper keeps its thread even if the connection is lost, so each retry would block another.
+	// By default, the pool still allows retries, possibly after a pause. If this field is true, such a loss makes the pool
+	// refuse all requests that need ZooKeeper. The function [OneHandler] says for how long.
 	OneHandler bool
 
 	// SettingNames rewrites error texts, so that a program can replace the names of coordsvc's settings, such as

@@ -30,9 +30,9 @@ type Contact struct {
 	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
 	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].
 	LastRefused time.Time
-	// DialError is nil unless the last dial failed. It holds the broker's latest error, which may be from a later request
-	// rather than from the dial. Until the field Worked is true, a connection that the broker closes without responding
-	// counts as a failed dial too.
+	// DialError is set only while the pool is failing to connect, that is, if the last dial failed. It is the broker's most
+	// recent error, whether from a dial or a request. If a broker has never worked (see Worked), hanging up without a
+	// response also counts as a failed dial.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool

@@ -11,9 +11,9 @@ import (
 // that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
 // [Cluster.rank]).
 //
-// A bootstrap address can look cut off by mistake: the last list that it returned may be old, and still name a broker that
-// has since left the cluster. To get a newer list, the pool keeps pinging the address until the lists agree or a dial
-// fails (see [Cluster.keepsWarm]).
+// A bootstrap address such as a load balancer can look cut off by mistake. Any broker that the address last listed could
+// be behind it, including a broker that has since left the cluster. So the pool keeps pinging the address for a newer
+// broker list, until the suspicion is cleared or a dial fails (see [Cluster.keepsWarm]).
 
 // A peerList is the broker list from one broker's Metadata response. For each broker B, the pool keeps a peerList that
 // came from a different broker. If that list omits B, then B may be cut off from the cluster.
@@ -75,8 +75,8 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 // isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned. A list that
 // has nothing in common with b's own (b.listed) doesn't count, because it describes another listener or cluster.
 //
-// If b is a bootstrap address that no broker advertises, such as a load balancer, any broker in b.listed could be behind
-// it. The result is then true if otherList lacks even one of those brokers.
+// A bootstrap address such as a load balancer can stand for several brokers. Such an address counts as missing if any one
+// of those brokers is missing.
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	if !overlap(b.listed, otherList) {
 		return false
@@ -85,6 +85,8 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 	if b.discovered || b.listed.has(own) {
 		return !otherList.has(own)
 	}
+
+	// No broker advertises this bootstrap address, so any broker that the address has listed could be behind it.
 	for addr := range b.listed {
 		if !otherList.has(addr) {
 			return true

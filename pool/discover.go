@@ -239,9 +239,9 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr str
 	c.noteProblems()
 }
 
-// keepOmitted adds the healthy brokers that a Metadata response omits to listed, the set that the pool will keep. One
-// response may be stale, so a healthy broker is dropped only when responses from two addresses omit it. The argument
-// sender is the address that the response came from.
+// keepOmitted prevents one stale Metadata response from removing healthy brokers from the pool. It adds such brokers back
+// to the map argument, which holds the brokers to keep. A broker loses this protection when a response from a second
+// address omits it too. The argument "sender" is the address that the current response came from.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted

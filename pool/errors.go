@@ -93,8 +93,9 @@ func mayBeBlocked(err error) bool {
 // add general advice, which would only distract.
 func Advised(err error) bool { return kafkaconn.Advised(err) }
 
-// WithSettingNames applies [Config.SettingNames] to text, using the Config of the Cluster that returned err. Use it for
-// advice that the caller wants to show next to err.
+// WithSettingNames replaces the names of coordsvc's settings in text, such as kafka.brokers, with the names that the user
+// knows. Use it for advice that is shown next to err, so that both use the same names. The replacements come from
+// [Config.SettingNames] of the Cluster that returned err.
 func WithSettingNames(err error, text string) string { return kafkaconn.NamedLike(err, text) }
 
 // Excerpt shortens text from a broker for use in a message. It returns the first 300 bytes as valid UTF-8, followed by

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// This file decides when the pool avoids a broker, and for how long. An avoided broker is a last resort, used only if no
-// better one that suits the caller is connected. In the table, "it" is the broker, and an indented row is a special case
-// of the row above. "No dial" means that the pool opens no new connection, but keeps using the open ones.
+// This file decides when the pool avoids a broker, and for how long. The pool uses an avoided broker only as a last
+// resort. In the table below, "it" is the broker, and an indented row is a special case of the row above. "No dial" means
+// that the pool opens no new connection, but keeps using the open ones.
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
@@ -33,14 +33,14 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// In the table, a "lookup" is any exchange on a caller's lease. A failure doesn't count as a failed lookup in these cases:
+// The table's "lookups" include all requests from the pool's callers, not only FindCoordinator. Some failures say little
+// about the broker's health, so they aren't counted as failed lookups:
 //   - The broker is not to blame, for example because the caller gave up early (see [Cluster.exchangeFailed]).
-//   - The connection was closed on an API that isn't needed to find coordinators, which a proxy may be blocking.
-//   - The request may be slow even on a healthy broker (see kinds.go), and the connection wasn't lost.
+//   - The connection was closed during a request that a proxy may be blocking (see mayBeBlocked).
+//   - A request that may be slow even on a healthy broker (see kinds.go) failed without losing its connection.
 //
-// Times such as "1 s, 2 s, ... 30 s" are backoffs: the wait doubles with each consecutive failure until it reaches the
-// last value, and has up to 20% jitter. In the row "a response has been due for 0.5 s", the limit is at most half of the
-// request timeout.
+// In the table above, a series such as "1 s, 2 s, ... 30 s" is a backoff. The wait doubles with each consecutive failure,
+// up to the last value, and has up to 20% jitter.
 
 // These are the backoffs from the table above.
 var (
@@ -56,9 +56,8 @@ const (
 	lateAfter = 500 * time.Millisecond
 	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
 	shunFor = 5 * time.Second
-	// shunUnlessResolved is a grace period that starts whenever a broker returns a coordinator. During it, [Cluster.Shun]
-	// skips the broker. That broker works, and probably failed on other keys only because their coordinators weren't
-	// available yet.
+	// shunUnlessResolved is how long a broker is exempt from [Cluster.Shun] after it has returned a coordinator. Such a
+	// broker evidently works. If it has also failed to find some coordinators, those probably weren't available yet.
 	shunUnlessResolved = time.Second
 )
 

@@ -31,11 +31,13 @@ func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster. It takes no lock.
 //
-// The pool starts over from the bootstrap addresses at a broker's request, or after 15 seconds without any response.
-// MaySwitch is true from that moment until the pool has found a cluster. If the cluster id is known, MaySwitch turns true
-// earlier, after 7.5 seconds without a response, because a retried request could reach the new cluster.
+// After 15 seconds without a response, or when a broker asks for it, the pool starts over from the bootstrap addresses.
+// These may lead to another cluster by then, so MaySwitch is true until the pool has found a cluster again. As an early
+// warning, MaySwitch is also true after 7.5 seconds without a response, if the pool knows a cluster id.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
+
+	// Warn early, because a request that begins now may be retried after the switch, and so reach the new cluster.
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2
 
 	return startsOverSoon || c.id.previous.Load() != nil
@@ -44,10 +46,11 @@ func (c *Cluster) MaySwitch() bool {
 // withClusterID is the first Metadata version that has the cluster id.
 const withClusterID kafkawire.Version = 2
 
-// learn stores the cluster id from a Metadata response, unless an id is already known. Kafka reports the id since 0.10.1.
-// hasSwitched is true if the pool has just started over from the bootstrap addresses, and the response's id differs from
-// the id that the pool had before.
+// learn stores the cluster id from a Metadata response if the pool has none, as at startup or after
+// [identity.forget]. It reports whether the response's id differs from the one that was just forgotten,
+// which means that the pool has switched clusters.
 func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
+	// Kafka before 0.10.1 reports no cluster id.
 	if resp.ClusterID != "" && i.id.Load() == nil {
 		id := strings.Clone(resp.ClusterID) // a copy, so that the id does not keep the whole response in memory
 		i.id.Store(&id)

@@ -12,8 +12,8 @@ import (
 // or transaction commits. An invented id has no commits to wait for.
 const MadeUpKey = "coordsvc-probe"
 
-// A wait says what may delay a request inside a broker. The values are ordered by how much the waiting request can harm
-// the broker, from least to most.
+// A wait is a category of requests, based on what the broker may have to wait for before it responds, such as a disk or
+// ZooKeeper. The values are ordered from the least to the most harmful for the broker.
 type wait uint8
 
 const (
@@ -92,11 +92,13 @@ func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	return worst
 }
 
-// isAsSmallAsAPing reports whether a Metadata request asks for only a few topics. It is always true if the broker
-// supports only Metadata v0, because even the pool's pings then fetch all topics.
+// isAsSmallAsAPing reports whether a Metadata request costs the broker about as little as one of the pool's pings. That
+// normally means a request for only a few topics.
 func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 	const fewTopics = 10
 	r, ok := req.(*kafkawire.MetadataRequest)
+
+	// If the broker supports only Metadata v0, a ping itself fetches all topics, so no Metadata request can cost more.
 	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
 }
 

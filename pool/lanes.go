@@ -39,11 +39,13 @@ func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
 }
 
 // newZooKeeperLane returns the lane (a one-at-a-time queue) for requests that need ZooKeeper. All brokers share this lane.
-// If coordsvc runs as a server, the error for an overdue request suggests restarting coordsvc. A one-off command
-// (isCommand) gets no advice to run again, because each run would block another broker thread while ZooKeeper is down.
+// isCommand is true if coordsvc runs as a one-off command, not as a server.
 func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
+
+	// Only a server's errors say how to end the wait. The user of a command would have to run it again, and each run would
+	// block another broker thread while ZooKeeper is down.
 	if !isCommand {
 		ln.advice = "; if ZooKeeper is up, the response may have been lost, and a restart of this coordsvc instance ends the wait"
 	}
@@ -73,10 +75,10 @@ type oneHandlerKey struct{}
 // OneHandler returns a context whose requests block at most one of the brokers' request handler threads while ZooKeeper is
 // down. It is for background work. [Config.OneHandler] sets the same limit for a whole pool.
 //
-// A request that loses its connection while waiting for ZooKeeper may still be blocking a thread. So after any caller has
-// lost such a request, the pool refuses this context's requests that need ZooKeeper. The refusal lasts 30 seconds
-// (firstPause), or indefinitely if the lost request was already slow (see slowAfter). It ends as soon as another caller
-// finds that ZooKeeper works, or the affected broker leaves the cluster.
+// A request that waits for ZooKeeper can keep blocking a thread after its connection is lost. After any such
+// loss, the pool refuses this context's requests that need ZooKeeper, until a response shows that ZooKeeper
+// works or the affected broker leaves the cluster. If the lost request had not been waiting long (see
+// slowAfter), the refusal lasts at most 30 seconds.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }

@@ -101,9 +101,9 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // that kind has gone unanswered for too long, Exchange returns an error that wraps an [OverdueError]. If the broker is
 // throttling coordsvc, a timeout wraps a [QuotaError].
 //
-// The connection may have been dropped silently by a firewall while it was idle. So the first exchange on a lease normally
-// tests an idle connection, and replaces it if necessary. FindCoordinator, DescribeAcls and DescribeCluster requests skip
-// the test, unless the caller uses [Yielding] or [Lease.ExpectZooKeeper].
+// A firewall may silently drop an idle connection. So the first exchange normally tests the lease's connection, and
+// replaces it if necessary. To save a round trip, FindCoordinator, DescribeAcls and DescribeCluster skip the test by
+// default. With [Yielding] or [Lease.ExpectZooKeeper], they get the test too.
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)
@@ -114,7 +114,8 @@ func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []
 	return done, nil
 }
 
-// ErrLeft was the error of [Lease.Ask] for a caller that gave up before the response arrived.
+// ErrLeft exists only so that older callers of [Lease.Ask] still compile. It used to mean that the caller gave up before
+// the response arrived.
 //
 // Deprecated: no method returns it.
 var ErrLeft = errors.New("pool: the caller gave up before the response arrived")
@@ -142,9 +143,8 @@ func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l
 // lowers the estimate at once, but a slow response raises it only a little.
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
-// IsSlower reports whether the lease's broker has a latency more than 20% above that of another connected broker. It
-// ignores brokers with a worse rank (see [Cluster.rank]), because the recorded latency of a hung broker, for example, is
-// out of date.
+// IsSlower reports whether the lease's broker has a latency more than 20% above that of another connected broker. Brokers
+// that rank below the lease's broker, such as unhealthy ones, don't count (see [Cluster.rank]).
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 
@@ -158,6 +158,8 @@ func (l *Lease) IsSlower() bool {
 
 	return slices.ContainsFunc(c.brokers, func(b *broker) bool {
 		isFaster := tolerance*float64(b.activity.latency.Load()) < ownLatency
+
+		// Compare the ranks too, because a hung broker, for example, still has the low latency from before it hung.
 		return isFaster && b.open() > 0 && c.rank(b, &Want{}, now) <= ownRank
 	})
 }
@@ -255,11 +257,13 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	return &Lease{cluster: c, broker: g.b, res: g.res, conn: cn, node: g.b.node.Load()}, nil
 }
 
-// acquireTimeout returns how long a caller may wait for a connection. AcquireTimeout can be short, because a lookup can
-// retry at another broker. A low-priority caller (see [Yielding]) often needs one specific broker, so it gets at least the
-// time for three dials, which matters on a slow link.
+// acquireTimeout returns how long a caller may wait for a connection. That is normally the setting
+// [Config.AcquireTimeout], which can be short because a lookup can retry at another broker.
 func (c *Cluster) acquireTimeout(want *Want) time.Duration {
 	const dials = 3
+
+	// A low-priority caller (see [Yielding]) often needs one specific broker. Allow enough time for three
+	// dials, even on a slow link.
 	if want.yields {
 		return max(c.cfg.AcquireTimeout, dials*c.DialTime())
 	}

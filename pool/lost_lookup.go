@@ -21,11 +21,12 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns the FindCoordinator request that may be blocking a broker thread, or nil if there is none. The
-// request was sent after [Lease.ExpectZooKeeper], and then its sender gave up or its connection was lost. Meanwhile, the
-// pool may pause other requests that need ZooKeeper.
+// UnansweredLookup returns a FindCoordinator request that may still be waiting for ZooKeeper inside a broker (see
+// [Lease.ExpectZooKeeper]), or nil. A request qualifies once its caller has given up or its connection has been lost. Such
+// a request can make the pool hold back other requests that need ZooKeeper.
 //
-// A request whose connection was lost is no longer returned once repeated losses have lengthened the pause.
+// Once two or more slow requests have lost their connections, UnansweredLookup stops returning lost requests. Even if the
+// last one is harmless, an earlier one may still be blocking a thread, so the pause must continue.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -57,9 +58,9 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the last request that lost its connection in this [lane] was a FindCoordinator. Such a
-// loss can make the lane refuse requests for a while. The result is false if repeated losses have extended that pause
-// beyond firstPause. The caller holds ln.mu.
+// pausesForLookup reports whether the [lane] may be refusing requests, and its last lost request was a FindCoordinator.
+// [Cluster.ForgetLookup] can end such a pause early. The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
+	// A pause longer than firstPause means that an earlier request lost its connection too, and may still block a thread.
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

@@ -13,13 +13,12 @@ import (
 // its clients. A request that waits for ZooKeeper, a disk or a lock blocks its thread even after its connection has
 // closed.
 //
-//  1. Each such request passes through a lane, a queue that admits one request at a time. kinds.go lists these requests.
-//  2. If the caller gives up before the response arrives, the request stays in the lane. Its connection leaves the pool
-//     and waits for the response without a time limit, and later callers get an [OverdueError]. The pool can't know
-//     whether a thread is blocked or the response was lost, so the error also says what to do about a lost response.
-//  3. If that connection is lost, the request may still be blocking its thread. So if the request was already slow (see
-//     slowAfter), the lane pauses, which means that it refuses requests for a while. Each further such loss makes the
-//     pause longer.
+//  1. The pool sends requests that can block a thread (see kinds.go) one at a time, through a queue called a lane.
+//  2. A caller may give up, but its request still blocks the thread. So the pool sets that connection aside, and keeps
+//     the lane occupied until the response arrives, however long that takes. Later callers get an [OverdueError]. The
+//     response may just have been lost, so the error also says what to do in that case.
+//  3. If the connection breaks, the pool can't learn when the thread is free again. So if the request was already slow
+//     (see slowAfter), the lane pauses: it refuses requests for a while. Each further such loss makes the pause longer.
 //
 // A request that needs no lane simply times out at its caller's deadline or after RequestTimeout, and can be
 // repeated at once.
@@ -28,28 +27,30 @@ const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker. A large
 	// request gets extra time (see [lane.isSlow]).
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter is how long a request may go unanswered before it is overdue, and the callers behind it in its lane get
-	// an error. Large requests and slow links get extra time (see [lane.startTimer]). A request that doesn't need ZooKeeper
-	// may be slow just because it is large, so it is never overdue while its own caller is still waiting.
+	// overdueAfter keeps callers from waiting long behind a stuck request. A request that is unanswered after this time is
+	// overdue, and the callers queued behind it get an error. Large requests and slow links get extra time (see
+	// [lane.startTimer]). A request that doesn't need ZooKeeper is never overdue while its own caller is still waiting.
 	overdueAfter = time.Second
-	// firstPause is how long a [lane] refuses requests after a slow request has lost its connection. The pause is multiplied
-	// by pauseFactor with each further lost connection, until a response shows that the problem is over. It grows quickly
-	// because each retry can block one more broker thread. A broker has eight threads by default, and even the retries of a
-	// whole day can't block them all.
-	firstPause  = 30 * time.Second
+	// firstPause is how long a [lane] refuses requests the first time that a slow request loses its connection. That request
+	// may still be blocking a broker thread, and each new request could block one more.
+	firstPause = 30 * time.Second
+	// pauseFactor lengthens the pause each time another slow request loses its connection: 30 s, 2 min, 8 min and so on.
+	// That allows only seven attempts in a day, and a broker has eight threads by default. The pause is reset when a
+	// response shows that the broker is no longer blocked.
 	pauseFactor = 4
 )
 
-// An OverdueError means one of two things. Either the pool has not sent a request, because an earlier, similar request has
-// gone unanswered for too long or has lost its connection. Or the pool has sent the request, and it timed out, probably
-// because of ZooKeeper. An OverdueError is wrapped in an [Error] whose Kind is [Timeout].
+// An OverdueError means that a request may be stuck inside a broker, for example because ZooKeeper is down. The pool
+// returns this error instead of sending a new request, if an earlier one is long unanswered or has lost its connection. A
+// request that was sent also gets this error if it times out and ZooKeeper is the likely cause. An OverdueError is wrapped
+// in an [Error] whose Kind is [Timeout].
 type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take.
 	ZooKeeper bool
-	// Final is true if the pool is holding back such requests with no time limit, so waiting and retrying won't help. The
-	// reason is that the earlier request lost its connection but may still be blocking a broker thread, and a retry could
-	// block a second one. Final is set only with [Config.OneHandler], or for a context from the function [OneHandler].
+	// Final is true if waiting and retrying won't help, because the pool is refusing the request with no time limit. An
+	// earlier request that needs ZooKeeper lost its connection and may still be blocking a broker thread, so a retry could
+	// block a second thread. Final is set only with [Config.OneHandler], or for a context from the function [OneHandler].
 	Final bool
 
 	text string
@@ -126,6 +127,9 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.lookup = lookupOf(l, req)
 	ln.work = expectedWork(req)
 	ln.allowance = 2 * time.Duration(l.broker.activity.latency.Load())
+
+	// A request that doesn't need ZooKeeper may be slow just because it is large. Such a request gets its timer only once
+	// its caller has given up (see [Cluster.awaitResponse]).
 	if ln.zooKeeper {
 		ln.startTimer(l.broker)
 	}
@@ -160,9 +164,9 @@ func (ln *lane) markOverdue(b *broker) {
 	close(ln.overdue)
 }
 
-// refusal returns an error while the lane holds back requests after a lost connection. The lost request may still be
-// blocking a broker thread, and each new request could block another. If oneHandler is true, the lane is stricter (see
-// [OneHandler]). The caller holds ln.mu.
+// refusal returns an error if it is too soon to send a new request, because an earlier one lost its connection. The
+// earlier request may still be blocking a broker thread, and a new one could block another. With oneHandler set, the
+// refusal can last indefinitely (see [OneHandler]). The caller holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
@@ -210,8 +214,9 @@ func (ln *lane) explain(err error) error {
 // A large request gets extra time (ln.work) before it counts as slow. The caller holds ln.mu.
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter+ln.work }
 
-// isLate reports whether the request in the lane is slow (see isSlow) even after allowing for the network round trip. An
-// error blames ZooKeeper for a timeout or a lost connection only if the request was late. The caller holds ln.mu.
+// isLate reports whether the current request has gone unanswered for so long that error messages may name ZooKeeper as the
+// cause. It allows more time than isSlow does, so that a slow network isn't mistaken for a ZooKeeper outage. The caller
+// holds ln.mu.
 func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
@@ -256,9 +261,8 @@ func (ln *lane) clearLosses() {
 	ln.wasLate = false
 }
 
-// noteEnd records how a request ended after its caller had given up. It returns true if a slow request (see isSlow)
-// finally got its response. If a slow request lost its connection instead, noteEnd pauses the lane (see [lane.refusal]).
-// Other losses normally cause no pause, because every broker restart interrupts some requests.
+// noteEnd records the outcome of a request whose caller has given up: either the response arrived (err is nil), or the
+// connection was lost. It returns true if a request that seemed blocked (see isSlow) got its response after all.
 func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -268,6 +272,9 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	ln.lostAt = time.Now()
 	ln.lostAPI = api
 	ln.wasLate = ln.wasLate || ln.isLate()
+
+	// A slow request may still be blocking a broker thread, so hold back new requests for a while. If the request wasn't
+	// slow, the loss may be harmless, because every broker restart interrupts some requests.
 	if ln.isSlow() {
 		ln.pause = max(firstPause, pauseFactor*ln.pause)
 		ln.retryAt = ln.lostAt.Add(ln.pause)
@@ -276,9 +283,8 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	return false
 }
 
-// forget is called when b has left the cluster. If the lane's last request went to b, that request no longer holds back
-// others, because a blocked thread on b doesn't matter anymore. This is safe even for requests that need ZooKeeper: Kafka
-// could not have removed b if ZooKeeper were down.
+// forget stops waiting for a request to b, and ends any pause that the request has caused. Call it when b has left the
+// cluster, because a blocked thread on b no longer matters.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -286,6 +292,8 @@ func (ln *lane) forget(b *broker) {
 		return
 	}
 	ln.broker = nil
+
+	// It is safe to resume even requests that need ZooKeeper. Kafka could not have removed b if ZooKeeper were down.
 	ln.clearLosses()
 	if ln.abandon != nil {
 		ln.abandon()

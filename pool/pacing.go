@@ -39,9 +39,9 @@ func (c *Cluster) mayPace(want *Want) bool {
 	return want.yields && c.DialTime() < hedgeAfter && c.cfg.AcquireTimeout >= 2*lateAfter
 }
 
-// defersDial reports whether w should wait for an open connection to b, instead of dialing a new one. Only a low-priority
-// waiter does so (see mayPace), and only while the pool has many dials in progress. Slow dials don't count, so that dead
-// brokers can't delay connections to other brokers. The caller holds c.mu.
+// defersDial reports whether the waiter w should wait for a busy connection to b, because the pool is already opening many
+// connections. Only low-priority waiters are delayed like this (see mayPace). The caller holds c.mu.
 func (c *Cluster) defersDial(w *waiter, b *broker) bool {
+	// Leave slow dials out of the count. Otherwise hanging dials to dead brokers would delay connections to healthy ones.
 	return w.paced && b.open() > 0 && c.dialing-c.slowDials >= maxBackgroundDials
 }

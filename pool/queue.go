@@ -138,9 +138,8 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	}
 }
 
-// giveUp ends w's wait for a connection after a timeout or the end of ctx, and returns w's result. It returns false if w
-// must keep waiting. That happens if ctx hasn't ended and w is held up by the connection limit for low-priority callers
-// (see [Yielding]).
+// giveUp decides what happens to the waiter w when its timer fires or ctx ends. Normally the wait is over, and giveUp
+// returns w's result and true. It returns false if w should keep waiting.
 func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -150,6 +149,9 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	default:
 	}
 	err, forShare := ctx.Err(), c.waitsForShare(&w.want)
+
+	// Low-priority callers may hold only some of the connections (see [Yielding]). A caller that is held up by this limit
+	// ignores the timer, and waits until its context ends.
 	if err == nil && forShare {
 		return grant{}, false
 	}
@@ -244,8 +246,9 @@ func (c *Cluster) rank(b *broker, want *Want, now int64) int {
 	}
 }
 
-// nextIdle returns the best broker for want that has an idle connection, or nil. It returns nil rather than fall back to a
-// worse rank (see [Cluster.rank]) when the better brokers are merely busy. The caller holds c.mu.
+// nextIdle chooses the broker whose idle connection a caller should get, or returns nil if the caller must
+// wait. Among the connected brokers that suit want, it considers only those with the best rank (see
+// [Cluster.rank]). The caller holds c.mu.
 func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 	c.rotation++
 	var next *broker
@@ -257,6 +260,8 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 			continue
 		}
 		rank := c.rank(b, want, now)
+
+		// A better broker displaces the choice so far, even if all its connections are busy. The caller then waits.
 		if rank < best {
 			best, next = rank, nil
 		}
@@ -349,8 +354,9 @@ func (c *Cluster) dialForWaiters(node int32) {
 	}
 }
 
-// dialForSpecificBrokers starts dials for the waiters that need one specific broker. It returns how many waiters have a
-// choice of brokers. Unless node is NoNode, it skips the waiters that ask for a different node id.
+// dialForSpecificBrokers starts dials for the waiters that accept only one particular broker. It returns the number of
+// waiters that have a choice of brokers, and leaves those to [Cluster.dialForWaiters]. See [Cluster.serveQueueAt] for the
+// parameter node.
 func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
@@ -401,8 +407,8 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// failUnservable gives an error to each waiting caller that no broker can serve (see canBeServed). It skips callers that
-// asked for a node id other than node. Pass NoNode to check all callers.
+// failUnservable spares callers a pointless wait. A caller gets an error at once unless a broker that it accepts is
+// connected, is being dialed, or can be dialed now. See [Cluster.serveQueueAt] for the parameter node.
 func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
@@ -468,8 +474,8 @@ func (c *Cluster) noBrokerError(want *Want) error {
 // maySupport reports whether an unconnected broker might support version v of FindCoordinator. During a dial, the answer
 // is yes. Otherwise the broker's last connection decides. The caller holds c.mu.
 //
-// If the pool has never connected to b, the answer is yes only if b seems to be a broker of this cluster that is down. A
-// TLS or SASL error rules that out, and so does a broker list from Metadata that omits b.
+// If the pool has never connected to b, its version is unknown. A broker that is merely down may come back with a version
+// that is new enough, so maySupport returns true for it.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true
@@ -478,6 +484,7 @@ func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 		return b.version() >= v
 	}
 
+	// The broker doesn't count as merely down if it gave a TLS or SASL error, or if Metadata lists only other brokers.
 	kind := KindOf(b.whyUnconnected())
 	mayBeMember := b.discovered || c.discovered == 0
 	return mayBeMember && (kind == Unreachable || kind == Timeout)
@@ -506,12 +513,11 @@ func (c *Cluster) notListed(want *Want) error {
 	return &Error{Kind: Unreachable, Op: "acquire", Err: fmt.Errorf("%w: %s: %s", ErrUnknownBroker, want, why)}
 }
 
-// mayDial reports whether a new dial to b may start. Normally, dials overlap only if b has an open connection and no
-// running dial is slow.
+// mayDial reports whether a new dial to b may start now. It enforces MaxConnectionsPerBroker and the backoff
+// after failed dials.
 //
-// There is one exception, because an address may be a load balancer for several brokers, of which only one hangs. If b has
-// no open connection but has responded recently, up to three slow dials may run at once. This doesn't apply with SASL, to
-// avoid sending the password again to a broker that is just slow to check it.
+// It also keeps dials from piling up at a broker that may be down or hung. Dials normally run in parallel only while the
+// broker is known to accept connections promptly.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
 
@@ -524,6 +530,9 @@ func (c *Cluster) mayDial(b *broker, now int64) bool {
 	case b.open() > 0:
 		return b.slowDials == 0
 	default:
+		// The address may be a load balancer with one hung broker behind it. So if the address has responded recently, a new
+		// dial may reach a healthy broker. With SASL we don't try, to avoid resending the password to a broker that is just
+		// slow to check it.
 		allAreSlow := b.slowDials == b.dialing
 		return allAreSlow && b.dialing < few && b.dialer.SpokeRecently() && c.cfg.SASL == nil
 	}

@@ -17,10 +17,10 @@ type session struct {
 }
 
 const (
-	// minSession is the shortest SASL session lifetime that the pool honors. A shorter session can't be renewed in time,
-	// because a broker allows only one authentication per second on a connection. If a misconfigured broker announces a
-	// shorter lifetime, the pool re-authenticates after renewalPause.
-	minSession   = time.Second
+	// minSession is the shortest SASL session that can be renewed in time, because a broker allows only one authentication
+	// per second on a connection. If a misconfigured broker announces a shorter lifetime, the pool ignores that lifetime.
+	minSession = time.Second
+	// renewalPause is how long the pool waits before it re-authenticates if the announced lifetime is below minSession.
 	renewalPause = 5 * time.Second
 )
 

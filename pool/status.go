@@ -47,8 +47,8 @@ type BrokerStatus struct {
 	// range that the broker offers. Both are nil before the first connection.
 	FindCoordinator      *kafkawire.Version
 	FindCoordinatorRange *kafkawire.VersionRange
-	// APIVersions is the range of ApiVersions versions that the broker offers. It is {-1, -1} if the broker doesn't
-	// offer that API, and nil before the first connection.
+	// APIVersions says which versions of the ApiVersions request the broker accepts. It is {-1, -1} if the broker doesn't
+	// offer that request, and nil before the first connection.
 	APIVersions *kafkawire.VersionRange
 	// Release is the Apache Kafka version that offers the same APIs as the broker, such as "3.7", "3.3 or 3.4", "4.4 or
 	// later" or "before 0.10". It is empty if no version matches, and before the first connection.
@@ -57,10 +57,11 @@ type BrokerStatus struct {
 	// RenewIn is the time until that connection re-authenticates, or nil if the broker doesn't limit the session.
 	Mechanism string
 	RenewIn   *time.Duration
-	// LastError is the broker's latest error, or nil if it has never had one. The error stays set after the broker recovers.
-	// The field Recovered reports whether a dial has succeeded since the error. If the broker has no connection only because
-	// a DNS lookup is slow, LastError describes that lookup instead.
+	// LastError is the broker's most recent error, or nil if there is none to report. It stays set after the
+	// broker recovers. While a slow DNS lookup is all that keeps the pool from connecting, LastError reports
+	// that delay as the error.
 	LastError *BrokerError
+	// Recovered reports whether a dial has succeeded since LastError occurred.
 	Recovered bool
 	// Open, Idle and InUse count the connections to the broker. Open is the sum of Idle and InUse.
 	Open, Idle, InUse int
@@ -76,9 +77,8 @@ type ClusterStatus struct {
 	Ready bool
 	// LastResponse is when a broker last responded on a fully established connection; zero if none has.
 	LastResponse time.Time
-	// LastError is the newest error of any broker that the pool still has, or nil if there is none. It normally stays set
-	// after the broker recovers. But an error about a slow DNS lookup goes away when the lookup ends (see
-	// [BrokerStatus.LastError]).
+	// LastError is the newest [BrokerStatus.LastError] among the pool's current brokers, or nil if there is none. It
+	// normally stays set after the broker recovers, but an error about a slow DNS lookup disappears when that lookup ends.
 	LastError *BrokerError
 }
 
@@ -101,10 +101,10 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers returns the status of each discovered broker. If several brokers share an address, they all show its state, but
-// only the first shows its connection counts. The result also includes each bootstrap address that no broker advertises,
-// even if it is just another name for a discovered broker. The pool uses these addresses mainly when it can't reach any
-// discovered broker.
+// Brokers returns the status of each discovered broker, and of each bootstrap address that no broker advertises. Such a
+// bootstrap address is mainly a fallback for when no discovered broker is reachable, and may be another name for one of
+// them. Brokers that advertise the same address get the same status, but their connections are counted only in the first
+// broker's entry.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -63,8 +63,8 @@ func (c *Cluster) visitBootstrap() {
 // A roundState is what one pass over the bootstrap addresses has found so far, see [Cluster.visitRound].
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
-// visitRound checks the bootstrap addresses in queue that need a visit (see [Cluster.beginVisit]), such as those that have
-// failed. It stops early if a login is refused or [Cluster.Ready] is false.
+// visitRound makes one pass over the bootstrap addresses, to find out whether they still lead to our cluster. It skips the
+// addresses that need no check now (see [Cluster.beginVisit]).
 //
 // The result is the queue for the next pass. The visited addresses move to its end, so that every address gets a turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {
@@ -72,6 +72,8 @@ func (c *Cluster) visitRound(queue []*broker) []*broker {
 	round.foundOurs.Store(len(c.brokersWith((*broker).isConnectedMember)) > 0)
 
 	for _, b := range slices.Clone(queue) {
+		// Addresses are checked only while the pool is in contact with the cluster. A refused login also ends the pass,
+		// because more failed logins could lock the account.
 		if !c.Ready() || round.wasRefused.Load() {
 			break
 		}
@@ -158,9 +160,8 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited requests Metadata on a connection from [Cluster.visit], and returns an error if another cluster responds.
-// It records the response's broker list only if the cluster at this bootstrap address was still unknown. Later lists are
-// ignored, because a load balancer may pick a broker whose list is out of date.
+// checkVisited verifies that a new connection to a bootstrap address leads to our cluster. It requests Metadata, and
+// returns an error if the response has another cluster's id.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata
@@ -173,6 +174,9 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 	defer c.mu.Unlock()
 
 	b := c.byAddr[strings.ToLower(cn.Addr())]
+
+	// Record the broker list only while we don't know which cluster is at this address. If every check recorded the list, a
+	// load balancer could sooner or later give us a broker whose list is out of date.
 	if b.isUnchecked() {
 		c.noteCluster(b, resp.ClusterID, c.shareList(resp))
 	}

@@ -12,18 +12,21 @@ import (
 // file keeps visits from repeating a refused login, because repeated failures could lock the account. This file also
 // records the logins of the pool's ordinary dials, but never delays those dials. They have their own backoff in health.go.
 
-// After a refused login, the pool's periodic checks of an address (visits) stop trying those credentials for a while. The
-// first pause is short, because a new password may not have reached Kafka yet. If the login is refused again after a
-// pause, the next longer pause follows. The longest pause applies from the start if no login at the address has ever
-// worked, or if the refusal came from a token endpoint, a KDC or AWS.
+// Repeated failed logins can lock an account. So after a refused login, the pool's periodic checks of a bootstrap address
+// stop trying those credentials for a while. The three pauses below normally apply in order, for as long as the login
+// keeps being refused.
 //
-// A typical policy locks an account after five failed logins, and resets the count after 30 minutes without a failure. So
-// secondLoginPause is longer than 30 minutes. It begins after only two failures, because another coordsvc instance may be
-// adding to the same count.
+// The pauses are chosen for a typical lockout policy. Such a policy locks an account after five failed logins, and resets
+// the count after 30 minutes without a failure.
 const (
-	firstLoginPause  = 2 * time.Minute
+	// firstLoginPause is short, because a new password may just not have reached Kafka yet.
+	firstLoginPause = 2 * time.Minute
+	// secondLoginPause is long enough for the account's count of failed logins to reset. We pause this long after only two
+	// failures, because another coordsvc instance may be adding to the same count.
 	secondLoginPause = 32 * time.Minute
-	longLoginPause   = 2 * time.Hour
+	// longLoginPause follows the third and later refusals. It follows even the first refusal if no login at the address has
+	// ever worked, or if a token endpoint, a KDC or AWS refused the credentials.
+	longLoginPause = 2 * time.Hour
 )
 
 // logins records the results of the latest logins at an address. [Cluster.mu] guards it.
@@ -81,14 +84,16 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	return true
 }
 
-// loginSucceeded records a successful login at b, and ends b's login pause (see [logins.beginPause]). If b had such a
-// pause, the credentials work again, so the pauses at all other addresses end too. A pause caused by the token endpoint,
-// the KDC or AWS ends in any case. The caller holds c.mu.
+// loginSucceeded records a successful login at b. After a refused login, the pool pauses its periodic checks
+// of an address (see [logins.beginPause]). A success ends that pause for b, and may end it for other
+// addresses too. The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}
 
 	for _, other := range c.brokers {
+		// If b refused a login earlier, the credentials work again, so all addresses may be tried. A token endpoint, a KDC or
+		// AWS serves all addresses alike, so any successful login shows that its refusal is over.
 		if hadRefused || other.logins.byIssuer {
 			other.logins.refusedUntil = 0
 		}

@@ -23,13 +23,13 @@ type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decode
 // Yielding returns a context for low-priority requests, which must not delay coordinator lookups. The [Admit] function, if
 // not nil, limits the memory of their responses. These rules apply to callers with such a context:
 //
-//   - Together, low-priority callers may hold three quarters of MaxConnectionsPerBroker, but at least one connection per
-//     broker. At that limit, the next low-priority caller waits for a free connection until its context ends.
-//   - Low-priority callers wait behind all ordinary callers, and have their own limit on waiters. That limit is
-//     MaxWaiters, plus another MaxWaiters for every 100 brokers.
-//   - If an ordinary caller has waited for half a second (or AcquireTimeout, if that is shorter), the pool may abort the
-//     request of one low-priority caller, with an error of kind [Exhausted]. It does so only if low-priority callers and
-//     the pool itself hold all connections to a broker.
+//   - Low-priority callers together may hold three quarters of MaxConnectionsPerBroker at each broker: 3 of 4, for
+//     example, and never less than 1. At that limit, the next one waits for a free connection until its context ends.
+//   - They queue behind all ordinary callers, and their number is limited separately. MaxWaiters of them may wait in a
+//     cluster of up to 99 brokers, twice as many with 100 to 199 brokers, and so on.
+//   - The pool may abort a low-priority request, with an error of kind [Exhausted], to free its connection for an
+//     ordinary caller. The ordinary caller must have waited for half a second, or for AcquireTimeout if that is shorter.
+//     All connections to the broker must be busy, and none of them with another ordinary caller.
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
