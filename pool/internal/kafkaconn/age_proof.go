@@ -13,30 +13,33 @@ import (
 // a paused broker and a load balancer without a backend all look just like such an old broker, so only a response can
 // prove that a broker is old.
 
-// GuessedFor limits the harm of wrongly guessing that a server is older than Kafka 0.10 (see [negotiation.guess]). The
-// Dialer normally remembers the guess for this long, and a connection that relies on the guess expires at this age (see
-// [Versions.Guessed]). So one wrong guess has an effect for at most twice GuessedFor.
+// GuessedFor is how long a guess that a server is older than Kafka 0.10 normally stays valid (see [negotiation.guess]).
+// The time is short because the guess may be wrong. It is also the maximum lifetime of each connection that relies on the
+// guess (see [Versions.Guessed]).
 const GuessedFor = 20 * time.Second
 
 var (
-	// errAgeUnproven means that the server responded to Metadata v0, but not to v1. The negotiation then opens a new
-	// connection, and guesses that the server is older than Kafka 0.10. Connect never returns this error.
+	// errAgeUnproven means that the server responded to Metadata v0, but not to v1. That suggests Kafka before 0.10, but
+	// proves nothing, because a lost connection looks the same. Connect never returns this error: the negotiation replaces
+	// the broken connection, and assumes that the server is old.
 	errAgeUnproven = errors.New("the server responds only to Metadata v0")
 
 	errAPIVersionsLost = Advise(errors.New("the broker runs Kafka 0.10 or later, but ApiVersions requests get no response"),
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge finds out whether a server that has not responded to ApiVersions is older than Kafka 0.10. For such an old
-// server, it returns the pseudo-version noAPIVersions. For a newer one, it tries ApiVersions again in v0, and returns that
-// version if the request succeeds.
+// proveAge is for a server that has not responded to ApiVersions. It uses Metadata requests to find out whether the server
+// is older than Kafka 0.10, and if so returns noAPIVersions. A newer server gets one last ApiVersions request, in v0, and
+// the result is 0 if that request succeeds.
 //
-// proveAge sends two Metadata requests. Version 0 checks that the server is up, and version 1 shows whether it is old (see
-// ageProof). Version 1 alone is not enough, because an old server may close the connection on it, and so seem to be down.
-// FindCoordinator would be an unsafe test, because it can create a topic.
+// The proof is a Metadata v1 request that the server answers in the format of Metadata v0 (see ageProof). FindCoordinator
+// would be an unsafe test, because it can create a topic.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
+
+	// First check with Metadata v0 that the server is up. An old server may hang up when it gets Metadata v1, and would then
+	// seem to be down.
 	if _, err := c.Brokers(ctx); err != nil {
 		return 0, asNotKafka(err)
 	}
@@ -69,11 +72,12 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess returns the pseudo-version for a server that seems older than Kafka 0.10. That is normally guessedNoAPIVersions,
-// which the Dialer forgets after GuessedFor. It is noAPIVersions if the server seemed old last time too and a request has
-// timed out. The Dialer remembers that one longer, because each negotiation with such a server delays lookups by seconds.
+// guess decides how firmly the Dialer should believe that a server is older than Kafka 0.10, when there is no proof. The
+// usual result is guessedNoAPIVersions, which the Dialer soon forgets (see [GuessedFor]).
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
+		// The server seemed old last time too, and each negotiation with it delays lookups by seconds, because requests time
+		// out. So treat the guess as certain, which makes the Dialer remember it for longer.
 		return noAPIVersions
 	}
 	return guessedNoAPIVersions
@@ -95,8 +99,8 @@ func (p *ageProof) Decode(src []byte, v kafkawire.Version) error {
 		return nil
 	}
 
-	// Check whether the response is in the v0 format. Decode it including its topics, because the beginning of a damaged v1
-	// response can look like v0.
+	// This is not the expected v1 response, so try the v0 format. A damaged v1 response can begin like v0, so the server
+	// counts as old only if all the topics decode too.
 	p.isOld = p.DecodeEachTopic(src, 0, func(*kafkawire.MetadataTopic) {}) == nil
 	if p.isOld {
 		return nil

@@ -14,8 +14,10 @@ import (
 // Abort. After an I/O or protocol error, Broken reports true and the connection can only be closed, because the stream
 // may still hold a response that nobody is waiting for.
 type Conn struct {
-	// Slow marks the next exchanges as ones that may take a long time. Most responses then get a higher size limit, and the
-	// Observer's methods Begin, End and Took are not called. Set Slow only between exchanges.
+	// Slow marks the next exchanges as ones that may take long even on a healthy broker, such as Metadata for
+	// all topics. Their duration says nothing about the broker's health, so the Observer's methods Begin, End
+	// and Took are not called. Their responses can also be large, so the size limit is usually higher (see
+	// maxResponse). Set Slow only between exchanges.
 	Slow bool
 
 	raw      net.Conn // the socket
@@ -119,9 +121,9 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited returns the time at which the connection last began to wait for a response (since). If a read or write has
-// failed, silence is how long the wait had lasted by then. Otherwise it is 0. A wait begins only after any throttling by
-// the broker has ended.
+// Waited describes the connection's last wait for a response. The first result is when the wait began, which is only after
+// any throttling by the broker has ended. The second result is how long the wait had lasted when a read or write failed,
+// or 0 if none has failed.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because

@@ -95,7 +95,7 @@ func NewDialer(cfg *Config, addr string, observer Observer) *Dialer {
 // response, and doesn't count the wait for DNS. The steps are:
 //
 //  1. open:         resolve the name, dial its addresses, then TLS
-//  2. negotiate:    ApiVersions, on several connections if it gets no response
+//  2. negotiate:    ApiVersions; if the broker doesn't respond, reconnect and try an older request
 //  3. authenticate: SaslHandshake, then SaslAuthenticate as often as the mechanism needs
 //  4. Config.Check
 //  5. ready:        switch to RequestTimeout and the normal limit on response sizes
@@ -216,14 +216,15 @@ func (d *Dialer) addrSetting() string {
 	return "kafka.brokers"
 }
 
-// orCorrectAddress extends the advice with a hint on how to fix a wrong address, unless the Dialer has reached a broker
-// at this address before. It doesn't suggest changing advertised.listeners, because that affects all clients, and the
-// address may work for them.
+// orCorrectAddress is for errors that a wrong address could explain. It extends the error's advice with a way to fix the
+// address, for example by appending "or correct kafka.brokers" to the text.
 func (d *Dialer) orCorrectAddress(advice string) string {
 	switch {
 	case d.preferred.Load() != nil:
+		// The Dialer has reached a broker at this address before, so the address is probably right.
 		return advice
 	case d.Advertised:
+		// Don't suggest changing advertised.listeners. That would affect all clients, and the address may work for them.
 		return advice + ", or set kafka.address-map if its address in advertised.listeners works only for other clients"
 	default:
 		return advice + ", or correct kafka.brokers"
@@ -240,10 +241,10 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit returns limit, the description of a Kafka connection limit, as an item for an error message's list
-// of likely causes. With TLS it returns "", because Kafka applies its limits before the handshake, so they
-// can't explain a later failure.
+// orLimit helps to list the likely causes of a failed negotiation in an error message. It returns the given text, such as
+// limitThatCloses, followed by a comma. The result is empty if a connection limit can't be the cause.
 func (d *Dialer) orLimit(limit string) string {
+	// Kafka applies its connection limits before the TLS handshake, so they can't explain a failure after the handshake.
 	if d.cfg.TLS != nil {
 		return ""
 	}

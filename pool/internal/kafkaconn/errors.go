@@ -42,10 +42,11 @@ func (k ErrorKind) String() string {
 	return kindNames[k]
 }
 
-// Error is the error that packages pool and kafkaconn return when a connection or a request fails. If the caller cancels a
-// request, there is usually no *Error in the chain, and errors.Is(err, context.Canceled) is true instead. But any error
-// from an [Admit] function becomes an *Error, even after a cancellation.
+// Error is the error that packages pool and kafkaconn return when a connection or a request fails. A canceled request
+// usually returns an error of another type, so test for cancellation with errors.Is(err, context.Canceled).
 type Error struct {
+	// Kind classifies the failure. It is Exhausted if an [Admit] function has refused to read a large response, even if the
+	// reason was a cancellation.
 	Kind ErrorKind
 	// Addr is the broker's address, as host:port. It may be empty, even if the error concerns only one broker.
 	Addr string

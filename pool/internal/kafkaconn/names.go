@@ -28,8 +28,9 @@ func (cfg *Config) NamedError(err error) error {
 	return &named
 }
 
-// NamedLike rewrites text so that it uses the same setting names as err, which are the names that the user wrote (see
-// [Config.Named]). If [Config.NamedError] has not renamed the settings in err, NamedLike returns text unchanged.
+// NamedLike prepares a text that is shown next to err, so that both call the settings by the same names. In err,
+// [Config.NamedError] may have replaced names such as kafka.brokers with the names that the user wrote. If so, NamedLike
+// makes the same replacements in the text.
 func NamedLike(err error, text string) string {
 	var named *namedError
 	if !errors.As(err, &named) {

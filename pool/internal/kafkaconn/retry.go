@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file retries a refused or lost connection, because one such failure doesn't prove that the broker is down. A real
-// outage must still be reported quickly. So the Dialer retries at once, and doesn't retry after a timeout or if its
-// previous Connect failed too. A retry never repeats a SASL login. A [negotiation] also reconnects to try older requests,
-// but has its own rules for that.
+// One refused or lost connection doesn't prove that a broker is down, so the code in this file immediately dials once
+// more. To report a real outage quickly, the Dialer doesn't retry after a timeout, or when the previous Connect has also
+// failed. A retry never repeats a SASL login. The fallbacks for old Kafka versions are a separate mechanism (see
+// [negotiation]).
 
 // open dials and does the TLS handshake. If the connection is refused or closed, it tries once more if takeRetry allows
 // that.
@@ -30,10 +30,11 @@ func isRefusal(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || strings.Contains(err.Error(), "connection refused")
 }
 
-// takeRetry reports whether to dial again after a connection was refused or closed. It returns true at most once, for the
-// negotiation's first failure. It returns false if the previous Connect failed too, so that a broker that stays down is
-// dialed only as often as the pool's backoff allows.
+// takeRetry reports whether to dial again after a connection was refused or closed. A negotiation gets at most one retry,
+// and only for its first failure.
 func (n *negotiation) takeRetry() bool {
+	// Don't retry if the Dialer's previous Connect has also failed (d.failing). A broker that stays down should be dialed
+	// only as often as the pool's backoff allows.
 	isFirstFailure := !n.retried && len(n.earlierErrs) == 0 && !n.d.failing.Load()
 	n.retried = true
 	return isFirstFailure

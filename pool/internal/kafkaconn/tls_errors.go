@@ -210,8 +210,8 @@ func (h *handshake) explainName(err x509.HostnameError, addrSetting string) diag
 			"or set kafka.tls.server-name unless " + routesBySNI}
 }
 
-// routesBySNI is the part of the advice that says when to leave kafka.tls.server-name unset. With that setting, every
-// connection has the same server name, so a proxy that routes by SNI would always pick the same broker.
+// routesBySNI is a phrase for error messages, and describes the case in which kafka.tls.server-name does harm. That
+// setting gives every connection the same server name, so a proxy that routes by SNI would always pick the same broker.
 const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).

@@ -17,9 +17,9 @@ type Versions struct {
 	// Metadata v0 and FindCoordinator v0. That allows only lookups of groups, because such a broker would mistake a
 	// transactional id for a group id.
 	Assumed bool
-	// Guessed reports that Assumed is only a guess, made because the broker didn't answer newer requests. The connection
-	// must then be replaced after [GuessedFor]. Guessed may be false once the Dialer has made the same guess twice (see
-	// [negotiation.guess]).
+	// Guessed reports that the broker is treated as older than Kafka 0.10 without proof, only because newer requests got no
+	// response. That may be a mistake, so the connection must be replaced after [GuessedFor]. A repeated guess can count as
+	// proof (see [negotiation.guess]).
 	Guessed bool
 	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or "4.4 or later". It
 	// is "" if no release matches.
@@ -29,8 +29,9 @@ type Versions struct {
 	// as older than Kafka 0.10, and so lacks that API.
 	APIVersions kafkawire.Version
 
-	// Each of these three fields is the highest version of its API that both sides support, or -1 if there is none. If
-	// Assumed is true, all three are 0, even though the broker then has no SASL APIs.
+	// These fields hold the highest versions of Metadata, SaslHandshake and SaslAuthenticate that both sides support, or -1
+	// for none. For Kafka before 0.10 (see Assumed), the fields are simply left at 0, which doesn't mean that the broker
+	// supports SASL.
 	metadata         kafkawire.Version
 	saslHandshake    kafkawire.Version
 	saslAuthenticate kafkawire.Version

@@ -133,12 +133,14 @@ var ErrLoginClosed = errors.New("the broker closed the connection during the aut
 
 var errMayRequireSASL = errors.New("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions")
 
-// requiresSASL reports whether the broker probably closed the connection because the listener requires SASL. Such a
-// listener hangs up at the first request after ApiVersions if the client has not logged in. Only an API that every client
-// needs counts as evidence, because a proxy may block any other API by hanging up too (see [IsEssential]).
+// requiresSASL reports whether the broker probably closed the connection because the listener requires SASL. If the client
+// has not logged in, such a listener hangs up at the first request after ApiVersions.
 func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
 	isFirst := !negotiating && !c.served && !c.versions.Assumed
+
+	// A proxy may also hang up, to block an API. So blame SASL only if the API is one that no client can do without (see
+	// [IsEssential]).
 	return isFirst && IsEssential(key) && c.session.Mechanism == "" && c.in.buffered() == 0
 }
 
