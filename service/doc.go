@@ -47,7 +47,8 @@ package service
 // There are three special cases:
 //
 //   - If a broker is slow, its keys also go to another broker, and the first final result counts (finder_hedge.go).
-//   - If requests keep getting lost, their keys become suspects and are sent in smaller and smaller batches, to find
-//     the key that breaks the requests (finder_isolate.go).
-//   - A call with 200 or more groups or transactional ids first sends a sample, if possible. If the brokers have no
-//     authorizer, the remaining keys get the result of a sampled key in their partition (finder_by_partition.go).
+//   - One bad key can make a whole request fail. So keys whose requests keep getting no valid response are retried in
+//     smaller and smaller batches, until the bad key is alone (finder_isolate.go).
+//   - Keys in the same partition of the internal topic have the same coordinator. So a call with at least 200 keys may
+//     look up just a few per partition, and copy the results to the rest (finder_by_partition.go). Nothing is copied
+//     from a broker with an authorizer, which could deny individual keys, or for share partitions.

@@ -99,8 +99,9 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// The key will be retried, so its error is only provisional. If the batch was so slow that its keys were queued again
-		// (hedged), a newer attempt may already have recorded an error. In that case, record only an error code from Kafka.
+		// The key will be retried, so record its error as provisional. A hedged batch has already queued its keys again, so
+		// its timeout or connection error could overwrite the error of a newer attempt. Such a batch therefore records only
+		// errors that Kafka itself returned, which are more informative.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}
@@ -116,9 +117,8 @@ func (b *batch) decide(i, brokers int) decision {
 	e := b.results[i].Err
 	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
-		// Blame the key only if it was alone in the request that failed, because otherwise another key may be
-		// the cause. If each key had its own request (b.single), only the first unanswered key is to blame. The
-		// broker never read the later requests.
+		// A key may be unanswered through no fault of its own. It may have shared a request with a bad key. Or, with one
+		// request per key (b.single), an earlier request may have failed, so that the broker never read this one.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
 		a.shared = !ownRequestFailed
 		a.suspect = l.suspect()

@@ -10,12 +10,13 @@ import "time"
 // A batch is hedged at most once, at the earlier of the two times below. Both depend on how much time the waiting calls
 // have left when the batch begins.
 //
-//   - After half of the time that the most urgent call has left, but at least 0.25 s and at most 1 s. This time applies
-//     only if there is another broker, and the batch's broker has been silent on all connections.
-//   - After half of the time that the least urgent call has left, but at least 1 s, and never later than RequestTimeout.
+//   - The early time is for a broker that seems frozen, because it is silent on all connections. If another broker
+//     exists, the batch is hedged halfway to the earliest deadline of its calls. That wait is kept between 0.25 s and 1 s.
+//   - The late time is for all other cases. The batch is hedged halfway to the latest deadline of its calls. That wait is
+//     at least 1 s, but RequestTimeout caps it.
 //
-// Hedging doesn't cancel the original request. That request times out when the least urgent call does, but its timeout is
-// at least minExchange and at most RequestTimeout.
+// Hedging doesn't cancel the original request. Several calls may be waiting for its response, so the request runs until
+// the latest of their deadlines. The request gets at least minExchange, but RequestTimeout caps its duration.
 //
 // For example, suppose that a call has a timeout of 5 s. If its broker sends nothing on any connection, the keys go to
 // another broker after 1 s. If the broker is still answering other requests, the keys go after 2.5 s. At 5 s, a key
@@ -26,9 +27,9 @@ import "time"
 const (
 	minHedge = 250 * time.Millisecond
 	maxHedge = time.Second
-	// minExchange is the minimum timeout of a batch, even if its calls have less time left. The reason is that a timeout
-	// makes the pool close the connection, which may well be healthy. RequestTimeout and [pending.isolate] can still shorten
-	// the timeout.
+	// minExchange is how long a batch waits for a response even if its calls' deadlines come sooner. The pool closes a
+	// connection whose request times out, so an impatient call could otherwise cost a healthy connection. The upper limits
+	// from RequestTimeout and [pending.isolate] take precedence.
 	minExchange = time.Second
 )
 
@@ -55,8 +56,8 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft returns the shortest and the longest time until the deadline of a call that waits for the lookups. For a call
-// without a deadline, that time is requestTimeout. The result "shortest" never exceeds requestTimeout.
+// timeLeft looks at all calls that wait for the lookups, and returns the time until their earliest and their latest
+// deadline. A call without a deadline counts as having requestTimeout left. The first result is capped at requestTimeout.
 func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
 	shortest = requestTimeout
 	for _, l := range lookups {
@@ -101,15 +102,16 @@ func (b *batch) hedgeIfDue() {
 	b.sendElsewhere()
 }
 
-// sendElsewhere queues the unanswered lookups again, for another broker. It queues copies, because a new
-// call can join a queued lookup. An original is already in flight, so its result could be older than the new
-// call. The caller holds Finder.mu.
+// sendElsewhere queues the batch's unanswered keys again, so that another broker can answer while this batch keeps
+// waiting. The caller holds Finder.mu.
 func (b *batch) sendElsewhere() {
 	p := b.p
 	brokers := p.f.cluster.Known()
 	retried := 0
 	for _, l := range b.lookups {
 		if l.wanted() {
+			// Queue a copy, because new calls can join a queued lookup. If they joined l itself, they could get a stale result
+			// from a request that was sent before they began.
 			p.addAgain(l.again(b.lease.Addr(), brokers))
 			retried++
 		}

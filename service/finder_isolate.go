@@ -62,8 +62,8 @@ type isolation struct {
 	lateTook time.Duration
 }
 
-// timeoutAfter returns the timeout for a batch of suspects (see [isolation]). The timeout grows with took, the duration of
-// a recent request, up to maxSuspectTimeout.
+// timeoutAfter derives a timeout from the duration of a recent request, so that slow brokers get more time, up to
+// maxSuspectTimeout. The timeout is for retrying keys that may be breaking their requests (see [isolation]).
 func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
@@ -95,7 +95,8 @@ func (p *pending) isolate(b *batch) {
 	b.times.deadline = b.times.began.Add(min(p.isolation.timeoutFor(b.lookups), b.times.deadline.Sub(b.times.began)))
 	for _, l := range b.lookups {
 		l.held = true
-		// New calls for the key wait on this placeholder lookup. It is in no queue, so no batch sends it.
+		// Park new calls for the key on a placeholder lookup, which is never sent. When the batch has ended,
+		// [pending.mergeHeldCalls] moves those calls to a real lookup.
 		p.suspects.keys[l.key] = &lookup{key: l.key, long: l.long, suspicion: l.suspicion}
 	}
 }
@@ -113,9 +114,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding queues an ordinary lookup for the calls that are waiting for l to end. Those calls asked for the same key
-// while l was in flight as a suspect (see [pending.isolate]). Call stopHolding whenever l won't be retried as a suspect,
-// or they may never get a result. The caller holds Finder.mu.
+// stopHolding releases the calls that [pending.isolate] held back while l was in flight, by queuing an ordinary lookup of
+// the key for them. Call it whenever l won't be retried as a suspect (a key that may be breaking its requests). Otherwise
+// the held calls may never get a result. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -159,10 +160,11 @@ func (b *batch) updateSuspicions() {
 	b.p.isolation.adapt(b, loss, now)
 }
 
-// countLostRequest returns the lookups whose request got no valid response, and raises their counts of lost requests. If
-// each key had its own request, it returns only the first of the unanswered lookups, because the broker never read the
-// later requests.
+// countLostRequest records that a request got no valid response, so that a key that keeps causing such failures can be
+// found. It counts the failure against each lookup that was in the request, and returns those lookups.
 func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup {
+	// The batch may have pipelined one request per key, which a broker reads in order. In that case only the first
+	// unanswered request failed, and the broker never read the rest.
 	if b.single {
 		unanswered = unanswered[:min(1, len(unanswered))]
 	}
@@ -172,10 +174,13 @@ func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup 
 	return unanswered
 }
 
-// blame extends a key's error message to say that only this key fails. It does so if the key's requests keep failing, even
-// with no other key in them, while other keys get answers. The argument holds the lookups of the failed request.
+// blame adds a hint to an error message when the evidence points to one bad key rather than to the brokers. Its argument
+// holds the lookups of a request that got no valid response.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
+
+	// The key is at fault if it has failed repeatedly, this time alone in its request, while brokers have
+	// answered other keys.
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)
 	if isolated {
 		blamed := *b.results[b.answered].Err // a copy, because the results of other keys may point to the same error
@@ -184,9 +189,9 @@ func (b *batch) blame(lost []*lookup) {
 	}
 }
 
-// adapt adjusts the timeout and the delay for the next batch of suspects (keys that may be breaking their requests), based
-// on how batch b went. The argument "loss" is nil unless b failed in a way that one bad key could cause (see
-// breaksRequests).
+// adapt learns from the finished batch b how patient to be with suspects (keys that may be breaking their requests). Slow
+// responses lengthen the timeout for the next batch of suspects, and repeated failures delay its start. The parameter loss
+// is b's error if one bad key could have caused it (see breaksRequests), and nil otherwise.
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

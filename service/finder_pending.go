@@ -114,8 +114,9 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues retries after a pause. A new call for one of these keys doesn't have to wait for the pause, unless
-// [pending.isolate] is holding back the calls for that key.
+// addLater queues retries after a pause. The pause normally doesn't delay a new call for one of these keys, because that
+// call gets a lookup of its own. Only a key that may be breaking its requests makes new calls wait too (see
+// [pending.isolate]).
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -128,9 +129,8 @@ func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	})
 }
 
-// dispatch starts batches for the queued keys. Ordinary batches can overlap, but the next one starts only after the
-// previous one has taken its keys from the queue. Batches of suspects (keys that may have broken a request) run one at a
-// time. The caller holds Finder.mu.
+// dispatch starts batches for the queued keys. Call it after queuing keys, or when a batch has taken its keys or finished.
+// The caller holds Finder.mu.
 func (p *pending) dispatch() {
 	if p.f.closed {
 		return
@@ -138,10 +138,14 @@ func (p *pending) dispatch() {
 	if p.fresh.queued >= lingerBelow {
 		p.endLinger()
 	}
+
+	// Many batches can be in flight. But if one has yet to take its keys (p.taking), let the queued keys go with that batch.
 	if p.fresh.queued > 0 && !p.taking {
 		p.taking = true
 		p.startBatch(&p.fresh)
 	}
+
+	// Keys that may be breaking their requests are sent one batch at a time, so that they can't tie up many connections.
 	if p.suspects.queued > 0 && !p.isolating {
 		p.isolating = true
 		p.startBatch(&p.suspects)
@@ -215,11 +219,13 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 
 // keysToSpread returns how many keys [pending.capacity] divides among the connections. The caller holds Finder.mu.
 //
-// Normally it counts both the queued keys and those in flight, which gives batches of equal size and few round trips. For
-// a broker that is slower than the others, or on a very fast link, it counts only the queued keys. The batches then shrink
-// as the queue drains, so a slow broker can't hold up many of the last keys.
+// The count determines the batch sizes. With 100 keys and 4 connections, counting the keys in flight too gives four
+// batches of 25, and so few round trips. Counting only the queued keys gives shrinking batches: 25, 19, 14 and so on.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
+
+	// Use shrinking batches, so that a slow broker can't hold up many of the last keys. They are also better on a fast link,
+	// where extra round trips cost less than waiting for the slowest large batch.
 	if lease.Latency() < fastLink || lease.IsSlower() {
 		return from.queued
 	}

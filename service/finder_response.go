@@ -59,8 +59,8 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	}
 
 	results := make([]Result, len(keys))
-	// misplaced maps a key to its index in keys, if the row at that index is missing or is for another key. The map holds
-	// only keys that we asked for, so an oversized response can't make it grow.
+	// The response normally has the entry for keys[i] at rows[i]. misplaced collects the keys for which that isn't so, each
+	// with its index in keys. Only requested keys go into the map, so an oversized response can't make it grow.
 	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {

@@ -115,9 +115,8 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	return next
 }
 
-// again returns a copy of the lookup, so that the key can be sent in another batch. Calls that are still waiting also wait
-// for the copy. addr is the broker that was just tried, or "". It is added to the brokers that the copy avoids. Once all
-// brokers have been tried, that list starts over with only addr.
+// again returns a copy of the lookup, so that the key can be sent in another batch for the calls that are still waiting.
+// The copy avoids the broker at addr, as well as the brokers tried earlier. Pass "" for addr if no broker was just tried.
 func (l *lookup) again(addr string, brokerCount int) *lookup {
 	next := *l
 	next.slots = nil
@@ -128,6 +127,8 @@ func (l *lookup) again(addr string, brokerCount int) *lookup {
 	}
 	if addr != "" {
 		next.tried = withAddr(l.tried, addr)
+
+		// Once every broker has been tried, start over, and avoid only the most recent one.
 		if len(next.tried) >= brokerCount {
 			next.tried = []string{addr}
 		}

@@ -16,13 +16,14 @@ type sample struct {
 	chosen     []int                  // the keys of the sample, as indexes into the call's keys
 }
 
-// maxChance is the accepted risk that a sample is misleading. Brokers that assign keys to partitions differently than
-// coordsvc does could still return the expected coordinator for every sampled key, by coincidence. See [sample.proves].
+// maxChance is the accepted risk of wrongly trusting a [sample]. Some brokers may assign keys to partitions by other rules
+// than coordsvc expects. Even then, every sampled key could get the expected coordinator by pure luck (see
+// [sample.proves]).
 const maxChance = 1e-9
 
-// newSample chooses a few keys from each partition to look up first. It chooses enough keys to confirm that the brokers
-// assign keys to partitions as coordsvc does (see [sample.proves]). It returns nil if it can't do that with at most half
-// of the keys.
+// newSample chooses a few keys from each partition, whose results can stand in for the other keys. The sample must be
+// large enough to show that coordsvc computes each key's partition correctly (see [sample.proves]). newSample returns nil
+// if half of the keys are not enough for that.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {
@@ -43,9 +44,9 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 
 // choose puts up to perPartition distinct keys of each partition into the sample.
 //
-// The sample should also reveal whether the internal topic has gained partitions since s.topic was read. So choose prefers
-// keys that share a partition now, but would not if the partition count doubled. If the topic has grown, such keys are
-// likely to get different coordinators.
+// The internal topic may have gained partitions since s.topic was read, and the sample should reveal that. So choose
+// prefers keys that share a partition now, but would not if the partition count doubled. If the topic has grown, such keys
+// are likely to get different coordinators.
 func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
 	s.chosen = nil
@@ -71,9 +72,9 @@ func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 // the same way. A key is confirmed if its coordinator is the leader of the partition that coordsvc computed for it.
 // confirmedKeys holds indexes into the call's keys.
 //
-// One key proves little, because its coordinator can be the expected broker by luck. For example, if that broker leads a
-// third of the partitions, the chance is one in three. The result is true if the chance that all confirmed keys matched by
-// luck is at most maxChance.
+// Even if the brokers hash keys differently, a key can be confirmed by luck. For example, if its partition's leader leads
+// a third of all partitions, the chance is one in three. So proves returns true only if the chance that all keys were
+// confirmed by luck is at most maxChance.
 func (s *sample) proves(confirmedKeys []int) bool {
 	led := map[int32]int{}
 	for i := range s.topic {

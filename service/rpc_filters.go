@@ -20,8 +20,8 @@ func keyFilter(ctx context.Context) func(key string) bool {
 	return maySee
 }
 
-// WithCallerID returns a context that identifies the caller. When the service explains a key that doesn't exist, it may
-// list all keys to suggest a similar one, and cache the suggestion under this id. So callers with different key filters
+// WithCallerID returns a context that identifies the caller, so that the service can cache the similar names that it
+// suggests for unknown keys. A suggestion depends on which keys the caller may see, so callers with different key filters
 // ([WithKeyFilter]) must have different ids. If a call has a key filter but no id, its suggestions are not cached.
 func WithCallerID(ctx context.Context, id string) context.Context {
 	return context.WithValue(ctx, callerIDKey{}, id)

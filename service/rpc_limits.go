@@ -55,7 +55,7 @@ func IsList(req any) bool {
 const (
 	defaultPageSize = 1_000
 	maxPageSize     = 10_000
-	// maxPageBytes is the total length of keys at which a page is full, so a page of long names has fewer keys.
+	// maxPageBytes keeps a page small even if its keys are long. A page ends once its keys add up to this many bytes.
 	maxPageBytes = 1 << 20
 )
 
@@ -70,8 +70,9 @@ type Reserve func(bytes int64) (release func())
 
 type reserveKey struct{}
 
-// WithReserve returns a context in which ListKeys keeps a key list for later pages only if the given function grants the
-// memory. Without a [Reserve], the service keeps up to 16 lists of any size.
+// WithReserve returns a context that limits the memory in which ListKeys keeps key lists for later pages. ListKeys asks
+// the given function for memory, and doesn't keep a list for which it gets none. Without WithReserve, the service keeps up
+// to 16 lists of any size.
 func WithReserve(ctx context.Context, reserve Reserve) context.Context {
 	return context.WithValue(ctx, reserveKey{}, reserve)
 }

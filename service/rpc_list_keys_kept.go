@@ -18,11 +18,11 @@ const (
 // keptListings keeps the key lists that ListKeys has read from Kafka, to serve their later pages
 // (docs/adr/0001-no-cache.md).
 //
-// Each list of keys (a listing) is stored in a slot with a random id. Callers with the same selection (key type, brokers
-// and partitions) share a slot, which holds their newest listing. Complete and incomplete listings are kept apart.
+// To save memory, callers that ask for the same key type, brokers and partitions share the newest list. Each shared list
+// is stored in a slot with a random id. An incomplete list gets a separate slot from a complete one.
 //
-// A caller's later pages never come from an older listing than its first page did. A page can use only the slots that the
-// page token names, and a slot gets into the token only when ListKeys has read a fresh listing for that caller.
+// A caller must not get older data on a later page than on the first page. So a caller can reuse a kept list only after
+// ListKeys has read from Kafka for that caller. The page token proves this by carrying the id of the list's slot.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first

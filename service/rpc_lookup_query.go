@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
 	// broker's address. The response then gets a warning.
 	//
-	// The warning uses this saved address instead of checking the brokers again. Otherwise it could name a broker that was
-	// cut off only after replaceIfStale had decided not to retry the lookup.
+	// The address is saved as soon as the results arrive. A broker that is cut off later, while the response is being built,
+	// causes no warning, because it is then too late to ask another broker.
 	staleSource string
 }
 

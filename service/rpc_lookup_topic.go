@@ -44,9 +44,9 @@ func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query)
 	}
 }
 
-// refuseIfCreationHangs returns a failed result for each key if Kafka seems unable to create the internal topic because
-// ZooKeeper isn't responding. In that state, each lookup would block one of the broker's request handler threads. To allow
-// the lookup, it returns no results and no error.
+// refuseIfCreationHangs protects the brokers while ZooKeeper isn't responding. A lookup that makes Kafka create the
+// internal topic would then block one of a broker's request handler threads. The function returns nil, nil if the lookup
+// may go ahead, and a failed result for each key if the creation seems to hang.
 func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()

@@ -22,13 +22,15 @@ func endOfOvertime(timeout time.Duration) time.Time {
 // withOvertime returns a context that can outlast the RPC's timeout, so that the RPC can still compute its verdict and
 // check the cluster one last time (LookAgain). Call withOvertime when the RPC begins.
 //
-// The context expires at the given end time, or shortly before the caller's deadline if that is earlier. The RPC's other
-// requests also stop short of that deadline (see withMargin), but by twice as much, which leaves time for the last check.
+// The returned context expires at the given end time, or just before the caller's deadline if that comes first.
 func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
 	limit := time.Until(end)
 	if deadline, ok := caller.Deadline(); ok {
 		left := time.Until(deadline)
 		margin := left - withMargin(left)
+
+		// The RPC's other requests stop one margin before the caller's deadline. Let this context last half a margin longer,
+		// so that the RPC has time to check the cluster one last time.
 		limit = min(limit, left-margin/2)
 	}
 
