@@ -70,8 +70,9 @@ func (view *View) refusal(action string) Cause {
 	return missing(describeCluster)
 }
 
-// mayDescribeConfigs reports whether coordsvc has DESCRIBE_CONFIGS on CLUSTER, according to Metadata. When in doubt it
-// returns false, because true would suppress the warning from [Inspector.Unidentified] about unverified broker addresses.
+// mayDescribeConfigs reports whether coordsvc has DESCRIBE_CONFIGS on CLUSTER, according to Metadata.
+// [Inspector.Unidentified] uses the result to decide whether to ask the user for that permission. When in doubt, the
+// result is false, so that the user still gets the warning.
 func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	const (
 		describeConfigs kafkawire.ACLOperations = 1 << 10

@@ -38,8 +38,8 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 	for n, e := range all {
 		asked[n].Finding = e.Finding
 		if e.Finding == PartitionsChanged && e.Found.Err == nil {
-			// Leave out e.Partition, which is where coordsvc expected the key. The key's coordinator doesn't lead that
-			// partition, so the key is probably stored in a different partition.
+			// Copy the explanation without its Partition field. Kafka routes this key to an unexpected broker, so the partition
+			// that coordsvc computed for the key is probably wrong.
 			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found}
 		}
 	}
@@ -95,8 +95,7 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 }
 
 // askShareCoordinator checks whether a share coordinator serves the partitions of the keys. The real keys may name topics
-// that don't exist, so it asks about made-up keys that hash to the same partitions. The request needs no extra ACL: it
-// requires CLUSTER_ACTION, and so did the FindCoordinator request that found the coordinator.
+// that don't exist, so it asks about made-up keys that hash to the same partitions.
 func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, view *View, node int32, all []*Explanation) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {
@@ -109,6 +108,9 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 	slices.Sort(indexes)
 	indexes = slices.Compact(indexes)
 	topic := all[0].Topic
+
+	// This request requires CLUSTER_ACTION. coordsvc has that permission, or its FindCoordinator request for the keys would
+	// have been denied.
 	if _, err := i.askLeaderOn(ctx, lease, view, topic, node, indexes); err != nil {
 		return err // OnlyPinged stays set, because this check failed
 	}
@@ -128,9 +130,8 @@ func withFinding(all []*Explanation, f Finding) []*Explanation {
 	return slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Finding != f })
 }
 
-// probeAll asks a coordinator whether it serves the keys, and records each result in Explanation.Finding. It starts with
-// one key per partition, because a coordinator loads and serves whole partitions. For share partitions and old Kafka
-// versions, it only pings the broker.
+// probeAll finds out whether a coordinator serves the keys, and records each result in Explanation.Finding. Where Kafka
+// offers no suitable request, probeAll checks only that the broker responds, and sets Explanation.OnlyPinged.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
 	// For share partitions, the only key type that isn't Listable, just ping the broker. A request about a share partition
 	// can time out merely because a commit is pending, so a timeout wouldn't show that the broker is hung.
@@ -138,6 +139,8 @@ func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all [
 		return ping(ctx, lease, all)
 	}
 
+	// A coordinator loads and serves whole partitions, so one key's answer often holds for its whole partition. Ask about
+	// one key per partition first, and then about any keys that are still undecided.
 	var first []*Explanation
 	byPartition := map[int32][]*Explanation{}
 	for _, e := range all {

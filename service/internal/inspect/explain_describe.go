@@ -51,10 +51,11 @@ type Description struct {
 	// topic does not work.
 	ShareState *Explanation
 
-	// consumed lists the topics that are assigned to the group's members. It is nil if Kafka's response has more topics for
-	// the group than coordsvc keeps. subscription is nil unless the group is stable. Both fields are nil if the call has
-	// more than [MaxDetailed] keys.
-	consumed     []kafkawire.GroupTopic
+	// The field consumed lists the topics that are assigned to the group's members. It is nil if the group has more topics
+	// than coordsvc keeps, or if the call has more than [MaxDetailed] keys.
+	consumed []kafkawire.GroupTopic
+	// The field subscription holds what [Inspector.checkTopics] needs to know about the group's topics. It is set only for a
+	// stable group, in a call with at most [MaxDetailed] keys.
 	subscription *subscription
 }
 

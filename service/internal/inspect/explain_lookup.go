@@ -27,8 +27,9 @@ type LookUp func(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, ke
 
 var errDoubtful = errors.New("another broker may have better results")
 
-// find looks up the keys at a broker with up-to-date metadata. If a result is doubtful (see [Found.Doubtful]), it tries
-// another broker, and falls back to the last doubtful results if it gets nothing better. The internal topic must exist.
+// find looks up the coordinators of the keys, at a broker with up-to-date metadata. If a key's error may be
+// specific to that broker (see [Found.Doubtful]), find repeats the lookup at another broker. Call it only if
+// the internal topic exists.
 func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Found, error) {
 	var doubtful atomic.Pointer[[]Found]
 	found, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
@@ -42,6 +43,8 @@ func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, k
 	if found != nil {
 		return found, nil
 	}
+
+	// No attempt gave a clean response. Return the most recent response that had doubtful errors, if there was one.
 	if last := doubtful.Load(); last != nil {
 		return *last, nil
 	}

@@ -31,7 +31,7 @@ type SomeMembers struct {
 	First []Member
 }
 
-// A detail says how much the descriptions of groups and transactional ids include in one call, and which topic names the
+// A detail value controls what goes into a [Description]: how many members and topics to list, and which topic names the
 // caller may see.
 type detail struct {
 	full        bool // the call has at most MaxDetailed keys
@@ -78,9 +78,8 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 
 // judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
-// A member is Awaited if a rebalance is waiting for it. Some Kafka versions don't report which partitions a member must
-// still give up, so judgeMembers looks for members with an old epoch instead. An old epoch is normal for a member that is
-// gaining partitions, until its next heartbeat. Such members are Awaited only if no other member is.
+// A member is Awaited if a rebalance is waiting for it. judgeMembers recognizes such a member by its old epoch, because
+// some Kafka versions don't report which partitions a member must still give up.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"
@@ -101,6 +100,8 @@ func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignmen
 		d.PartitionsDue = d.PartitionsDue || has.Partitions < has.Target
 	}
 
+	// A member that is gaining partitions normally keeps its old epoch until its next heartbeat. So blame the gaining
+	// members only if the rebalance is waiting for nobody else.
 	if losing == nil {
 		losing = gaining
 	}
@@ -140,8 +141,8 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.addTopics(names, how)
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
-	// A pattern can reveal any topic name, so show it only to a caller who may see all topics. To test for that, ask about
-	// the empty topic name, which only a permission for all topics matches.
+	// The group's regular expression can contain any topic name, so show it only to a caller who may see all topics. Only
+	// such a caller passes the check for the empty topic name.
 	if how.maySeeTopic("") {
 		d.Pattern = clientText(a.Pattern)
 	}

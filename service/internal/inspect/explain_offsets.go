@@ -24,22 +24,23 @@ const (
 
 var tooManyGroups = Cause{Text: fmt.Sprintf("explain at most %d groups in one call", maxOffsetChecks)}
 
-// needsOffsetCheck reports whether to check a group for offsets that are pending in an open transaction. It returns false
-// if an in-sync follower of the group's partition may be dead, because offset commits may then hang. From Kafka 4.0 on,
-// the check's OffsetFetch request would wait for those commits, and would delay other calls.
+// needsOffsetCheck reports whether to check a group for offsets that are pending in an open transaction.
 func (e *Explanation) needsOffsetCheck(view *View) bool {
 	d := e.Description
 	if e.Finding != Serving || d == nil || d.State == "" {
 		return false
 	}
+
+	// Offset commits can hang while an in-sync follower is dead. From Kafka 4.0 on, our OffsetFetch request would hang with
+	// them and delay other calls, so skip the check in that case.
 	commitsMayWait := e.Partition != nil && e.Partition.SilentFollowers(view.Evidence) != nil
 	hasOffsets := d.Protocol == "consumer" || d.Protocol == "streams" || d.Protocol == ""
 	return hasOffsets && !commitsMayWait
 }
 
-// pendingOffsets tracks the partitions on which the groups of one coordinator may be stuck. These are the partitions that
-// had a pending offset in every check so far. An offset is pending while the transaction that wrote it is open. The map
-// goes from group to partition to the last committed offset.
+// pendingOffsets remembers, between rounds of OffsetFetch requests, where the groups of one coordinator may be stuck. An
+// offset is "pending" while the transaction that wrote it is open, and consumers must wait for it. For each group's
+// Explanation, the map holds the partitions that were pending in every round, with their last committed offsets.
 type pendingOffsets map[*Explanation]map[topicPartition]int64
 
 type topicPartition struct {
@@ -79,9 +80,9 @@ func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects [
 
 var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch sends one OffsetFetch request per group, and returns the groups that may still be stuck. For each partition in a
-// response, keep returns an offset and whether the partition still looks stuck. fetch stores the stuck partitions and
-// their offsets in h. A group is returned if it has a stuck partition, or if its response did not arrive.
+// fetch sends one OffsetFetch request per group, and returns the groups that may still be blocked by an open
+// transaction. The callback in the last argument decides which partitions of a response look blocked, and
+// which offset to store in h for each.
 func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, requireStable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {
@@ -99,6 +100,7 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 	}
 	done, err := lease.Exchange(ctx, reqs, resps, v, offsetsWindow)
 
+	// A group whose response did not arrive may still be blocked.
 	remaining := slices.Clone(suspects[done:])
 	for n, e := range suspects[:done] {
 		resp, _ := resps[n].(*kafkawire.OffsetFetchResponse)
@@ -128,8 +130,9 @@ func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects [
 // of the topics that the group consumes. Later, they are only those on which the group may still be stuck (see
 // [pendingOffsets]).
 //
-// If the topics are unknown or have too many partitions, selection returns nil, which asks for all partitions that have a
-// committed offset. That is only a fallback, because it misses a partition whose very first offset is pending.
+// The result is nil if the group's topics are unknown, or have too many partitions to name in a request. The request then
+// asks for all of the group's committed offsets. That is only a fallback, because Kafka omits a partition whose first
+// commit is still in an open transaction.
 func (h pendingOffsets) selection(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
 	byTopic := map[string][]int32{}
 	for id := range h[e] {

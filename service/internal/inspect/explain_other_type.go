@@ -24,8 +24,7 @@ func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 // Description.OtherType for each missing key that exists with the other type. It asks all working brokers instead of
 // sending FindCoordinator, which could create the other type's internal topic.
 //
-// checkOtherType does nothing if the call has more than MaxDetailed keys. Nor does it run if q.MaySee restricts the
-// caller, because q.MaySee can't tell which keys of the other type the caller may see.
+// The check is skipped in a call with more than MaxDetailed keys.
 func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explanation, q Question) {
 	var absent []int
 	for n, e := range all {
@@ -33,6 +32,9 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 			absent = append(absent, n)
 		}
 	}
+
+	// Skip the check for a caller who may see only some keys. A filter for groups, for example, can't tell which
+	// transactional ids the caller may see.
 	if absent == nil || len(all) > MaxDetailed || q.MaySee != nil {
 		return
 	}

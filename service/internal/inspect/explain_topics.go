@@ -117,8 +117,8 @@ func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanati
 		for _, topic := range d.subscription.topics {
 			d.Leaderless.add(topic, sizes[topic].leaderless, how)
 
-			// A missing topic is a problem only if the group has no partitions at all, or still has partitions of this
-			// topic. Otherwise the group may just be waiting for the topic to be created.
+			// A group may subscribe to a topic that has yet to be created, which is usually harmless. Report a missing topic
+			// only if the group has nothing at all to read, or if members are still assigned to that topic.
 			isNeeded := d.Unassigned || slices.Contains(d.subscription.inUse, topic)
 			if sizes[topic].isMissing && isNeeded {
 				d.Missing.add(topic, 1, how)

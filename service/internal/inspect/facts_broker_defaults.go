@@ -11,17 +11,18 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A brokerDefault holds the highest default min.insync.replicas that any broker reported, or 0 if none did.
-// The field notSeen says why a broker's default could not be read. A broker that seems to be down is
-// recorded in [Facts.Unread] instead.
+// A brokerDefault is the result of asking one or more brokers for their default min.insync.replicas.
 type brokerDefault struct {
+	// The field highest is the largest value that a broker reported, or 0 if none did.
 	highest int32
+	// notSeen says why a broker that seems to be up did not report its value. Failures of brokers that seem to be down go to
+	// [Facts.Unread].
 	notSeen Cause
 }
 
-// internalDefault returns the highest default min.insync.replicas of all brokers. Reading the default can require a topic
-// that inherits it. internalDefault uses an internal topic, so that it doesn't have to wait for the list of user topics.
-// It returns the zero value if no internal topic inherits the default.
+// internalDefault returns the highest default min.insync.replicas of all brokers, without waiting for the list of user
+// topics. If a broker's own configs can't be read, its default still shows in the configs of a topic that inherits the
+// value. internalDefault uses an internal topic for that, and returns the zero value if none inherits the default.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -30,9 +31,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default min.insync.replicas of all brokers. It uses the values from
-// [Inspector.beginOwnDefaults]. If a broker's value is missing, it asks that broker for the configs of the given topic, so
-// the topic must not override the default. With ZooKeeper this is slow, because coordsvc asks one broker at a time.
+// readDefault returns the highest default min.insync.replicas of all brokers. It prefers the values that
+// [Inspector.beginOwnDefaults] has read from the broker configs. The caller must pass a topic that inherits
+// min.insync.replicas, whose configs serve as a fallback.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -44,6 +45,9 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 			others = append(others, node)
 		}
 	}
+
+	// The remaining brokers reveal their defaults through the topic's configs. With ZooKeeper, this fallback is slow,
+	// because coordsvc asks one broker at a time.
 	ofOthers, notSeen := i.highestDefault(ctx, f.View, topic, others)
 	return brokerDefault{highest: max(highest, ofOthers), notSeen: notSeen}
 }
@@ -52,9 +56,8 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 // The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not asked or
 // did not report one.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Some Kafka-compatible servers close the connection if they are asked for broker configs. So ask only the
-	// brokers whose ids the pool has checked. That check normally reads the broker's configs too, so these
-	// brokers should accept the request.
+	// Some Kafka-compatible servers close the connection if they are asked for broker configs. So ask only the brokers whose
+	// node ids the pool has verified, which it normally does with just such a request.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // with one broker, Identified is true without any such request
 		nodes = nil
@@ -107,10 +110,10 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 // a rolling restart. Kafka applies the default of a partition's leader, and any of these brokers may become the leader.
 // Each broker is asked for the configs of the given topic, which must inherit the default.
 //
-// Each broker first gets a small Metadata request, to see whether it responds at all. If a broker seems to be down, the
-// failure goes to [Facts.Unread], and package verdict decides whether it matters. Other failures are returned in notSeen.
+// The second result is set if a broker seems to be up, but the request for the configs fails.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
+		// Send a small request first, to tell a broker that is down from one that only fails to return configs.
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {
 			return brokerDefault{}, err
 		}
@@ -127,6 +130,9 @@ func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string
 	for _, d := range each(brokers, func(node int32) brokerDefault {
 		d, err := askNode(ctx, i.cluster, node, ask)
 		isSlow := view.roll.replies[node].isLate() && !d.notSeen.Overdue
+
+		// The failure goes to [Facts.Unread] if the broker seems to be down, so that package verdict can decide whether this
+		// broker's default matters.
 		if err != nil && (isSlow || !d.notSeen.Failed) {
 			view.noteUnread(Gap{Kind: GapTopicSettings, Fact: "the default " + minInSyncSetting}, node, err)
 			return brokerDefault{}

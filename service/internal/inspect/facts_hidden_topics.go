@@ -17,10 +17,11 @@ type Visibility struct {
 	// Hidden holds the names of the hidden topics. A response of coordsvc must not reveal them, except for the names of
 	// Kafka's own topics, such as __remote_log_metadata.
 	Hidden []string
-	// Unlisted says why coordsvc could not find out which topics are hidden. If it is set, Hidden is not known.
+	// Unlisted is the reason why the search for hidden topics could not be completed. If it is set, an empty Hidden field
+	// proves nothing.
 	Unlisted Cause
-	// Likely reports that coordsvc probably sees all topics, although it could not make sure (see Unlisted). The evidence is
-	// that it is allowed to describe a topic with a random name. With such broad access, only a DENY ACL could hide a topic.
+	// Likely is true if the search for hidden topics could not be completed, but there are probably none. The sign is that
+	// Kafka lets coordsvc describe a topic with a random name. With such broad access, only a DENY ACL could hide a topic.
 	Likely bool
 	// NoACLs reports that the brokers don't support Kafka's ACL APIs. Such brokers might still hide topics through another
 	// kind of authorization. NoACLs is set only if Unlisted is set too.
@@ -51,9 +52,9 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess returns the Visibility to use when coordsvc could not find out which of a broker's topics are hidden.
-// mayDescribeRandom and err are the result of asking for a topic with a random name. If coordsvc may describe such a
-// topic, ACLs probably hide nothing (see [Visibility.Likely]).
+// guess estimates whether ACLs hide topics, for a broker whose hidden topics could not be listed. The arguments are the
+// outcome of a Metadata request for a random topic name. In practice only a wildcard permission covers such a name, so
+// success suggests that coordsvc sees all topics (see [Visibility.Likely]).
 func (v Visibility) guess(mayDescribeRandom bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic

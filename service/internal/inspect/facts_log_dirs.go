@@ -22,9 +22,8 @@ type storedTopics struct {
 
 // storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list.
 //
-// Concurrent calls share one DescribeLogDirs request, and its response is compared with the snapshot of only one of them.
-// If that snapshot is older than s, the result could miss a topic that an ACL has since hidden from Metadata. In that
-// case, storedTopicsNotIn asks the broker again.
+// Concurrent calls share one DescribeLogDirs request. The shared result was filtered with one call's snapshot, so
+// storedTopicsNotIn asks the broker again if that snapshot is older than s.
 func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt
@@ -46,6 +45,8 @@ func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int
 			return nil, i.cluster.NameQuota(err, pool.Want{Node: &node})
 		}
 
+		// Accept the result only if its snapshot is at least as new as ours. An older snapshot may still list a topic that an
+		// ACL has since hidden, and the result would omit that topic.
 		if !stored.snapshotAt.Before(s.readAt) {
 			return stored.names, nil
 		}
@@ -70,8 +71,8 @@ func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snaps
 	return slices.Compact(resp.unknown), nil
 }
 
-// logDirs is a DescribeLogDirs response that keeps only the names of the user topics that are missing from a Metadata
-// snapshot. Decode must drop the rest, because the response stops counting toward the memory limit once it is decoded.
+// logDirs is a DescribeLogDirs response for finding topics that ACLs hide. It keeps only the names of the user topics that
+// the broker stores but that Metadata doesn't list.
 type logDirs struct {
 	kafkawire.DescribeLogDirsResponse
 
@@ -91,6 +92,9 @@ func (r *logDirs) Decode(src []byte, v kafkawire.Version) error {
 			}
 		}
 	}
+
+	// Free the full lists of topics. The memory limit covers this response only during decoding, so whatever stays here
+	// would go uncounted.
 	clear(r.Dirs)
 
 	return err

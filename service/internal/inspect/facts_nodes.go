@@ -34,13 +34,13 @@ func (f *Facts) lacksListener(node int32) bool {
 	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
 }
 
-// MayReturn reports whether a broker that is missing from Metadata might come back. It returns true if the request for the
-// controller quorum's state has failed, or if Metadata omits one of these nodes:
-//   - a node that has replicas
-//   - an observer of the quorum that is up to date
-//   - a voter that is down or lagging
+// MayReturn reports whether the cluster may have more brokers than Metadata lists, so that waiting could bring one back.
+// An unlisted node may be such a broker if it has replicas, or is an up-to-date observer of the controller quorum. A voter
+// that is down or lagging counts too, because a KRaft node can be both controller and broker.
 func (f *Facts) MayReturn() bool {
 	absent := func(node int32) bool { return !slices.Contains(f.Brokers, node) }
+
+	// If the request for the quorum's state has failed, a missing broker can't be ruled out.
 	return f.Quorum.NotSeen.Failed || slices.ContainsFunc(slices.Concat(f.Hosts.All, f.Quorum.observers, f.Quorum.Lagging), absent)
 }
 
@@ -51,9 +51,9 @@ func (view *View) HasReplica(node int32) bool {
 	})
 }
 
-// CheckNode returns an error unless the node is a running broker or a controller. If DescribeQuorum failed, the
-// controllers are not known, so an id that is not a broker's is normally accepted. If Metadata omits the node, call
-// [Inspector.ReadHosts] first, so that CheckNode can tell from the replicas whether the node is a broker.
+// CheckNode validates the id of a node that the user wants to stop. It returns an error if the node seems to be neither a
+// running broker nor a controller. For a node that Metadata omits, call [Inspector.ReadHosts] first, so that CheckNode can
+// recognize a stopped broker by its replicas.
 func (f *Facts) CheckNode(node int32) error {
 	valid := runningClause(f.Brokers)
 	if controllers := f.Controllers(); len(controllers) > 0 {
@@ -76,6 +76,7 @@ func (f *Facts) CheckNode(node int32) error {
 		return nil
 	case hint != "":
 		return fmt.Errorf("%s. %s", hint, valid)
+	// DescribeQuorum failed, so the controllers are unknown, and this node could be one of them.
 	case f.Quorum.NotSeen.Failed && node >= 0:
 		return nil
 	case f.Quorum.NotSeen.MissingACL != ACL{}:

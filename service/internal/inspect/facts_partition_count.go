@@ -99,13 +99,14 @@ func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, nod
 	return nil
 }
 
-// A resizeCheck holds the state for checking whether the partition count of one internal topic has changed. The check
-// looks up made-up keys, and compares each key's coordinator with the leader of the key's partition. The keys' hashes are
-// far apart, so that the keys spread over the partitions.
+// A resizeCheck holds the state for checking whether the partition count of one internal topic has changed. A broker that
+// still uses the old count hashes some keys to other partitions than coordsvc does. The check detects this by looking up
+// keys, and comparing each coordinator with the leader of the expected partition.
 type resizeCheck struct {
 	keyType kafkawire.KeyType
-	keys    []string
-	lookUp  LookUp
+	// These keys are made up so that they spread over the partitions (see [scatteredKey]).
+	keys   []string
+	lookUp LookUp
 
 	// turn is a lock that lets only one goroutine at a time call [resizeCheck.confirm]. The first goroutine's result usually
 	// saves the others from making that call.
@@ -130,11 +131,11 @@ func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 // the ACL would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a function that asks one broker for the coordinators of all of s.keys. Kafka logs every key that an
-// ACL denies, so the function first tries a single key, unless *allowed is true. *allowed remembers whether Kafka allowed
-// the last full lookup.
+// lookUpAll returns a function that asks one broker for the coordinators of all of s.keys. The argument is a flag in which
+// the function remembers whether ACLs permitted the last full lookup.
 func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
+		// Kafka logs every key that an ACL denies. To avoid flooding that log, test the permission with a single key first.
 		if !allowed.Load() {
 			if err := orDenial(s.lookUp(ctx, lease, s.keyType, s.keys[:1])); err != nil {
 				return nil, err
@@ -180,11 +181,11 @@ func (s *resizeCheck) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether the lookup results in found contradict the topic's metadata: a key's coordinator is not the
-// leader of the key's partition. Given several copies of the metadata, the same key must contradict them all.
-// COORDINATOR_NOT_AVAILABLE counts as "no leader", and other errors are ignored. If no key has a coordinator, disagrees
-// returns false, because the broker is probably just starting.
+// disagrees reports whether a lookup of s.keys named a coordinator that is not the leader of the key's partition. Leaders
+// can move during a lookup, so the caller may pass the topic's metadata from several moments. A coordinator is then
+// accepted if it was the leader at any of them.
 func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
+	// A broker that names no coordinator at all is probably just starting.
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false
 	}
@@ -193,6 +194,9 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 			p := t.Of(s.keys[n])
 			return p == nil || p.Leader == f.NodeID
 		}
+
+		// COORDINATOR_NOT_AVAILABLE claims that the key's partition has no leader, which can be compared with the metadata.
+		// Other errors say nothing about the leader.
 		conclusive := f.Err == nil || f.ErrorCode == kafkawire.ErrCoordinatorNotAvailable
 		if conclusive && !slices.ContainsFunc(topics, explains) {
 			return true
@@ -201,9 +205,9 @@ func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	return false
 }
 
-// confirm repeats a lookup whose coordinators didn't match the partitions' leaders. The cause may be a new partition
-// count, or just a new leader. To tell which, confirm reads the topic before and after the lookup, on the same connection.
-// It sets Resize.Changed if the lookup matches neither reading, and returns the latest reading in Resize.Topic.
+// confirm repeats a lookup that named unexpected coordinators, to rule out a leader change as the cause. It fetches the
+// topic's Metadata before and after the lookup, on the same connection. If a coordinator was the leader at neither moment,
+// confirm sets Resize.Changed. Resize.Topic holds the latest Metadata.
 func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {

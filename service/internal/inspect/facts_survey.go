@@ -17,8 +17,8 @@ type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
 	// Loading lists the brokers that are still loading a partition of an internal topic.
 	Loading []int32
-	// Gaps has an entry for each internal topic whose leaders coordsvc has no way to check, for example because it lacks a
-	// permission. The check asks whether a leader serves its partitions. An unreachable leader adds no entry.
+	// Gaps lists the internal topics for which coordsvc has no way to ask the leaders whether they serve their partitions.
+	// One possible cause is a missing permission. Failed requests are not listed here, but in each topic's Responses.
 	Gaps []Gap
 	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. The field is nil unless coordsvc has found that the
 	// topic is missing and can't be created.
@@ -115,11 +115,14 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discardTopic drops the results that could be false alarms after an internal topic's partition count has changed. Brokers
-// use the old count until they restart, so they may reject the probe keys that coordsvc made up for the new count. A
-// transaction coordinator may also keep reporting that it is loading.
+// discardTopic drops the leaders' responses for an internal topic whose partition count has changed, because they could be
+// false alarms. coordsvc tests each leader with keys that hash to its partitions under the new count. A healthy broker may
+// reject those keys, because it uses the old count until it restarts.
 func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
+
+	// After a change of the partition count, a transaction coordinator may keep reporting that it is loading. Drop those
+	// reports too.
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
 		return
 	}

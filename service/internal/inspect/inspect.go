@@ -36,12 +36,14 @@
 //     a WaitGroup in Complete), so that it runs in parallel with the other requests. Pass on the context, which carries
 //     the call's deadline and counts the response against the memory limit. For a fact about the cluster, use askAny
 //     with f.sources(), so that an up-to-date broker answers. Use askNode for one broker, and [each] for many brokers.
-//  3. Store the result in [Facts]. If the request fails, append a [Gap] with failed(err) to f.Gaps, after survey.Wait.
-//     Use GapCluster as its kind, or add a kind to gap.go and describe it at Gap.kind in the .proto. Either way, the gap
-//     rules out a SAFE verdict. There are two alternatives to f.Gaps. If the rules of package verdict can do without the
-//     fact, store the failure in a field whose name ends in NotSeen. If every broker gets the request, pass each failure
-//     to [View.noteUnread]. To ignore a failure on purpose, always use [orZero].
-//  4. Judge the fact with a rule in package verdict.
+//  3. Store the result in [Facts].
+//  4. Handle a failed request. Normally a failure should rule out a SAFE verdict, so append a [Gap] to f.Gaps once
+//     survey.Wait has returned. The gap's cause is failed(err), and its kind is GapCluster. If you need a new kind, add
+//     it to gap.go and describe it at Gap.kind in the .proto.
+//  5. In three cases, don't use f.Gaps. If the verdict can do without the fact, store the failure in a field whose name
+//     ends in NotSeen. If every broker gets the request, pass each failure to [View.noteUnread]. If you mean to ignore
+//     the failure, always use [orZero].
+//  6. Judge the fact with a rule in package verdict.
 package inspect
 
 // The prefix of a file's name says which feature the file belongs to:

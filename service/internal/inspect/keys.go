@@ -125,9 +125,9 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing sets k.Incomplete if the broker's list may lack keys, for example because the broker doesn't serve all the
-// partitions that it leads. Call askLeader first, and pass its Cause. The result is true if the caller should stop trying
-// to confirm that the list is complete, because asking again wouldn't help.
+// checkServing sets k.Incomplete if the broker's list may lack keys, for example because the broker is still loading a
+// partition. It judges by the outcome of [Inspector.askLeader], so call that method first and pass the Cause that it
+// returns. A true result tells the caller to stop, because asking the broker again wouldn't help.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)

@@ -65,10 +65,12 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// Check whether ACLs hide keys. coordsvc probes the leaders with made-up keys, so it can skip the check for
-	// transactional ids if a probe has succeeded: it can then probably see every id. Consider only the leaders in nodes,
-	// because other goroutines may still be storing the responses of the other leaders.
+	// servesMadeUpKey reports whether a leader has accepted a request about a key that coordsvc made up. Call it only for
+	// the leaders in nodes, because other goroutines may still be storing the responses of the other leaders.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
+
+	// Check whether ACLs hide keys. That is unnecessary if a leader has accepted a made-up transactional id, because
+	// coordsvc then probably has a wildcard permission for all ids.
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
 	}
@@ -96,9 +98,8 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		}
 		gaps = append(gaps, of.addressGaps...)
 
-		// The broker may list keys of partitions that it doesn't lead. Leave those keys out of the partitions'
-		// counts, and report their number in a [Gap]. Ignore the keys of leaderless partitions, because
-		// Topic.Leaderless reports those partitions.
+		// A broker may list keys of partitions that it doesn't lead. Count those keys separately, and report their number in a
+		// [Gap]. Keys of leaderless partitions need no such report, because [Topic.Leaderless] covers them.
 		elsewhere := 0
 		for i := range of.List {
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
@@ -125,9 +126,9 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	return keys, gaps
 }
 
-// Leaderless returns a [Gap] for the keys that can't be listed because their partitions have no leader, or nil if there is
-// no such gap. It checks only the partitions for which `chosen` returns true. Call it even if all brokers are up, because
-// a broker that has just started doesn't lead any partition yet.
+// Leaderless returns a [Gap] for the keys that can't be listed because their partitions have no leader. It returns nil if
+// there is no such gap. The callback selects the partitions to check. Call Leaderless even if all brokers are up, because
+// a partition can stay leaderless for a moment after its broker has started.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	var indexes, disks []int32
 	for i := range t.Partitions {

@@ -62,10 +62,12 @@ func selects(list []int32, n int32) bool {
 	return found || len(list) == 0
 }
 
-// coordinators returns the brokers that ListKeys must ask. These are the leaders of the topic's partitions, or all brokers
-// if the partitions are unknown. The arguments brokers and indexes, unless empty, filter them by node id and by partition.
+// coordinators returns the brokers that ListKeys must ask, which are normally the leaders of the topic's partitions. The
+// two lists are the user's filters, by node id and by partition index. An empty list filters nothing out.
 func (t *Topic) coordinators(view *View, brokers, indexes []int32) []int32 {
 	nodes := t.Leaders()
+
+	// The partitions may be unknown, and then any broker could be a coordinator.
 	if t.Size() == 0 {
 		nodes = view.Brokers
 	}

@@ -52,13 +52,14 @@ func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
 	return indexes
 }
 
-// hasFailedFollower reports whether the node leads a partition with an in-sync follower that has failed. Commits to such a
-// partition hang while the leader waits for that follower. A follower that coordsvc could not check counts too, because it
-// may have just died, unless the check merely ran out of time.
+// hasFailedFollower reports whether the node leads a partition with an in-sync follower that seems to have failed. Commits
+// to such a partition hang while the leader waits for that follower.
 func (t *Topic) hasFailedFollower(node int32) bool {
 	evidence := cmp.Or(t.Evidence, new(partitions.Evidence))
 	hasFailed := func(follower int32) bool {
 		b := evidence.Broker(follower)
+
+		// If coordsvc had enough time and still could not check the follower, the follower may have just died.
 		mayHaveJustDied := b.State == partitions.BrokerNotChecked && !b.OutOfTime
 
 		return follower != node && (b.Fails() || mayHaveJustDied)
@@ -136,8 +137,8 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 		}
 
 		unresolved = topic.ledWith(node, partitions.Refuses)
-		// Before Kafka 4.0, a broker rejects requests for a partition that is still queued for loading, and doesn't say that
-		// it is loading. So if this broker is loading any partition, count the rejected partitions as loading too.
+		// Before Kafka 4.0, a broker simply rejects requests for partitions that are waiting for their turn to load. So if one
+		// partition is loading, assume that the rejected ones are queued behind it.
 		if topic.ledWith(node, partitions.Loads) != nil {
 			topic.Responses.set(unresolved, partitions.Loads)
 			return Cause{}, late
@@ -201,9 +202,8 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
-		// If the leader didn't respond, record that coordsvc could not check whether it serves the partitions. A
-		// failed follower is the exception: the silence is then expected, because the leader is waiting for its
-		// earlier writes to commit.
+		// A share coordinator responds only after its pending writes commit, so a timeout is expected while one of its
+		// followers is down. If no follower has failed, record the missing response as a failed check.
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) {
 			view.noteUnread(topic.unprobedGap(), node, err)
@@ -244,15 +244,17 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
-// allowForCreation avoids a false alarm while a broker creates the share coordinator's partitions, which can
-// take seconds. A partition in its first leader epoch started out empty, so loading it can't have failed. If
-// the broker's unserved partitions are all in that epoch, allowForCreation marks them as
-// [partitions.CannotTell], and returns a Cause that says why.
+// allowForCreation avoids a false alarm while a broker creates the share coordinator's partitions, which can take seconds.
+// If the broker seems to be at that stage, allowForCreation marks the partitions that it doesn't serve yet as
+// [partitions.CannotTell], and returns the reason.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
 	}
 	unserved := slices.Concat(t.ledWith(node, partitions.Refuses), t.ledWith(node, partitions.Loads))
+
+	// A partition in its first leader epoch started out empty, so it can't have failed to load. With an older partition, the
+	// alarm may be real.
 	isOld := func(index int32) bool { return !slices.Contains(t.inFirstEpoch, index) }
 	if unserved == nil || slices.ContainsFunc(unserved, isOld) {
 		return Cause{}
@@ -291,22 +293,26 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	return append(codes, rest...), err
 }
 
-// checkLeadership finds out whether a broker still leads the partitions whose numbers are in indexes. For each of them,
-// the broker has refused a key and named another coordinator. checkLeadership reads the broker's own Metadata, and updates
-// each partition's entry in t.Responses:
+// checkLeadership double-checks partitions that a broker seems to have lost. Call it after the broker has refused a key of
+// each partition, and has named another broker as that key's coordinator.
 //
-//   - If the broker no longer leads the partition, or if Metadata can't be read, the entry becomes HasLeft.
-//   - If the broker still leads the partition, we conclude that it hashes keys with an old partition count (see
-//     facts_partition_count.go). The refusal then proves nothing, so the entry becomes NotAsked.
+// The broker's own Metadata shows which of these partitions have really moved. checkLeadership marks those as
+// [partitions.HasLeft] in t.Responses.
 func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) error {
 	if indexes == nil {
 		return nil
 	}
+
+	// Assume that the partitions have moved until Metadata shows otherwise.
 	t.Responses.set(indexes, partitions.HasLeft)
 	own, err := readTopic(ctx, lease, t.KeyType)
 	if err != nil {
 		return err
 	}
+
+	// A broker that still leads the partition presumably hashed our key to a different one, using an old
+	// partition count (see facts_partition_count.go). Its refusal then says nothing about the partition that
+	// we meant, so discard the refusal.
 	stillLed := slices.DeleteFunc(own.ledWith(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
 	t.Responses.set(stillLed, partitions.NotAsked)
 	return nil
@@ -340,11 +346,13 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns one key for each partition number in indexes, which must be sorted. Each key hashes to its partition,
-// and no real client uses it. If Metadata left out partitions, madeUpKeys may find no key for some numbers. It then uses
-// probeKey, which may hash to another partition.
+// madeUpKeys returns the keys with which to ask a leader about the given partitions. For each partition number, it looks
+// for a key that hashes to that partition and that no real client uses. The numbers must be sorted.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // keys to try per partition of the topic; far more than it takes to hit each partition
+
+	// Start with a fallback key, which may hash to any partition. If Metadata left out partitions, t.Size is too small, and
+	// the search finds no key for the highest numbers.
 	keys := fill(make([]string, len(indexes)), probeKey)
 	for n, missing := 0, len(keys); missing > 0 && n < perPartition*int(t.Size()); n++ {
 		key := t.madeUpKey(n)
@@ -359,14 +367,15 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 
 // madeUpKey returns a different unused key for each n.
 //
-// A share key names a group, a topic and a partition, and Kafka logs an error if that partition doesn't exist. So the
-// made-up share keys name partitions that are known to exist: the internal topic's own. Consecutive keys use the same
-// group, so that they fit into one request.
+// A share key names a group and a topic partition, and Kafka logs an error if that partition doesn't exist. Made-up share
+// keys therefore borrow the partitions of t, which are known to exist.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return scatteredKey(uint32(n))
 	}
 	size := len(t.Partitions)
+
+	// Give consecutive keys the same group, because each group takes a separate request.
 	return kafkawire.SharePartition{GroupID: probeKey + "-" + strconv.Itoa(n/size), TopicID: t.id, Partition: t.Partitions[n%size].Index}.String()
 }
 

@@ -23,17 +23,16 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 	return lease.Probe(ctx, t, keys)
 }
 
-// shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions. That is normally
-// a third of the call's remaining time, which leaves time for other requests. The timeout can be longer on a slow network,
-// and is short if a follower of one of the partitions has failed.
+// shareTimeout returns how long to wait for a share coordinator to say whether it serves its partitions.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
 	enough := view.latency().enoughForRequest()
-	// If a follower has failed, a long wait gains nothing. A broker that doesn't serve the partition says so at once. A
-	// broker that serves it responds only after its pending commits finish, and they hang while the follower is down.
+	// While a follower is down, commits hang, and a working coordinator doesn't respond until they finish. So wait only long
+	// enough to catch a refusal, which a broker sends at once.
 	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}
 
+	// Use a third of the call's remaining time, which leaves time for other requests. A slow network may need longer.
 	deadline, _ := ctx.Deadline()
 	return max(enough*3/2, time.Until(deadline)/3)
 }
@@ -41,9 +40,8 @@ func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) tim
 // probeShares is like [pool.Lease.Probe], but for share keys. It asks a broker whether it coordinates the keys, and
 // returns one error code per key. All keys must refer to the same topic, and that topic must exist.
 //
-// A timeout or other error doesn't mean that the broker is unhealthy. If the broker coordinates a key, it delays its
-// response until earlier writes to the key's partition have committed, without blocking a thread. If it doesn't coordinate
-// the key, it refuses immediately.
+// Don't treat an error from probeShares as a sign of an unhealthy broker. Even a working coordinator can time out, because
+// it responds only after earlier writes to the key's partition have committed. That wait blocks no broker thread.
 func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout time.Duration) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
@@ -83,9 +81,8 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout 
 	return codes, nil
 }
 
-// shareCode returns the partition's error code from resp. It accepts only the codes that deny access or show whether the
-// broker serves the partition. Any other code proves nothing, so shareCode fails. For example, COORDINATOR_NOT_AVAILABLE
-// may just mean that a write timed out.
+// shareCode returns the partition's error code from resp. It fails if the code is inconclusive: neither an ACL denial, nor
+// an answer to whether the broker serves the partition.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {
@@ -95,6 +92,8 @@ func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int
 	case kafkawire.ErrNone, kafkawire.ErrCoordinatorLoadInProgress, kafkawire.ErrNotCoordinator, kafkawire.ErrClusterAuthorizationFailed:
 		return code, nil
 	default:
+		// Even COORDINATOR_NOT_AVAILABLE is inconclusive. The response waits for earlier writes, and one of those may just
+		// have timed out.
 		return 0, fmt.Errorf("the broker returned %s", code.Name())
 	}
 }
@@ -106,10 +105,12 @@ const likeEmpty = "f5a5a608"
 // probeKey is a key that no real client uses. coordsvc asks about it to test whether a broker serves a partition.
 const probeKey = pool.MadeUpKey
 
-// scatteredKey returns a different unused key for each n. The keys hash to all partitions of a topic. Keys that simply
-// ended in n would not: with 31 partitions, Java's hash would pick the partition mostly by the last digit.
+// scatteredKey returns a different made-up key for each n. The keys spread over all partitions of a topic.
 func scatteredKey(n uint32) string {
 	const spread = 2654435761 // a prime near 2^32 divided by the golden ratio
+
+	// Scramble n, because Java's string hash works in powers of 31. With 31 partitions, keys such as "k-17" and "k-27" would
+	// mostly land in the same partition, chosen by their last digit.
 	return fmt.Sprintf("%s-%x", probeKey, n*spread)
 }
 

@@ -14,9 +14,9 @@ import (
 // thread waiting for ZooKeeper. When there is such a risk, a call first looks up just one key, the "trial
 // key". The pool sends these trial lookups one at a time.
 
-// trialKeyTimeout is how long CheckCreation waits for its trial lookup (see [Inspector.lookUpTrialKey]). If the lookup
-// times out, CheckCreation reads Metadata to see whether the internal topic exists. Metadata is only the fallback, because
-// its response can be megabytes long.
+// trialKeyTimeout is how long CheckCreation waits when it tests whether lookups hang (see [Inspector.lookUpTrialKey]).
+// After a timeout, it reads Metadata to see whether the internal topic exists. The test comes first because a Metadata
+// response can be megabytes long.
 const trialKeyTimeout = 500 * time.Millisecond
 
 // MayCreateTopic reports whether a lookup might make a broker create the internal topic for key type t in ZooKeeper. If
@@ -56,10 +56,9 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 	}
 }
 
-// checkLostLookup checks whether an unanswered FindCoordinator request can still be blocking a broker thread, and if not,
-// tells the pool to stop waiting for the response. Such a request blocks only while the broker creates the internal topic,
-// so if that topic exists, we conclude that the response was lost. We ask the broker that received the request, because
-// brokers learn of a new topic at different times.
+// checkLostLookup tells the pool to stop waiting for a FindCoordinator response that seems to have been lost. The pool
+// waits because the request may be blocking a broker thread while the broker creates the internal topic. Once that topic
+// exists, the request can't be blocking anything.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -69,6 +68,8 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
 
+	// Read the topic from the broker that received the FindCoordinator request, because brokers learn of a new topic at
+	// different times.
 	read := func(ctx context.Context, lease *pool.Lease) (*Topic, error) {
 		return readTopic(ctx, lease, lookup.KeyType)
 	}
@@ -82,9 +83,9 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 // the broker waits for ZooKeeper to create the internal topic. If there is no such risk (see [Inspector.MayCreateTopic]),
 // lookUpTrialKey skips the test.
 //
-// lookUpTrialKey returns true if the caller can look up the keys without the risk of blocking a broker thread. Otherwise
-// it returns false, and err says why. Ignore err if the result is true. lookUpTrialKey takes at most half of the time that
-// is left in ctx.
+// The result is true if the caller can look up all its keys without the risk of blocking a broker thread.
+// The error matters only if the result is false, and then gives the reason. The test takes at most half of
+// the time that is left in ctx.
 func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

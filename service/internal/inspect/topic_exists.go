@@ -123,16 +123,18 @@ func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 	view.correctMissing(i.checkMissing(ctx, view))
 }
 
-// minConfirmWait is the minimum for two time limits in checkMissing: how slow a broker must be to get skipped, and how
-// long to wait for the remaining brokers once the answer is clear.
+// minConfirmWait is how much time checkMissing gives a broker before treating it as too slow to wait for. On a slow
+// network, checkMissing allows more time.
 const minConfirmWait = 500 * time.Millisecond
 
 // checkMissing double-checks the internal topics that Metadata reports as unknown. Some Kafka-compatible servers don't
 // show these topics but serve their keys anyway, so checkMissing asks the brokers whether they serve any key.
 //
-// Once it has a conclusive answer, checkMissing waits only briefly for the remaining brokers. Otherwise one slow broker
-// would delay many calls, because __transaction_state is always missing in a cluster that has never used transactions.
+// Many calls run this check, because __transaction_state is always missing in a cluster that has never used transactions.
+// One slow broker must not delay all those calls. So once the answer is clear, checkMissing waits only briefly for the
+// remaining brokers.
 func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
+	// Avoid the brokers that were slow to respond earlier in this call.
 	nodes := view.quickerThan(max(minConfirmWait, 3*view.latency().request))
 	wait := max(minConfirmWait, 6*view.latency().request) // this check may queue behind the call's other requests
 	unknown := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return t.State != Missing })
@@ -146,9 +148,9 @@ func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
 	})
 }
 
-// correctMissing applies the results of checkMissing to the internal topics whose state is Missing. A topic becomes
-// Unlisted if the brokers serve its keys. It becomes Hidden (it may or may not exist) if the check failed. Otherwise it
-// stays Missing.
+// correctMissing updates the view with the results of checkMissing, because a topic that seemed to be missing may exist
+// after all. If brokers serve the topic's keys, the topic must exist, and becomes [Unlisted]. If the check failed,
+// coordsvc can't tell, and the topic becomes [Hidden].
 func (view *View) correctMissing(results []keySearch) {
 	for _, r := range results {
 		gap := Gap{Kind: GapPartitions, Fact: "the partitions of " + r.topic.Name, Topic: r.topic}
@@ -186,12 +188,8 @@ const probesPerRound = 100
 // the given keys, or if the node's list of groups or transactions isn't empty. anyServes asks about all the given keys
 // rather than a sample, because ACLs and leaders differ by key.
 //
-// anyServes calls onConclusive as soon as it knows enough, so that the caller can stop waiting for slow brokers. Any of
-// these is enough:
-//   - One broker serves one of the given keys.
-//   - One broker has listed the keys that it coordinates, or doesn't support or allow such a list.
-//   - Every broker that can be asked has said whether it serves the given keys. One broker's refusal proves nothing,
-//     because every broker except the coordinator refuses a key.
+// The first few responses often settle whether the topic exists. anyServes then calls onConclusive, so that the caller can
+// stop waiting for slow brokers.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, onConclusive func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
@@ -211,6 +209,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 		if canNeverAsk := isFinal(err) || errors.Is(err, pool.ErrUnknownBroker); canNeverAsk {
 			err = nil
 		}
+
+		// Every broker except the coordinator refuses a key, so refusals are conclusive only after all brokers that can be
+		// asked have answered.
 		if err == nil && int(probed.Add(1)) == len(nodes) {
 			onConclusive()
 		}
@@ -223,6 +224,9 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 				hasList.Store(true)
 			}
 		}
+
+		// One broker is enough if it serves a key or has listed its keys. Also stop waiting if a broker doesn't support or
+		// allow such a list.
 		if serves.Load() || hasList.Load() {
 			onConclusive()
 		}

@@ -353,8 +353,9 @@ func (view *View) names(state TopicState) (names []string) {
 // addSettings adds the topic configs to a view. While the request is in flight, addSettings calls whileWaiting, which may
 // change the view.
 //
-// The request hangs if ZooKeeper is down, so addSettings gives up before the deadline of ctx, in time to report the outage
-// (see [describeInTime]). The deadline must therefore be the caller's own, and not one that several API calls share.
+// The request hangs while ZooKeeper is down, so addSettings gives up in time for the API call to report the outage (see
+// [describeInTime]). That time limit is computed from the deadline of ctx. So pass the API call's own context, not one
+// that several calls share.
 func (i *Inspector) addSettings(ctx context.Context, view *View, whileWaiting func()) error {
 	if view.Redpanda {
 		whileWaiting()

@@ -43,15 +43,16 @@ func (view *View) MayBeDown(p *AddressProblem) bool {
 	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
 }
 
-// askNodeOrAddress is like askNode, but for requests that another broker may answer instead. If the node has an
-// [AddressProblem], the request goes to whichever broker is at the node's advertised address, or to any broker if that
-// address is unreachable.
+// askNodeOrAddress is like askNode, but doesn't give up if the node's address is wrong (see [AddressProblem]). It then
+// sends the request to another broker, so use it only if any broker's response will do.
 func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
 	p, isAddressProblem := errors.AsType[*AddressProblem](err)
 	if !isAddressProblem {
 		return value, err
 	}
+
+	// Ask whichever broker is at the node's advertised address. If that address is unreachable, ask any broker.
 	var want pool.Want
 	for _, a := range view.addresses {
 		if a.NodeID == node && p.Kind != pool.AdvertisedUnreachable {
@@ -80,12 +81,12 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// distrustUnidentified discards responses that may have come from the wrong broker. It acts only while the pool has paused
-// verifying addresses (see [pool.Cluster.IDsPaused]), and only on brokers whose address is unverified. If such a broker
-// seemed to respond, it is marked as not checked. Any partitions that it refused to serve are marked as not reached.
+// distrustUnidentified discards responses that may have come from the wrong broker. The pool normally verifies which
+// broker is behind each address, but pauses those checks after a failure (see [pool.Cluster.IDsPaused]). During the pause,
+// a broker with an unverified address counts as not checked, even if it seemed to respond.
 //
-// Some Kafka-compatible systems never answer when the pool asks a broker for its id. So if no address at all is verified,
-// only brokers that refused to serve a partition are marked as not checked.
+// On some Kafka-compatible systems, the pool can never verify an address, so that rule would discard every response.
+// Therefore, if no address at all is verified, a broker stays trusted as long as it has refused none of its partitions.
 func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
@@ -95,6 +96,7 @@ func (i *Inspector) distrustUnidentified(view *View) {
 	for _, node := range view.Brokers.Without(identified) {
 		inDoubt := identified != nil
 		for _, topic := range view.topics() {
+			// A refusal from an unverified address may come from another broker, so it says nothing about the partition.
 			refused := topic.ledWith(node, partitions.Refuses)
 			topic.Responses.set(refused, partitions.NotReached)
 			inDoubt = inDoubt || refused != nil
@@ -121,17 +123,18 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// canCheckAddress reports whether [Inspector.findAddressProblem] is both needed and possible for a broker. It is needed if
-// the pool has not yet verified which broker is at the address. It relies on listing keys, and on Kafka's way of assigning
-// them to partitions, so it can't be used with Redpanda or an [Unlisted] topic.
+// canCheckAddress reports whether to call [Inspector.findAddressProblem] for a broker. There is no need if the pool
+// already knows which broker is at the address.
 func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
+	// The address check relies on Kafka's way of assigning keys to partitions, which rules out Redpanda and an Unlisted
+	// topic. The check also needs a list of the broker's keys.
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// findAddressProblem returns a problem if the node's address leads to another broker. It returns nil if the address is
-// right or the check is inconclusive. Pass the keys that the broker at this address has listed. Looking up their
-// coordinator reveals that broker's id (see [pool.Lease.Identify]).
+// findAddressProblem checks whether the node's address leads to another broker, and returns nil if it finds no proof of
+// that. Pass the keys that a list request to this address returned. A broker lists only the keys that it coordinates, so
+// their coordinator is the broker that really answered (see [pool.Lease.Identify]).
 func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, someKeyIDs(list))
@@ -143,8 +146,8 @@ func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType,
 // checkList checks that a list of keys came from the intended broker, keys.Node. If that broker's address turns out to
 // lead to another broker, checkList discards the list, and records the cause in keys.Incomplete.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// Skip a list that is already marked as incomplete. But do check it if the broker refuses partitions that Metadata says
-	// it leads (unserved), because that is a typical sign that coordsvc has reached the wrong broker.
+	// A list that is already marked as incomplete normally needs no address check. The exception is a broker that refuses
+	// its own partitions, which is a typical sign of a wrong address.
 	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
@@ -157,8 +160,9 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 }
 
-// checkRefusals finds out whether the keys in refused were really rejected by their coordinator, the given node. If the
-// node's address turns out to lead to another broker, checkRefusals changes each key's finding to Unreachable.
+// checkRefusals makes sure that a coordinator isn't blamed for another broker's refusals. If the node's address leads to
+// another broker, the real coordinator was never asked about the keys. checkRefusals then changes each key's finding to
+// Unreachable.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
 	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
@@ -182,15 +186,18 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropDuplicateLists keeps only one of any identical lists of keys, because such lists show that several addresses lead to
-// the same broker. It prefers the list from the leader of the first key's partition, and empties the others and marks them
-// incomplete. This catches wrong addresses that checkList can miss if coordsvc isn't authorized to describe the keys.
+// dropDuplicateLists empties each list of keys that merely repeats another broker's list, and marks it as incomplete.
+// Identical lists mean that two addresses lead to the same broker. checkList can miss that, because its test needs
+// permission to describe the keys.
 func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List
 		if len(list) == 0 || all[n].Incomplete != (Cause{}) {
 			continue
 		}
+
+		// Among identical lists, prefer to keep the one from the likely owner: the broker that leads the first
+		// key's partition.
 		leader := kafkawire.NoNode
 		if p := t.Of(list[0].ID); p != nil {
 			leader = p.Leader

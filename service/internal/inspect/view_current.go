@@ -15,8 +15,8 @@ type viewPlan struct {
 	// lists (the roll call). Callers use these hooks to start requests early, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// read is the function that fetches the view from the brokers. Nil means [Inspector.bareView]. The fetch is skipped if
-	// the first Metadata response already provides an up-to-date view.
+	// read is an optional replacement for [Inspector.bareView], which fetches the view. currentView skips the fetch if its
+	// initial request for the broker list has already returned an up-to-date view.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
 	// complete adds more facts to the view once the view has been read. It runs in parallel with the request for the quorum.
 	// It runs again if currentView has to read the view a second time.
@@ -93,9 +93,9 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned gets a view, and calls plan.complete to add more facts to it. It uses roll.view if that is set, and
-// otherwise reads a view from the brokers. began is passed on to plan.read, which must not reuse a Metadata request that
-// was sent before that time.
+// readPlanned returns a view with all the facts that the plan asks for. To save a round trip, it starts from
+// roll.view if that is set. To keep the view fresh, plan.read must not reuse a Metadata request sent before
+// the time in the argument "began".
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -139,17 +139,16 @@ func (i *Inspector) completeView(ctx context.Context, view *View) error {
 }
 
 // completeForVerdict adds the topic configs to a view, and checks that all bootstrap addresses lead to the same cluster.
-// Unlike completeView, it doesn't double-check the internal topics that seem to be missing. To save round trips,
-// [Inspector.Complete] checks those topics later, in parallel with its other requests.
+// If an internal topic seems to be missing, the caller must still confirm that. [Inspector.Complete] does so in parallel
+// with its other requests, which saves round trips.
 func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	i.allowProbes(view)
 
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes records that coordsvc may send probes (requests about made-up keys), if view.unrestricted is true.
-// probeIfAllowed can then send all keys at once. Otherwise it spends a round trip on testing a single key, because Kafka
-// logs every key that it denies.
+// allowProbes saves a round trip if ACLs don't restrict coordsvc. Kafka logs every key that it denies, so probeIfAllowed
+// normally tests its permission with one key before it sends the rest. allowProbes records that this test is unnecessary.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

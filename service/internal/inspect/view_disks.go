@@ -30,9 +30,9 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting tells a restart from a failed disk, for each broker whose replicas are all offline. With ZooKeeper the
-// two can look the same, so it asks the broker itself for Metadata. A broker that reports one of its own replicas as
-// offline is added to view.lostDisks. The others are added to view.restarting.
+// findRestarting finds out why a broker that Metadata lists has only offline replicas. With ZooKeeper, the cause can be a
+// restart or a failed disk, so findRestarting asks the broker itself. It adds each such broker to view.restarting or
+// view.lostDisks.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {
@@ -43,6 +43,8 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 	defer cancel()
 
 	responded := view.roll.responded()
+
+	// Blame the disk only if the broker's own Metadata agrees that one of its replicas is offline.
 	confirmed := each(suspects, func(node int32) bool {
 		// If the request fails, assume that the broker is restarting. This can't make the cluster look healthier than it is,
 		// because the broker's replicas still count as offline.
@@ -58,8 +60,9 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 	}
 }
 
-// readOffline returns the brokers that have an offline replica of any topic. A replica doesn't count as offline if it is
-// in the ISR of a partition that has a leader.
+// readOffline returns the brokers that have an offline replica of any topic. With ZooKeeper, Metadata can
+// keep calling a replica offline after its broker has come back. So readOffline ignores a replica that is in
+// the ISR of a partition with a leader.
 func readOffline(ctx context.Context, lease *pool.Lease) (partitions.Nodes, error) {
 	m := &members{all: map[int32]kafkawire.MetadataBroker{}}
 	err := lease.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &eachTopic{visit: m.add})

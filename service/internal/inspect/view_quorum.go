@@ -107,10 +107,9 @@ func (view *View) statusInQuorum(node int32) partitions.Hearing {
 const quickQuorum = 200 * time.Millisecond
 
 // quorumFor reads the state of the controller quorum, in at most half of the remaining time. It returns nil without asking
-// if the first response doesn't confirm that coordsvc has permission, or if the cluster is Redpanda. Pass quorumAlways to
-// ask anyway.
+// if the cluster might deny the request, or is Redpanda. Pass quorumAlways to ask anyway.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
-	// DescribeQuorum needs the same permission as listing all groups, which is DESCRIBE on CLUSTER.
+	// DescribeQuorum needs DESCRIBE on CLUSTER, and SeesAllGroups shows whether coordsvc is known to have that permission.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
 	if wouldBeDenied && use != quorumAlways {
 		return nil
@@ -130,8 +129,8 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	// Start with the second up-to-date broker. The first is busy with the Metadata request for the view, so asking it
 	// would need another connection.
 	sources := rotate(roll.sources, 1)
-	// A cluster that uses ZooKeeper may be migrating to KRaft, and then has a quorum too. [Quorum.checkMigration] can't test
-	// that quorum through the broker that Metadata names as the controller, so ask that broker last.
+	// A ZooKeeper cluster that is migrating to KRaft has a quorum too. [Quorum.checkMigration] can't test that quorum
+	// through the broker that Metadata names as the controller, so ask that broker last.
 	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
@@ -145,11 +144,14 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		// Repeat the request while waiting, because one missing response doesn't prove that the quorum is down. The broker may
-		// be cut off from the controllers, or a proxy may have lost the response. The interval is short, so that even the last
-		// request has time to complete. The limit perBroker leaves a connection free for other work.
+		// One missing response doesn't prove that the quorum is down. The broker may be cut off from the controllers, or a
+		// proxy may have lost the response. So send up to maxRequests copies of the request while waiting.
 		const maxRequests, perBroker = 4, 2
+
+		// Limit the requests per broker, to leave a connection free for other work.
 		requests := min(maxRequests, perBroker*max(1, len(sources)))
+
+		// Send the requests in quick succession, so that even the last one has time to complete.
 		return askHedged(ctx, i.cluster, sources, requests, enough/maxRequests, i.quorumWait.timed(readQuorum))
 	})
 	if err == nil {
@@ -157,8 +159,8 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	}
 
 	err = i.cluster.NameQuota(err, pool.Want{})
-	// A broker may have reported that the quorum has no leader before a retry timed out. In that case, report the broker's
-	// error and not the timeout.
+	// A broker may have answered "no quorum leader" to one attempt, and then a retry timed out. Report the broker's answer,
+	// which says more than the timeout.
 	if refusal := i.quorumWait.refusalSince(began); refusal != nil && timedOut(err) {
 		err = refusal
 	}
@@ -175,9 +177,9 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum handles a view whose quorum check was skipped because the broker that coordsvc asked lacks DescribeQuorum.
-// If another broker supports that API, requireQuorum marks the check as failed. Call it as late as possible, because the
-// pool may still be connecting to such a broker.
+// requireQuorum marks the quorum check as failed if it was skipped although some broker supports DescribeQuorum. That can
+// happen during a migration to KRaft, when only some brokers support that API. Call requireQuorum as late as possible,
+// because the pool may still be connecting to those brokers.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 	if wasSkipped && i.quorumDescribers() != nil {
@@ -245,8 +247,8 @@ func (w *quorumWait) duration() time.Duration {
 	return time.Since(w.since)
 }
 
-// refusalSince returns the error with which a broker has reported, since the given time, that the quorum has no leader. It
-// returns nil if there was no such report, or if a later result has superseded it.
+// refusalSince returns the error from the latest response, if that error shows that the quorum has no leader. It ignores a
+// response that arrived before the given time.
 func (w *quorumWait) refusalSince(began time.Time) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -256,9 +258,10 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 	return w.refusal
 }
 
-// isIdle reports whether the wait for a response is over. The wait lasts while any request is in flight. It also continues
-// for minSilence after a request times out, because another request may follow. The caller holds w.mu.
+// isIdle reports whether coordsvc has stopped waiting for the controller quorum, so that the next request starts a new
+// measurement. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
+	// After a timeout, keep measuring for minSilence, so that a prompt retry counts as part of the same wait.
 	return w.inFlight == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
 }
 

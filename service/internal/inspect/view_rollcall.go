@@ -88,8 +88,9 @@ func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstR
 	return r
 }
 
-// extendRollCall asks the witnesses for their broker lists, and adds the replies to r. If any broker in r has failed or
-// returned a different list than r.first, it also asks the other brokers (see [Inspector.askForLists]).
+// extendRollCall asks the given brokers for their broker lists, and adds the replies to r. A failed request, or a list
+// that differs from the call's first Metadata response, is a sign of a fault. extendRollCall then also asks the rest of
+// the cluster (see [Inspector.askForLists]).
 func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
@@ -131,9 +132,9 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	r.chooseSources()
 }
 
-// awaitDNS waits while a DNS lookup is holding up the dial to a broker, and reports whether such a lookup has ended.
-// askForLists can then ask the broker again, instead of mistaking slow DNS for an unresponsive broker. The wait takes at
-// most half of the call's remaining time.
+// awaitDNS keeps slow DNS from being mistaken for an unresponsive broker. If the pool is still resolving the broker's host
+// name, awaitDNS waits for up to half of the call's remaining time. It returns true if name resolution ended during that
+// wait, so that the broker is worth asking again.
 func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 	const poll = 100 * time.Millisecond
 
@@ -160,9 +161,8 @@ func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 
 // rollWait returns how long to wait for a broker to return its broker list. The time grows on a slow link.
 func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
-	// Base the wait on the duration of the first Metadata request or of a dial, whichever is longer. Allow several times
-	// that duration. If coordsvc has just started, it must still connect to the other brokers, and each of them may be as
-	// slow as the first.
+	// slowFactor leaves room for brokers that coordsvc has yet to connect to, as happens right after startup. Each of them
+	// may be as slow as the first broker, so allow several times as long as the first request or a dial took.
 	const slowFactor = 3
 	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
@@ -181,11 +181,13 @@ func (r *rollCall) isUnanimous() bool {
 	return true
 }
 
-// chooseSources sets r.sources to the brokers whose metadata seems up to date. Such a broker has replied, and the other
-// brokers still list it (see listedByAll). chooseSources also sets r.view to the view from the call's first Metadata
-// response, or to nil if that response may be stale.
+// chooseSources decides which brokers have up-to-date metadata, and stores them in r.sources. A broker qualifies if it has
+// replied and the other brokers still list it (see listedByAll).
 func (r *rollCall) chooseSources() {
 	sources := r.listedByAll(r.responded())
+
+	// Reusing the first Metadata response saves a request. Do so only if its sender is up to date and still
+	// lists the same brokers.
 	r.view = nil
 	for _, node := range sources {
 		if reply := r.replies[node]; reply.addr == r.first.addr && slices.Equal(reply.listed, r.first.nodes) {
@@ -196,11 +198,13 @@ func (r *rollCall) chooseSources() {
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
-// listedByAll returns the given nodes, except those that some broker has left out of its broker list. A list doesn't count
-// if it is empty, or if it equals the list in the first Metadata response (r.first).
+// listedByAll returns those of the given nodes that appear in every broker list that r has received. A node that is
+// missing from a list may be cut off from the controllers.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
+		// A list that equals r.first.nodes can't rule out a node, because the given nodes come from that same list.
 		if !slices.Equal(reply.listed, r.first.nodes) {
+			// A reply without a list, such as a failed one, keeps all nodes.
 			nodes = nodes.Where(func(node int32) bool { return selects(reply.listed, node) })
 		}
 	}
@@ -309,13 +313,16 @@ func (view *View) sources() []int32 {
 	return view.roll.sources
 }
 
-// quickerThan returns the view's brokers, except those that timed out or took at least d to return their broker list. If
-// that would leave no broker with up-to-date metadata, it returns them all.
+// quickerThan returns the brokers to ask when a call shouldn't wait for slow ones. A broker counts as slow if the earlier
+// request for its broker list timed out, or took at least d.
 func (view *View) quickerThan(d time.Duration) partitions.Nodes {
 	isQuick := func(node int32) bool {
 		reply := view.roll.replies[node]
 		return !reply.isLate() && reply.request < d
 	}
+
+	// If no broker is known to be both quick and up to date, keep the slow brokers too, because the quick ones may have
+	// stale metadata.
 	if !slices.ContainsFunc(view.sources(), isQuick) {
 		return view.Brokers
 	}

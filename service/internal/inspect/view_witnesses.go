@@ -30,9 +30,9 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
-// laterWitnesses chooses which brokers to ask for their broker lists once the view and the quorum have been read. If
-// either shows a sign of a fault, it chooses all brokers in the view. Otherwise it chooses those that matter to the call
-// (see viewPlan.concerned).
+// laterWitnesses chooses the brokers for a second round of requests for broker lists, which check for stale metadata. By
+// then, the view or the quorum may have revealed a fault, which makes every broker worth asking. Without a fault, the
+// brokers from plan.concerned are enough.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
@@ -73,8 +73,8 @@ func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
 	}
 }
 
-// replicasOf returns a function for viewPlan.concerned. The function selects the brokers that have a replica of a
-// partition to which one of the keys hashes. currentView then asks these brokers for their broker lists.
+// replicasOf makes currentView check the brokers on which the given keys depend: the replicas of each key's partition.
+// Assign the result to viewPlan.concerned.
 func replicasOf(keys []string) func(*View) partitions.Nodes {
 	return func(view *View) (replicas partitions.Nodes) {
 		for _, key := range keys {
