@@ -30,9 +30,9 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	}
 }
 
-// Advice tells the operator to check whether followers can connect to their leader, if that leader is the likely reason
-// why one of the given brokers lags (see [LostLeaders]). Otherwise it returns "". The text begins with a space, so that it
-// can be appended to other advice.
+// Advice returns a hint to check the connection to a leader that seems to make its followers lag (see [LostLeaders]). It
+// returns "" if no such leader explains the lag of any of the given brokers. The hint begins with a space, so that it can
+// be appended to other advice.
 func (l LostLeaders) Advice(lagging []int32) string {
 	all := NodesOf(slices.Collect(maps.Keys(l)))
 	for _, node := range lagging {

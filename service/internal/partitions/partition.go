@@ -85,9 +85,9 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
-		// LISTENER_NOT_FOUND means that the leader is alive, but lacks the listener that coordsvc uses. However, Kafka 2.0 to
-		// 2.6 also returns it for a dead leader. So below Metadata v10, which could be one of those releases, trust the error
-		// only if an in-sync replica is online.
+		// LISTENER_NOT_FOUND should mean that the leader is alive but lacks coordsvc's listener. Kafka 2.0 to 2.6 also returns
+		// this error for a dead leader. So look for a second sign that the leader is alive: a Metadata version too new for
+		// those releases, or an in-sync replica that is online.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
@@ -127,8 +127,8 @@ const (
 	// CommitsFail means that the partition would have a leader, but too few in-sync replicas to accept writes. The
 	// coordinator then returns errors for offset commits.
 	CommitsFail
-	// NoCoordinator means that no broker can lead the partition, or that its
-	// leader would lack the listener that coordsvc uses.
+	// NoCoordinator means that the partition would have no usable leader after the stop. Either no broker can lead it, or
+	// the broker that leads it lacks the listener that coordsvc uses.
 	NoCoordinator
 )
 
