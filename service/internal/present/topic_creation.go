@@ -15,9 +15,10 @@ func CannotCreate(e *inspect.Explanation) string {
 	return message + " No consumer group can work without this topic. " + advice
 }
 
-// creationWarnings returns a warning if __consumer_offsets is missing and Kafka can't create it. It looks at the topic's
-// current state, because another check may have found that the topic exists after all.
+// creationWarnings returns a warning if __consumer_offsets is missing and Kafka can't create it.
 func creationWarnings(s *inspect.Survey) []string {
+	// The topic's state may have been corrected since NoOffsetsTopic was set. For example, some Kafka-compatible servers
+	// hide the topic but turn out to serve groups anyway.
 	if s.NoOffsetsTopic == nil || s.NoOffsetsTopic.Topic.State != inspect.Missing {
 		return nil
 	}
