@@ -62,9 +62,9 @@ func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// hold keeps u, a reference to the result of a shared read, until the call ends. The key identifies what was read, and
-// any earlier reference under that key is dropped. If c is nil or has ended, hold returns false, and the caller must drop
-// u itself.
+// hold keeps the result of a shared read in memory until the API call c ends, and then runs u.leave to release it. The key
+// says what was read, and a new result releases the previous one with the same key. If c is nil or has ended, hold returns
+// false, and the caller must run u.leave itself.
 func (c *call) hold(key any, u use) bool {
 	if c == nil {
 		return false
@@ -95,11 +95,13 @@ func Reserve(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// refuse cancels the call because memory has run out, and records a MemoryError for the call to report. It does nothing if
-// ctx comes from [Optional] or is already canceled, because the call can then do without the data.
+// refuse fails the whole API call after one of its requests for memory was denied. It cancels the call's context, and
+// records a MemoryError for the call to report.
 func (c *call) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
 	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // the response is no longer needed, as when another broker was faster
+
+	// The call can succeed without an optional or abandoned read, so let it go on.
 	if c == nil || isOptional || isAbandoned {
 		return
 	}
@@ -115,8 +117,9 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// Add the memory that this call already holds to Need, but only if no other call holds any. When calls compete for
-	// memory, they do their reads in a different order, so the total could be misleading.
+	// A Need above Max tells the client that a retry is pointless, so don't overstate Need. Include the memory that this
+	// call already holds only if no other call holds any. Competing calls can change the order of this call's reads, and so
+	// how much it holds at once.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

@@ -9,15 +9,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
-// Shared lets concurrent calls share one read from Kafka, because listing the groups of a busy broker, or the topics of a
-// large cluster, returns megabytes and takes seconds. A call never gets the result of a read that started before the call
-// began. The ID says what to fetch, such as the groups of broker 3. Reads with the same ID run one at a time, unless an
-// urgent call uses the field bypass.
+// Shared lets concurrent calls share one expensive read from Kafka. For example, listing a busy broker's groups returns
+// megabytes and takes seconds. The ID says what to read, such as the groups of broker 3, and reads with the same ID
+// normally run one at a time. To get fresh data, a call shares only a read that started after the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// bypass is a second Shared that keeps urgent calls, such as ok-to-stop, from waiting behind list calls (see [ForList]).
-	// Only maxLargeResults large results may be in use for each ID, and a list call can hold one for a long time if a broker
-	// hangs. While a list call holds such a result, urgent calls for the same ID use bypass.
+	// bypass keeps urgent calls, such as ok-to-stop, from waiting behind list calls (see [ForList]). A list call that is
+	// stuck on a hung broker keeps its earlier results in memory, which can block new reads (see maxLargeResults). So while
+	// a list call holds a large result, urgent calls get the same data through bypass, which has its own reads and limit.
 	bypass *Shared[ID, T]
 
 	mu        sync.Mutex
@@ -66,13 +65,13 @@ const (
 	// linger is how long a read waits for more calls to join before it starts. It is long enough for ten commands that a
 	// script starts together to share one read.
 	linger = 50 * time.Millisecond
-	// keepFor is the longest time that the result of a finished read stays available. The result is kept for calls that
-	// began before the read started, but were too busy with other requests to join it.
+	// keepFor is the longest time that a finished read's result stays available for sharing. A call that is busy with other
+	// requests may ask for the data late. The result is still fresh enough for that call if the call is older than the read.
 	keepFor = 5 * time.Second
 
-	// maxLargeResults is how many large results may be in use at once for each ID of a [Shared]. Without a limit, results
-	// would pile up in calls that are waiting for a hung broker. At the limit, new calls wait and share the next read. The
-	// limit drops to one if memory is tight. Shared.bypass is a second Shared, and so has a limit of its own.
+	// maxLargeResults limits how many large copies of the same data, such as one broker's groups, a [Shared] keeps in
+	// memory. Without a limit, copies would pile up in calls that are waiting for a hung broker. At the limit, which drops
+	// to one if memory is tight, new calls wait for a copy to be released. Shared.bypass counts its copies separately.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
@@ -132,12 +131,13 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 	return value, err
 }
 
-// noteWait records in ctx how long a call has waited for r, and why. The recorded cause is normally [waits.SharedRead].
-// But r may itself have been held up, for example by a lack of memory. If that delay lasted at least half as long as the
-// call's wait, noteWait records the delay's cause instead.
+// noteWait records in ctx how long a call has waited for the shared read r, and what caused the wait.
 func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
+
+	// w is the longest delay within the read itself, such as a wait for memory. Blame that delay only if it explains at
+	// least half of the call's wait.
 	if w.Took < took/2 {
 		w = waits.Wait{Cause: waits.SharedRead}
 	}
@@ -145,11 +145,13 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	waits.Of(ctx).Add(w)
 }
 
-// leave drops one reference to a result. After the last one, it frees the result's memory and stops sharing the result. A
-// result whose account is empty has no memory to free, so it stays available until [Shared.forget] removes it.
+// leave records that one user of the shared read r is done with it. When the last user leaves, the memory that is charged
+// for the result is freed, and new calls can no longer share that result.
 func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
+	// A result that isn't charged any memory has nothing to free, so keep sharing it until [Shared.forget] removes it.
 	if r.users--; r.users > 0 || r.account.size() == 0 {
 		return
 	}
@@ -186,9 +188,9 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
-// join returns the [sharedRead] that will provide a call's result, and counts the call as one of its users. The call needs
-// fresh data, so it can't use a sharedRead that started before the call began. If the latest one is too old, the call gets
-// the next one, which join schedules if necessary.
+// join signs a call up for a shared read of id, and returns that read. The call needs fresh data, so it joins a running or
+// finished read only if the read started after the call began. Otherwise it joins a read that has yet to start, which join
+// schedules if necessary.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
