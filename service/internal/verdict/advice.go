@@ -40,16 +40,19 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// stepsAmong returns r's advice for a report with the given reasons. If several reasons have the same remedy, each offers
-// the --ignore flags of them all, so that the report can print that advice just once. If any reason advises stopping fewer
-// nodes, the advice offers no flags.
+// stepsAmong returns r's advice, adjusted to fit the other reasons in the same report.
 func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
 		return r.steps
 	}
+
+	// If the operator should stop fewer nodes anyway, don't offer any --ignore flag as a way to accept the risk.
 	if slices.ContainsFunc(reasons, Reason.stopsTooMany) {
 		return []string{choice{remedy: r.choice.remedy}.String()}
 	}
+
+	// Two reasons can have the same remedy but different --ignore flags. Give both the combined flags, so that their advice
+	// is identical and the report prints it only once.
 	alike := filter(reasons, func(other Reason) bool { return other.choice.remedy == r.choice.remedy })
 	flags := join(alike, " ", func(other Reason) string { return other.choice.flags })
 	return []string{choice{remedy: r.choice.remedy, flags: flags}.String()}

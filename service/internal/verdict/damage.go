@@ -49,10 +49,11 @@ func (d *damage) fails() bool {
 	return d.hasLeaderless() || slices.ContainsFunc(failing, func(t tally) bool { return t.partitions > 0 })
 }
 
-// IsOutage reports whether a partition is known to be failing, or the controller quorum or ZooKeeper is known to be down.
-// Failures that an --ignore flag has excluded don't count. The result is false if the verdict is Safe, or if the bootstrap
-// addresses lead to different clusters.
+// IsOutage reports whether coordsvc knows of a current failure: a partition that doesn't work, or a controller quorum or
+// ZooKeeper that is down. Failures that an --ignore flag excludes don't count.
 func (r *Report) IsOutage() bool {
+	// With a Safe verdict, any failure was ignored or doesn't matter to this check. If the bootstrap addresses lead to
+	// different clusters (Mixed), the facts may describe the wrong cluster.
 	if r.Verdict == Safe || r.facts.Mixed != nil {
 		return false
 	}

@@ -35,8 +35,8 @@ func (s *Stop) noteUnreadConfigs(topic *inspect.UserTopic) {
 	s.noConfigs[i].topics.add(topic.Name, s.maySee(topic.Name))
 }
 
-// needsConfigs reports whether it matters to the verdict that coordsvc could not read topic configs. cause says why it
-// could not. If brokers are to be stopped, it always matters. For `coordsvc is-whole`, it often doesn't (see
+// needsConfigs reports whether unreadable topic configs leave the verdict in doubt. The argument says why coordsvc could
+// not read them. The configs always matter if a broker stops, but the health check is-whole can often do without them (see
 // [inspect.Facts.HealthNeedsConfigs]).
 func (s *Stop) needsConfigs(cause inspect.Cause) bool {
 	if !s.whole {
@@ -281,13 +281,14 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	return gaps
 }
 
-// topicsWithGap returns the internal topics that matter to this stop and have a gap (an unchecked fact) of the given kind.
-// It also returns advice, and whether a retry may close all of these gaps. Gaps that a ZooKeeper outage caused don't
-// count, because the rule zooKeeperSilent reports that outage.
+// topicsWithGap returns the internal topics for which coordsvc could not check one kind of fact, such as
+// min.insync.replicas. It skips topics that don't matter to the verdict. The other results say what the operator should
+// do, and whether a retry may be enough for all these topics.
 func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string, waitingHelps bool) {
 	var causes []string
 	waitingHelps = true
 	for _, gap := range s.facts.Gaps {
+		// Skip checks that failed because ZooKeeper is down, since the rule zooKeeperSilent reports that outage.
 		if gap.Kind != kind || gap.Topic == nil || gap.Cause.ZooKeeper || !s.readsTopics() || s.ignored[gap.Topic.Name] {
 			continue
 		}

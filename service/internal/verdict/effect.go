@@ -92,10 +92,11 @@ func (s *Stop) removesInSync(p *placement) bool {
 	return slices.ContainsFunc(p.InSync, func(node int32) bool { return s.stops(node) && !slices.Contains(p.OnFailedDisk, node) })
 }
 
-// inSync reports whether a node counts as an in-sync replica of the partition. A dead broker stays in the ISR for a
-// moment, so with ZooKeeper, a broker that Metadata doesn't list is not counted. With KRaft, such a broker is counted
-// although it may be dead, because it may also just lack the listener that coordsvc uses.
+// inSync reports whether the node counts as an in-sync replica of p. Being in the ISR is not always enough, because a dead
+// broker stays there for a moment.
 func (s *Stop) inSync(p *placement, node int32) bool {
+	// Assume that a broker missing from Metadata is dead, but only with ZooKeeper. With KRaft, the broker may just lack the
+	// listener that coordsvc uses.
 	justDied := s.facts.Quorum.ZooKeeper && !s.runs(node)
 	return slices.Contains(p.InSync, node) && !justDied
 }
@@ -118,14 +119,14 @@ func (s *Stop) awaited(p *placement) []int32 {
 	})
 }
 
-// blocksMove reports whether a reassignment that adds a replica on node has to wait, because that broker is not running.
-// Only is-whole considers this, so the result is always false for ok-to-stop. A broker doesn't count if it is in
-// --ignore-broker, or if coordsvc could not check it.
+// blocksMove reports whether the given broker holds up a reassignment to it, because it is known not to be running. Only
+// the health check is-whole treats that as a problem, and only for brokers that are not in --ignore-broker.
 func (s *Stop) blocksMove(node int32) bool {
 	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
 
-// isGone reports whether the node is in --ignore-broker and its replica of p is down, out of sync or on a failed disk.
+// isGone reports whether to treat the node's replica of partition p as lost for good. Listing the node in --ignore-broker
+// is necessary but not enough, because a replica that still works is not lost.
 func (s *Stop) isGone(p *placement, node int32) bool {
 	serves := s.runs(node) && s.inSync(p, node) && !slices.Contains(p.OnFailedDisk, node)
 	return slices.Contains(s.IgnoreBrokers, node) && !serves

@@ -40,13 +40,15 @@ func (s *Stop) repairDisks(message string) *Reason {
 	}
 }
 
-// failedDisksOf returns the brokers whose failed disks keep p from recovering. Unless [Stop.awaitsLeader] is true for p,
-// it leaves out two kinds of brokers: those in --ignore-broker, and those that are stopping, because a disk repair
-// requires a stop anyway.
+// failedDisksOf returns the brokers on which a failed disk must be repaired before partition p can recover.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
+	// The partition needs a leader, so report every failed disk, even on a broker in --ignore-broker.
 	if s.awaitsLeader(p) {
 		return p.OnFailedDisk
 	}
+
+	// A failed disk is no reason to keep its own broker running, because the repair requires a stop anyway. So leave out the
+	// stopping brokers, as well as the ignored ones.
 	return filter(s.remaining(p.OnFailedDisk), func(node int32) bool { return !slices.Contains(s.IgnoreBrokers, node) })
 }
 

@@ -8,9 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ignorableBrokers returns the brokers to suggest for --ignore-broker in a Wait verdict. These are the stopped brokers
-// that the report blames. It reruns the rules that blamed them as if the flag were set, and returns nil if any of those
-// rules still fails.
+// ignorableBrokers returns the brokers to suggest for --ignore-broker when the verdict is Wait because they are down. It
+// returns nil if the flag would not help.
 func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 	var stopped partitions.Nodes
 	var caused []string
@@ -24,6 +23,7 @@ func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
 		return nil
 	}
 
+	// Test whether the flag would help: pretend that it is set, and rerun the rules that complained about these brokers.
 	judge := *r.Judge
 	judge.IgnoreBrokers = partitions.NodesOf(judge.IgnoreBrokers, stopped)
 	trial := judge.newStop(r.Nodes, r.whole)
@@ -62,16 +62,16 @@ func (s *Stop) awaitsLeader(p *placement) bool {
 	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.isGone(p, node) })
 }
 
-// noteIndispensable adds brokers to s.indispensable if p needs a leader (see [Stop.awaitsLeader]), and all the brokers to
-// start for p are in --ignore-broker. The advice then tells the operator to start these brokers despite the flag.
+// noteIndispensable handles a leaderless partition that only brokers in --ignore-broker can bring back (see
+// [Stop.awaitsLeader]). It adds these brokers to s.indispensable, so that the advice says to start them despite the flag.
 func (s *Stop) noteIndispensable(p *placement) {
 	if s.awaitsLeader(p) && partitions.NodesOf(p.ToStart()).Without(s.IgnoreBrokers) == nil {
 		s.indispensable = partitions.NodesOf(s.indispensable, p.ToStart())
 	}
 }
 
-// abandoned returns the brokers in --ignore-broker, except for those without which some partition can't get a leader. The
-// advice must not tell the operator to start an abandoned broker.
+// abandoned returns the brokers that the operator has given up on with --ignore-broker, so the advice must not say to
+// start them. A broker is left out if some partition needs it to get a leader again.
 func (s *Stop) abandoned() partitions.Nodes {
 	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
 }

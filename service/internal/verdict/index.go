@@ -103,9 +103,9 @@ func (s *resilientTopics) count(topic *inspect.UserTopic, clusterSize int) {
 
 func (s *Stop) usesIndex() bool { return s.byBroker != nil && len(s.Brokers) == 1 }
 
-// addResilientTopics counts the stopping broker's [resilientTopics] as checked. A topic is resilient if it can safely lose
-// any single broker. The method does nothing unless [Judge.IndexByBroker] has been called, exactly one broker stops, and
-// that broker is running.
+// addResilientTopics is a shortcut for stopping a single broker, and does nothing unless [Judge.IndexByBroker] has been
+// called. That method counts the topics that can safely lose any one broker. addResilientTopics adds those counts to
+// s.Topics, so that the partitions need not be checked one by one.
 func (s *Stop) addResilientTopics() {
 	if !s.usesIndex() || !s.runs(s.Brokers[0]) {
 		return
@@ -121,10 +121,9 @@ func (s *Stop) addResilientTopics() {
 	}
 }
 
-// concernedTopics yields the user topics that have a replica on a stopping broker, or all user topics for
-// the is-whole command. It skips the topics that [Stop.addResilientTopics] has already counted as safe. Each
-// topic comes with the partitions to check, which may include some that are not on a stopping broker. That
-// slice is valid only until the next iteration.
+// concernedTopics yields the user topics that the verdict still has to check, each with a slice of its partitions. For
+// ok-to-stop, these are the topics on a stopping broker that [Stop.addResilientTopics] has not already counted. The slice
+// is valid only until the next iteration, and may also include partitions on other brokers.
 func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {

@@ -38,8 +38,9 @@ type matcher struct {
 	having [utf8.RuneSelf][]nameSet
 	// ofLength[n] are the names with n characters.
 	ofLength []nameSet
-	// matching is scratch space for [matcher.match]. matching[n] holds the names that fit the pattern so far if its stars
-	// stand for n characters in total. For example, after "a*c", matching[2] holds the names that begin like "a??c".
+	// matching is scratch space in which [matcher.match] tracks the names that still fit the pattern. A star can stand for
+	// any number of characters, so there is one set for each total. After reading "a*c", matching[0] holds the names that
+	// begin like "ac", matching[1] like "a?c", and matching[2] like "a??c".
 	matching []nameSet
 }
 
@@ -105,8 +106,8 @@ func (b *matcher) match(pattern string) (found nameSet) {
 	return found
 }
 
-// stretch updates matching (see [matcher]) for a "*" in the pattern. A star can consume any number of characters, so a
-// name in matching[n] is added to all later elements.
+// stretch handles a "*" in the pattern. matching[n] holds the names that still fit if the stars so far stand for n
+// characters. The new star can add any number of characters, so each name is copied to all higher indexes.
 func stretch(matching []nameSet) {
 	var earlier nameSet
 	for n, names := range matching {
@@ -115,9 +116,9 @@ func stretch(matching []nameSet) {
 	}
 }
 
-// narrow applies one pattern character other than a star: it drops the names that don't fit this character from matching
-// (see [matcher]), and reports whether any name is left. having[n] holds the names that fit the character if the stars so
-// far have consumed n characters.
+// narrow handles a pattern character other than "*". It keeps only the names in matching whose next character fits, and
+// reports whether any name is left. having[n] holds the names that fit if the earlier stars stand for n characters. For
+// the "c" in "a*c", having[2] holds the names that begin like "???c".
 func narrow(matching, having []nameSet) bool {
 	var remaining nameSet
 	for n, names := range having[:len(matching)] {

@@ -34,21 +34,23 @@ func (s *Stop) votersLeft() int {
 	return len(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.Nodes).Without(s.LaggingVoters()))
 }
 
-// skipsQuorum reports whether --ignore-quorum is set and takes effect. The flag allows a stop even if the stop would break
-// the controller quorum, or if coordsvc can't read the quorum. While the quorum is known to be down, the flag applies only
-// to stopping dedicated controllers, because Kafka can't move leaders off a broker without a quorum.
+// skipsQuorum reports whether --ignore-quorum is set and takes effect. With that flag, the operator accepts that the stop
+// may break the controller quorum, or that coordsvc can't read the quorum.
 func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
 
 func (s *Stop) maySkipQuorum() bool {
 	works, known := s.facts.Quorum.Works()
 	isDown := known && !works
+
+	// Kafka can't move leaders off a broker while the quorum is down, so --ignore-quorum can't permit stopping a broker
+	// then. The flag still works for dedicated controllers, which host no partitions.
 	return !isDown || !s.readsTopics()
 }
 
-// lostMajority returns a reason if the quorum still has a leader but has lost its majority. Kafka then can't move
-// partition leaders, so --ignore-quorum doesn't allow a broker to stop. Dedicated controllers host no partitions, and may
-// still stop (see [Stop.skipsQuorum]). Call lostMajority only if --ignore-quorum is set.
+// lostMajority returns a reason if the quorum still has a leader but has already lost its majority. Kafka then can't move
+// partition leaders, so even --ignore-quorum doesn't allow a broker to stop. Call lostMajority only if that flag is set.
 func (s *Stop) lostMajority() *Reason {
+	// skipsQuorum is true if the quorum works, and also if only dedicated controllers stop, since they host no partitions.
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
 	}
@@ -57,10 +59,10 @@ func (s *Stop) lostMajority() *Reason {
 	return r
 }
 
-// noMajority returns a reason if the up-to-date voters that keep running would not be a majority. This applies even if no
-// voter stops, because Kafka needs that majority to move partition leaders. With --ignore-quorum, noMajority checks only
-// [Stop.lostMajority].
+// noMajority returns a reason if the controller quorum would lack a majority of up-to-date voters after the stop. Kafka
+// needs that majority to move partition leaders, so the rule applies even if no voter stops.
 func noMajority(s *Stop) *Reason {
+	// With --ignore-quorum, the stop may break the quorum. Check only whether the majority is already lost.
 	if s.IgnoreQuorum {
 		return s.lostMajority()
 	}

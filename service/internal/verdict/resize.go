@@ -8,11 +8,10 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// resizes returns the results of checking whether the partition counts of the internal topics have changed. It returns nil
-// with --ignore-partition-count, or if only dedicated controllers stop. The flag --ignore-topic doesn't skip this check.
-// With that flag, the operator accepts only a temporary outage, but restarting a broker after the count has changed loses
-// offsets or transaction state.
+// resizes returns what coordsvc has found out about changes to the partition counts of the internal topics. Restarting a
+// broker after such a change loses offsets or transaction state. The result is nil if the verdict doesn't need this check.
 func (s *Stop) resizes() []inspect.Resize {
+	// --ignore-topic deliberately has no effect here. It accepts a temporary outage of a topic, not a loss of data.
 	if s.IgnorePartitionCount || !s.readsTopics() {
 		return nil
 	}
@@ -54,9 +53,9 @@ func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 	return gaps
 }
 
-// isDoubt reports whether the failure to check a topic's partition count is a [doubt]. Only failures that the operator can
-// fix, by trying again or by granting an ACL, are doubts. The other failures are permanent, and would clutter the message
-// of every verdict.
+// isDoubt reports whether the verdict should mention that coordsvc could not check a topic's partition count. A mention is
+// useful only if the operator can fix the cause, by trying again or by granting an ACL. Other causes are permanent, and
+// would clutter the message of every verdict.
 func isDoubt(gap inspect.Gap) bool {
 	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
 }

@@ -213,8 +213,8 @@ func (r Reason) urgency() int {
 	}
 }
 
-// action returns what the operator should do next. It normally takes the action from the argument "lead", which is the
-// Reason that the headline names. If that problem will go away by itself, action may pick a Reason that won't.
+// action returns the summary's sentences on what the operator should do next. They normally address the given Reason,
+// which is the problem that the headline names.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {
@@ -222,6 +222,7 @@ func (r *Report) action(lead Reason) string {
 		return lead.action + " " + r.goOnWithout(english.Form(len(r.ignorable), "it", "them"))
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
 		return lead.action
+	// The headline's problem will go away by itself, so advise on a problem that needs the operator instead.
 	case lead.WaitingHelps:
 		lead = lasting[0]
 	}

@@ -73,9 +73,9 @@ type Reason struct {
 	Brokers      []int32
 	WaitingHelps bool
 
-	// isFault is true if this Reason describes a real problem in Kafka. It is false if coordsvc merely could
-	// not check something. Only rules with the verdict Unknown need to set isFault, because [Reason.complete]
-	// sets it for all other rules.
+	// isFault is true for a real problem in Kafka, and false if coordsvc merely could not check something. A Reason with the
+	// verdict Unknown can be either, so the rule that creates it must decide. For all other verdicts, [Reason.complete] sets
+	// isFault to true.
 	isFault bool
 	// covers reports whether Reason.action already says what to do about a gap (a fact that coordsvc could not check). If
 	// so, the gap need not be shown separately. This field may be nil.
@@ -131,8 +131,8 @@ type Report struct {
 	// WaitingHelps reports that there is at least one reason, and that waiting can resolve every reason.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	// Gaps lists the facts that coordsvc could not check. NotChecked lists only the unchecked facts that could hide a
-	// problem and yet don't make the verdict Unknown.
+	// Gaps lists all the facts that coordsvc could not check. NotChecked is the subset that the message mentions as a
+	// caveat. Those facts could hide a problem, but coordsvc gives its verdict without them.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
 
@@ -149,8 +149,9 @@ func (j *Judge) Stop(nodes []int32) *Report {
 	return j.newStop(nodes, false).report(stopRules)
 }
 
-// Whole reports on the cluster's health, for the is-whole command. Its verdict is never NotSafe. It also checks that the
-// given nodes are running. absentHosts are hosts that should be running too, but match no running node.
+// Whole checks whether the cluster is healthy, for the is-whole command. Nothing is being stopped, so the verdict is never
+// NotSafe. The arguments add expectations: each given node must be running, and each host in absentHosts is reported as
+// having no running broker.
 func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 	s := j.newStop(nil, true)
 	s.expected, s.absentHosts = distinct(nodes), absentHosts
@@ -226,9 +227,9 @@ func (r *Report) decide() {
 	r.Advice = joinSteps(steps...)
 }
 
-// leading returns the reasons to name in the report's message. It prefers faults (real problems in Kafka), because they
-// tell the operator more than a check that coordsvc could not make. The result is the faults with the worst verdict, or
-// all reasons if there is no fault.
+// leading picks the reasons that the report's message names. A real problem in Kafka tells the operator more
+// than a check that coordsvc could not make. So the result is the most severe of the real problems, or all
+// reasons if there is no real problem.
 func (r *Report) leading() []Reason {
 	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if faults == nil {

@@ -13,7 +13,8 @@ import (
 func (s *Stop) warnings(verdict Verdict) (list []string) {
 	active, known := s.facts.ActiveController()
 	needsRepair := slices.Contains(s.facts.Hosts.FailedDisks, active)
-	// "Restart it last" would distract from more urgent advice if the stop is not safe, or if the node has a failed disk.
+	// Suggest restarting the active controller last, but only if the stop is safe and the node's disks work. Otherwise this
+	// tip would distract from more urgent advice.
 	if known && s.stops(active) && !needsRepair && verdict == Safe {
 		name := english.Nodes([]int32{active}, filter(s.Controllers, func(node int32) bool { return node == active }))
 		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that the controller fails over only once.")
@@ -53,8 +54,9 @@ func (s *Stop) withoutListener() partitions.Nodes {
 	return s.in(partitions.BrokerNotChecked).Without(s.facts.Brokers)
 }
 
-// assumedControllers warns if the caller has named a node that coordsvc only assumes to be a controller. Such a node
-// observes the quorum, and Kafka doesn't list it as a broker. A new broker looks the same until it has registered.
+// assumedControllers warns that coordsvc may have mistaken a new broker for a controller. Until a broker has registered,
+// it looks like a non-voting controller: both fetch the quorum's metadata log, and neither is listed as a broker. The
+// warning covers only nodes that the caller has named.
 func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	named := partitions.NodesOf(s.expected).Without(s.IgnoreBrokers)
 	if verdict == Safe { // a wrong guess about a stopping node is dangerous only if the verdict is Safe
@@ -70,8 +72,8 @@ func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
 	return list
 }
 
-// failuresElsewhere returns warnings about internal topic partitions that are already failing. It covers only the
-// partitions that the stop doesn't affect, because they have no replica on a stopping broker.
+// failuresElsewhere warns about internal topic partitions that are already failing, but have no replica on a stopping
+// broker. The stop doesn't affect those partitions.
 func (s *Stop) failuresElsewhere() (list []string) {
 	for t := range s.facts.Topics {
 		topic := &s.facts.Topics[t]
