@@ -26,21 +26,20 @@
 //
 // Out of ten seeds:
 //
-//   - In two, Kafka has up to two faults, such as a dead broker, a failed disk or a lost quorum.
-//   - In two, Kafka has a fault, but can usually spare a broker. The drill also tells coordsvc to ignore the faulty broker.
-//   - In one, the only dedicated controller is dead, alone or with a broker.
-//   - In one, a broker's request handlers are stuck. The service must raise the alert within a minute.
-//   - In one, a broker answers OffsetFetch late, often while another is dead.
-//   - In one, a broker is still loading its logs.
-//   - In two, Kafka is healthy, but coordsvc has a slow link, a lost or late response, or connections that are reset or
-//     silently dropped. In some of these states, topics are being created and reassigned instead.
+//   - Two seeds cause a random outage, such as a dead broker, a failed disk or a lost quorum. Faults may come in pairs.
+//   - Two seeds cause a fault that usually still allows a broker to stop. The drill also tells coordsvc to ignore the
+//     faulty broker.
+//   - One seed kills the only dedicated controller, alone or with a broker.
+//   - One seed blocks a broker's request handlers. The service must raise the alert within a minute.
+//   - One seed makes a broker answer OffsetFetch late, often while another broker is dead.
+//   - One seed keeps a broker loading its logs.
+//   - Two seeds leave Kafka healthy. They either create and reassign topics, or disturb coordsvc's connections with a
+//     slow link, lost or late responses, resets or silent drops.
 //
-// Six out of sixty seeds get a transient fault instead of a state from the first two items of this list. For each Kafka
-// version, one seed kills a broker and restarts it at once, and another pauses a broker until its session expires.
-// Afterward, the drill keeps one of that broker's replicas out of sync for a while. It polls ok-to-stop and is-whole the
-// whole time, on the command line and over REST. Proxies between coordsvc and Kafka accept connections even while the
-// broker is down. They also hold back the ListGroups responses of four extra calls, so that these calls begin before the
-// fault and end after the broker is back.
+// Six out of sixty seeds get a transient fault instead: a broker is killed and restarted at once, or paused until its
+// session expires. The drill then keeps one of that broker's replicas out of sync for a while, and polls ok-to-stop and
+// is-whole throughout. To expose answers from an outdated ISR, proxies also stall a few extra calls from before the fault
+// until the broker is back.
 //
 // After the drill has repaired the faults, coordsvc must recover within two minutes. After a fault that leaves Kafka
 // healthy, such as a slow link, the limit is one minute.
@@ -66,7 +65,7 @@
 // brokers agree that only the leader is in sync. The first second of that state is exempt, because the ISR may shrink
 // while coordsvc's answer is on its way.
 //
-// A repetition of a transient fault counts only if it could have caught a wrong answer. That requires both of these:
-//   - Each polled command answered SAFE or "healthy" before the fault, and again after the repair.
-//   - Each call whose ListGroups response was held back ended at a time when SAFE or "healthy" would have been wrong.
+// With unlucky timing, a transient fault tests nothing. So a repetition counts toward REPEATS only if both of these hold:
+//   - The polled commands answered SAFE or "healthy" before the fault, and again after the repair.
+//   - The calls that the drill stalled on purpose all ended after that first second, while only the leader was in sync.
 package drill
