@@ -36,8 +36,9 @@ func TestLookupsOnlyModeNeedsACLsIfThePartitionsMetricIsEnabled(t *testing.T) {
 	})
 }
 
-// ListBrokers must find out that Kafka has no authorizer, even right after a metrics scrape. The scrape just assumes that
-// ACLs may hide topics, because asking with DescribeAcls could make the broker log a denial.
+// A metrics scrape assumes that ACLs may hide topics, because checking with DescribeAcls could make the
+// broker log a denial. A ListBrokers call right afterward must not reuse that assumption. The call must find
+// out that Kafka has no authorizer.
 func TestListBrokersDoesNotSuggestAnACLWhenKafkaHasNoAuthorizer(t *testing.T) {
 	simulate(t, func(t *testing.T, n network) {
 		i := n.startLookupsOnly(t)

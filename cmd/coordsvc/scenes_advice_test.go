@@ -65,9 +65,8 @@ func (s *stage) verdict(t *testing.T, command string) gateAnswer {
 	return answer
 }
 
-// requireSuggestedFlagsWork checks the --ignore flags that an answer suggests, by rerunning the command with one flag at a
-// time. If the advice of a reason mentions the flag, that reason must be absent from the new answer. With --ignore-broker,
-// the reasons that list brokers must be absent too.
+// requireSuggestedFlagsWork checks that following the advice in an answer helps. It reruns the command with each suggested
+// --ignore flag in turn, and requires the new answer to report fewer problems.
 func (s *stage) requireSuggestedFlagsWork(t *testing.T, command string, answer gateAnswer) {
 	for _, flag := range offeredFlag.FindAllString(answer.GetAdvice()+" "+answer.GetSummary().GetAction(), -1) {
 		var remaining []string
@@ -77,6 +76,8 @@ func (s *stage) requireSuggestedFlagsWork(t *testing.T, command string, answer g
 
 		require.Less(t, len(remaining), len(answer.GetReasons()), "%s %s", command, flag)
 		for _, reason := range answer.GetReasons() {
+			// A flag must remove each problem for which it was suggested. --ignore-broker must also remove every problem that
+			// lists brokers.
 			isForBrokers := strings.HasPrefix(flag, "--ignore-broker") && reason.GetBrokers() != nil
 			if isForBrokers || strings.Contains(reason.GetAdvice(), flag) {
 				require.NotContains(t, remaining, reason.GetName(), "%s %s", command, flag)

@@ -55,9 +55,9 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 	return r
 }
 
-// faultDuration is how long [playService] keeps a fault active. It is longer than the commands need in total, so runs with
-// and without a fault take equally long. Their results could otherwise differ, because coordsvc reports some problems,
-// such as a wrong address, only after a while.
+// faultDuration is how long [playService] keeps a fault active. playService waits this long even without a fault, so the
+// value must exceed the time that the commands need. Its runs must take equally long to be comparable, because coordsvc
+// reports problems such as a wrong address only after a while.
 const faultDuration = 35 * time.Second
 
 // playService starts a service, and injects the fault once the service has run for the given time. It runs all commands
@@ -87,8 +87,8 @@ func playService(t *testing.T, scene string, age time.Duration, f fault) (r swee
 	return r
 }
 
-// A sweepTarget is what the sweep injects a fault into: either a single command or a long-running service. Its scene names
-// the state of the simulated cluster.
+// A sweepTarget says what the sweep runs while the network to Kafka is faulty: a single command, or a long-running
+// service. The field "scene" names the state of the simulated cluster.
 type sweepTarget struct {
 	scene   string
 	command string        // "" for a service
@@ -111,8 +111,8 @@ func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
 	return playCommand(t, target.scene, target.command, f)
 }
 
-// drawTargets assigns each run of TestSweep to a random [sweepTarget]. It returns one random number per run, grouped by
-// target. TestSweep uses a target's first number as the seed for choosing its faults.
+// drawTargets randomly chooses the targets for TestSweep, and how often to run each one. The length of a target's slice is
+// its number of runs. The elements are random, and only the first is used, as the seed for choosing the faults.
 func drawTargets() map[sweepTarget][]int {
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // favor unevenScenes, where one failed request can hide the problem
