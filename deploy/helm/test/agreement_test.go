@@ -152,7 +152,8 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 	refused := map[string]string{} // a rejected config for each of coordsvc's error messages
 	for _, s := range tableSettings() {
 		for _, settings := range casesFor(t, service, s) {
-			// Use only configs with exactly one error, because a second error could hide a check that the chart lacks.
+			// Use only configs with exactly one error. With two errors, the chart could miss one and still pass the test by
+			// rejecting the other.
 			if mistakes := service.mistakes(t, settings); len(mistakes) == 1 {
 				refused[variableDetails.ReplaceAllString(mistakes[0], "")] = settings
 			}
@@ -198,9 +199,9 @@ func TestChartRejectsTheSettingsThatCoordsvcRejects(t *testing.T) {
 // parentheses. A test removes these details, so that it checks each mistake only once.
 var variableDetails = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
 
-// The test renders two kinds of valid configs: a few handwritten ones with unusual values, and generated
-// ones with many settings. Each generated config starts as an entry of [bases], and gets every non-secret
-// setting that coordsvc lets the test add.
+// The chart must render valid configs, both handwritten ones with unusual values and generated ones with
+// many settings. To generate a config, the test adds non-secret settings to an entry of [bases], and keeps
+// each one that leaves the config valid.
 func TestChartAcceptsNonSecretSettingsThatCoordsvcAccepts(t *testing.T) {
 	service := configLoader(t.TempDir())
 	cases := []string{
