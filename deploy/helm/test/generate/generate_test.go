@@ -279,7 +279,8 @@ func TestChartSchemaGivesValuesADescriptionAndAType(t *testing.T) {
 			member := members[name].(object)
 			require.NotEmpty(t, member["description"], "%s.%s", at, name)
 			require.True(t, member["type"] != nil || member["$ref"] != nil, "%s.%s has no type", at, name)
-			// A value with a default, such as securityContext, is described as a whole, so don't check its fields.
+			// Check nested fields only if the value has no default. For a value with a default, such as securityContext, the
+			// schema has one description that covers all fields.
 			if member["default"] == nil {
 				walk(at+"."+name, member)
 			}
