@@ -163,8 +163,8 @@ func TestDenialMessageStaysShortWithHugeKeysAndCallerNames(t *testing.T) {
 	require.NoError(t, (&Authenticator{}).Authorize(Caller{}, "", group, []string{"x"}), "without a policy, everything is allowed")
 }
 
-// FuzzPolicy parses arbitrary policy files. If a file is accepted, each of its rules must have callers and key prefixes.
-// The policy must also deny a caller who has no name, or who has not been granted any key prefix.
+// FuzzPolicy parses arbitrary policy files. In a file that parses, every rule must have callers and key prefixes. A caller
+// without a name must be denied, and so must a caller to whom no rule applies.
 func FuzzPolicy(f *testing.F) {
 	f.Add(goodPolicy, "token:payments", "payments-a")
 	f.Add("rules: [{callers: ['*'], prefixes: ['']}]", "jwt:x", "")
