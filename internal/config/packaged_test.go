@@ -43,7 +43,8 @@ func TestPackagedFileDocumentation(t *testing.T) {
 					continue // this line is a setting with the same name in another section
 				}
 				given++
-				// A setting without a default may be invalid on its own, such as a key file without a certificate file.
+				// Expect a successful load only for a setting with a default. Other settings may need a second one, as
+				// kafka.tls.key-file needs kafka.tls.cert-file.
 				if s.Default != "" {
 					require.NoError(t, err)
 					require.Equal(t, Defaults(), loaded.Settings, "the commented-out value must be the default")
