@@ -92,8 +92,8 @@ func (r reply) findAll(pattern string) (found []string) {
 	return found
 }
 
-// requireText checks that the page contains the texts in the given order. It also checks the reply's status, unless the
-// console began to send the page while it was still waiting for Kafka.
+// requireText checks that the page contains the texts in the given order. Unless the page was slow, it also checks the
+// HTTP status.
 func (r reply) requireText(t *testing.T, status int, texts ...string) {
 	t.Helper()
 	rest := r.text()
