@@ -432,8 +432,9 @@ func TestStalledRequestBodyTimesOut(t *testing.T) {
 		requireStatus(t, got, "REQUEST_TOO_SLOW", "within 500ms")
 	}
 
-	// The server refuses these requests without reading their bodies, which never arrive in full. Before it sends the
-	// refusal, net/http waits for the rest of the body to discard it. The header timeout must end that wait.
+	// These requests are refused because of their headers, and their bodies never arrive in full. net/http tries to drain
+	// such a body before it sends the refusal, and must not wait forever. The server prevents that by reusing its header
+	// timeout as the read deadline.
 	for head, refusal := range map[string]string{
 		"POST /nothing HTTP/1.1\r\n":                                          "NOT_FOUND",
 		"POST /v1/coordinators:find HTTP/1.1\r\nContent-Type: text/plain\r\n": "UNSUPPORTED_MEDIA_TYPE",
