@@ -15,11 +15,12 @@ import (
 
 // dialsInASecond returns how many TCP dials to addr are allowed within any second. The limit has three parts:
 //
-//   - Each connection that the pool may open gets 15 dials, because the pool can open them concurrently. The backoff
-//     (at least 80, 160, 320 and 640 ms) allows five attempts, and each attempt dials up to three times to negotiate
+//   - 5*3 dials for each connection that the pool may open, since connections can be opened concurrently. The backoff
+//     (at least 80, 160, 320 and 640 ms) allows 5 attempts in a second. Each attempt may need 3 dials to negotiate
 //     API versions.
-//   - The pool may replace every lookup connection that was closed in the last second. The argument "lost" counts them.
-//   - Another 15 dials replace connections that fail during metadata refreshes and pings.
+//   - The dials to replace the lookup connections that were closed in the last second. The last argument is the number
+//     of those connections.
+//   - Another 15 dials, to replace connections that fail during metadata refreshes and pings.
 func (p *plan) dialsInASecond(addr string, lost int) int {
 	each := 1
 	if b := p.brokerAt(addr); b != nil && (b.generation == resetsNewer || b.generation == closes || b.generation == neverSays) {
@@ -38,7 +39,8 @@ func (p *plan) connectionsAtOnce(addr string, now time.Duration) int {
 		connections++
 	}
 
-	// To negotiate API versions, the pool may dial a third time while two unanswered connections are still open.
+	// While the pool sets up one connection, it may have three open. If a broker ignores ApiVersions, the pool tries two
+	// fallbacks on new connections, and keeps the earlier ones open in case a response arrives late.
 	return 3 * connections
 }
 
@@ -171,8 +173,8 @@ func (l *link) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// noFrames marks a connection as unusable because it received bytes that aren't a Kafka frame. Later responses can't be
-// counted.
+// noFrames is the reason given when a connection is unusable because it received bytes that aren't a Kafka frame. After
+// such bytes, there is no way to tell where the next response begins.
 const noFrames = "bytes that are no frame came on it"
 
 // givenUp marks a connection as unusable because the client stopped waiting for a response.

@@ -25,8 +25,8 @@ type plan struct {
 	advertised advertised
 	closeAt    time.Duration // when the Finder is closed during the run; 0 means after the last call
 	malformed  bool          // calls may have malformed keys, which fail the whole request
-	// added is the number of extra partitions that Metadata reports per topic from addedAt on. No key maps to them, as in
-	// Kafka, where brokers keep using the old partition count until they restart.
+	// added is how many partitions each topic gains in Metadata responses at the time addedAt. No key maps to the new
+	// partitions, because real brokers also keep using the old partition count until they restart.
 	added   int
 	addedAt time.Duration
 
@@ -152,8 +152,8 @@ func newPlan(seed uint64) *plan {
 	return p
 }
 
-// authorizers chooses which brokers have no authorizer, how keys map to partitions, and whether Metadata reports extra
-// partitions. Pass a separate random source, so that these choices don't affect the rest of the plan.
+// authorizers chooses which brokers run without an authorizer, which lets the Finder share results among the keys of a
+// partition. Pass a separate random source, so that the choices made here don't affect the rest of the plan.
 func (p *plan) authorizers(r *rand.Rand) {
 	if p.malformed || odds(r, 0.4) {
 		return
@@ -162,6 +162,9 @@ func (p *plan) authorizers(r *rand.Rand) {
 	for _, b := range p.brokers {
 		b.open = all || odds(r, 0.5)
 	}
+
+	// To share results, the Finder must compute each key's partition. Sometimes mislead it, with a hash function other than
+	// Java's or with extra partitions in Metadata.
 	p.truth.java = odds(r, 0.8)
 	if odds(r, 0.2) {
 		p.added, p.addedAt = 1+r.IntN(6), between(r, 0, p.faultsEnd)
