@@ -66,9 +66,9 @@ func TestAppendingToADecodedSliceDoesNotOverwriteAnotherSlice(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// To save allocations, the decoder cuts many short slices out of one larger block. The test checks how much room is left
-// in a new block. There must be none before minSharedElements elements have been decoded. After that, a block holds a
-// quarter as many elements as have been decoded, but no more than the rest of the message can fill.
+// To save allocations, the decoder allocates spare elements for later slices, but only in a large message. For example,
+// after 400 decoded elements it allocates 100 more, so a slice of one leaves 99 spare. It allocates fewer if the rest of
+// the message is too short to fill them.
 func TestDecoderLimitsPreallocationByElementsDecodedAndBytesRemaining(t *testing.T) {
 	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
 		"small message":       {minSharedElements - 1, 4000, 0},

@@ -837,9 +837,12 @@ func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 	case err == nil && theirErr == nil:
 		require.Equal(t, fromKmsg(theirs, layout), ours)
 	case err == nil:
-		// kafkawire accepts some responses that kmsg rejects: it allows a null host and a missing throttle time, and it
-		// skips the features in the tagged fields. Once kafkawire has encoded such a response again, kmsg must accept it.
+		// Only kafkawire has accepted the input, which is allowed for responses but not for requests. For
+		// example, kafkawire tolerates a null host and a missing throttle time, and doesn't parse the tagged
+		// fields that list a broker's features.
 		require.True(t, m.response, "kafkawire accepts a request that kmsg rejects: %v", theirErr)
+
+		// Encoding the response again must produce bytes that kmsg accepts.
 		again, err := ours.Encode(nil, v)
 		require.NoError(t, err)
 		require.NoError(t, theirs.ReadFrom(again))
