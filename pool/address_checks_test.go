@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// withResolver replaces the pool's DNS resolver with lookup. Dialing the unresolved address "kafka:9092" also calls
-// lookup, but always goes to 10.0.0.1.
+// withResolver replaces the pool's DNS resolver with lookup. A real dialer resolves host names too, so a dial to
+// "kafka:9092" also calls lookup, to incur the same delay. That dial then connects to 10.0.0.1, whatever lookup returns.
 func withResolver(network *kafkatest.Network, lookup func(context.Context) []string) func(*Config) {
 	return func(cfg *Config) {
 		cfg.Dial = func(ctx context.Context, n, addr string) (net.Conn, error) {

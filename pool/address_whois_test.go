@@ -92,8 +92,8 @@ func TestAddressLeadingToTheWrongBrokerIsDetectedWithoutDescribeConfigs(t *testi
 }
 
 func TestCoordinatorChangesAreNotMistakenForAWrongBrokerAddress(t *testing.T) {
-	// keeps makes broker 1 answer OffsetFetch for broker 2's groups, as if they had just moved to broker 2 and broker 1 had
-	// not noticed yet. The pool could then mistake broker 1 for broker 2.
+	// Simulate groups that have just moved from broker 1 to broker 2. Broker 1 has not noticed yet, and still answers
+	// OffsetFetch for them, so the pool could mistake it for broker 2.
 	keeps := func(node, coordinator int32) kafkawire.ErrorCode { return serveOwnGroups(node+1, coordinator) }
 	for name, code := range map[string]func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode{
 		"leaders move": func(age time.Duration, node, coordinator int32) kafkawire.ErrorCode {

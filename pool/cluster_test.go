@@ -198,7 +198,8 @@ func TestAcquirePrefersTheBrokerWithTheFewestConnectionsInUse(t *testing.T) {
 			require.Equal(t, 4, s.Open())
 		}
 
-		// Give each broker an idle connection, but leave three in use at brokers 1 and 2, and none at broker 3.
+		// Each broker has four connections in use. Release one at broker 1, one at broker 2, and all four at broker 3, which
+		// is then the least busy.
 		leases[stubs[0].Addr()][0].Release()
 		leases[stubs[1].Addr()][0].Release()
 		for _, lease := range leases[stubs[2].Addr()] {

@@ -454,8 +454,9 @@ type badDecoder struct {
 
 func (badDecoder) Decode([]byte, kafkawire.Version) error { panic("no answer is expected here") }
 
-// An expiringConn is a connection that cancels a context in the middle of a SetDeadline call, just before the deadline is
-// set. It does so in the nth call after the test has set the field "end" to the context's cancel function.
+// An expiringConn lets a test cancel a context at the worst moment: inside SetDeadline, just before the new deadline is
+// set. The test stores the cancel function in the field "end". From then on, each SetDeadline call counts down the field
+// n, and the call that reaches 0 cancels the context.
 type expiringConn struct {
 	net.Conn
 	end     func()

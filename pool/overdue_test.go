@@ -209,9 +209,8 @@ func TestZooKeeperOutageSuspendsBackgroundRequestsUntilAUserRequestSucceeds(t *t
 	})
 }
 
-// A connection is lost while its request is waiting for ZooKeeper. The pool then assumes that ZooKeeper is down, and
-// refuses background requests (see [OneHandler]) that need it. A response with a topic's configs ends that assumption. An
-// empty response or an error for the topic doesn't, because a broker can send those without asking ZooKeeper.
+// A broker can answer DescribeConfigs without asking ZooKeeper, by returning no topic or an error for the topic. So after
+// a ZooKeeper outage, only a response with a topic's configs may convince the pool that ZooKeeper is back.
 func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T) {
 	for name, resources := range map[string][]kafkawire.DescribedConfigs{
 		"no topic":        nil,
@@ -227,6 +226,8 @@ func TestPoolAssumesZooKeeperIsDownUntilABrokerReturnsTopicConfigs(t *testing.T)
 				o.hold(o.stubs[1], &kafkawire.DescribeConfigsResponse{Resources: resources})
 				require.NoError(t, o.describeConfigs(t.Context(), 1))
 				require.True(t, o.WaitsForZooKeeper())
+
+				// With a OneHandler context, the pool refuses the request as long as ZooKeeper seems to be down.
 				requireOverdue(t, o.describeConfigs(OneHandler(t.Context()), 2), "its connection was lost")
 
 				require.NoError(t, o.describeConfigs(t.Context(), 2))

@@ -246,7 +246,7 @@ func TestErrorForADisconnectDuringSASLSaysTheCredentialsAreProbablyWrong(t *test
 	})
 }
 
-// First the listener doesn't use SASL, and then the broker doesn't support the SaslHandshake API at all.
+// The test covers two cases: a listener that doesn't use SASL, and a broker that lacks the SaslHandshake API.
 func TestLoginErrorExplainsThatTheBrokerDoesNotSupportSASL(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})

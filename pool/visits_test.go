@@ -206,9 +206,9 @@ func TestPoolDetectsASwitchToAnotherClusterEvenWithManySlowBootstrapAddresses(t 
 	})
 }
 
-// The pool reports a move to another cluster only if no bootstrap address still leads to its own cluster (east). Here "a"
-// has moved to west, and connections to "b" cycle through a timeout, west and east. Reaching west once doesn't prove that
-// "b" has moved too, and the timeout before it must not count as confirmation. So the pool must report no problem.
+// One response from another cluster doesn't prove that a bootstrap address has moved, even if the check before it timed
+// out. Here address "a" really has moved, but "b" still reaches the pool's own cluster on every third connection. The pool
+// reports a move only if no address still leads to its own cluster, so it must report no problem.
 func TestPoolStaysReadyIfABootstrapAddressTimesOutThenGivesAWrongClusterIDOnce(t *testing.T) {
 	withMovingNames(t, func(t *testing.T, m *movingNames) {
 		m.point("a", eastAddr)
@@ -216,6 +216,8 @@ func TestPoolStaysReadyIfABootstrapAddressTimesOutThenGivesAWrongClusterIDOnce(t
 		m.startPool(t)
 
 		m.point("a", westAddr)
+
+		// In turn, connections to "b" time out, reach the other cluster (west), and reach the pool's own cluster (east).
 		m.point("b", dropsAddr, westAddr, eastAddr)
 		m.requireNoProblemFor(t, 3*time.Minute)
 	})
@@ -309,8 +311,8 @@ func TestPoolIgnoresAStaleBrokerListWhenItRechecksABootstrapAddress(t *testing.T
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
-		// Wait until the pool has closed its first connections to the bootstrap addresses. Otherwise a ping on one of them
-		// could hide a bug, by replacing a wrongly stored stale broker list with the current list.
+		// Wait until the pool has closed its first connections to the bootstrap addresses. A ping on such a connection fetches
+		// the current broker list, so the test could pass even if the pool had stored the stale list.
 		time.Sleep(4 * time.Minute)
 
 		m.west.SetClusterID("id-east")
