@@ -82,8 +82,8 @@ func TestNewLookupDoesNotReuseTheLateResponseToAnEarlierLookup(t *testing.T) {
 				time.Sleep(2700 * time.Millisecond) // by now the Finder wants to resend the key, but the only connection is busy
 				require.Len(t, r.lookups(), 1)
 
-				// Both calls will wait for the same key, and the first call must get the old response (node 7). Delay the new
-				// response by 1 ms, so that the old one reaches the first call earlier.
+				// The call in the goroutine is waiting for its slow response (node 7), but would also accept the response to the
+				// next request. Delay that next response by 1 ms, so that it can't overtake the slow one.
 				r.onLookup(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.requireFound(results)

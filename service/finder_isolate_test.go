@@ -63,8 +63,9 @@ func TestKeyThatBrokersNeverAnswerDoesNotFailConcurrentLookups(t *testing.T) {
 func TestKeysThatBrokersNeverAnswerDoNotFailTheRestOfALookup(t *testing.T) {
 	for _, bad := range badKeyReactions {
 		for _, c := range []struct{ keys, bad int }{{64, 1}, {64, 3}, {64, 8}, {5000, 2}} {
-			// Skip this case, because it can't finish within the call's 5 s. The Finder would retry the 64 keys in 8 batches,
-			// one at a time. Each batch would contain a bad key, and so would have to time out.
+			// Skip this case, because it can't finish within the call's 5 s. The Finder retries failing keys in smaller batches,
+			// one batch at a time: here, 8 batches of 8 keys. The test makes every eighth key bad, so each of those batches
+			// would have to time out.
 			if c.bad == 8 && bad.name == "silent" {
 				continue
 			}
@@ -190,9 +191,8 @@ func TestLookupFailsPromptlyIfBrokersAnswerWithHTTPAfterAReconnect(t *testing.T)
 	})
 }
 
-// After two closed connections, the Finder suspects that a key is the cause, and retries with a short timeout. Here the
-// keys are fine and the brokers are just slow, so the Finder must still find all keys. In half of the cases, the first
-// retry gets a quick response, which hides that the brokers are slow.
+// Two closed connections make the Finder suspect a bad key, so it retries with a short timeout. Here the keys are fine,
+// but the brokers are too slow for that timeout. The Finder must still find all keys.
 func TestLookupSucceedsIfBrokersCloseTwoConnectionsAndThenRespondSlowly(t *testing.T) {
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, takes := range []time.Duration{300 * time.Millisecond, 1500 * time.Millisecond} {
@@ -204,6 +204,8 @@ func TestLookupSucceedsIfBrokersCloseTwoConnectionsAndThenRespondSlowly(t *testi
 							switch n := seen.Add(1); {
 							case n <= 2:
 								kafkatest.Hangup(q)
+							// If quick is 1, the third request gets a prompt response, which misleads the Finder into keeping its
+							// timeout short.
 							case n <= 2+quick:
 								kafkatest.Default(q)
 							default:
@@ -237,9 +239,9 @@ func TestLateResponseForAKeyDoesNotSlowDownItsNextLookup(t *testing.T) {
 	}
 }
 
-// The first broker sends an invalid response after 1.5 s, and the second stays silent. After two such failures, the Finder
-// suspects the key, and normally gives the next broker only 0.25 s. But the first response showed that brokers can be
-// slow, so the Finder must wait the 1.5 s that the third broker takes.
+// After two failed requests, the Finder suspects a bad key, and normally retries with a timeout of only 0.25 s. Here the
+// first failure was a slow response, which shows that brokers need longer. So the Finder must wait for the equally slow
+// third broker, and send no fourth request.
 func TestLookupWaitsForASlowThirdBrokerAfterTwoBrokersFailed(t *testing.T) {
 	const takes = 1500 * time.Millisecond
 	inSimulation(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {

@@ -276,8 +276,8 @@ func tryWithHealthyBrokers(t testing.TB, s environment, broker *kafkatest.OddBro
 	return errors.Join(append(wrong, r.checkListBrokers(), r.close())...)
 }
 
-// checkOddBrokerAvoided checks that the misbehaving broker delayed the calls only briefly. If any key failed, it also
-// checks that the healthy brokers received at least one lookup.
+// checkOddBrokerAvoided checks that the misbehaving broker delayed the calls only briefly. The arguments are the duration
+// of the slowest call, the duration of all calls together, and whether any key got an error.
 func (r *oddRig) checkOddBrokerAvoided(longest, total time.Duration, failed bool) error {
 	var wrong []error
 	if most := r.request + r.dial + grace; longest > most {
@@ -286,6 +286,9 @@ func (r *oddRig) checkOddBrokerAvoided(longest, total time.Duration, failed bool
 	if most := 2*r.request + r.dial; total > most {
 		wrong = append(wrong, fmt.Errorf("all calls together took %s, more than %s: the odd broker is not avoided", total, most))
 	}
+
+	// Using only the misbehaving broker is fine as long as it finds every key. If it returns errors, the healthy brokers
+	// must get some of the lookups.
 	if failed && len(r.good[0].Lookups())+len(r.good[1].Lookups()) == 0 {
 		wrong = append(wrong, errors.New("the healthy brokers got no lookup"))
 	}
@@ -343,8 +346,9 @@ func TestOddBrokersOnSockets(t *testing.T) {
 	require.Eventually(t, func() bool { return countOpenFiles(t) <= before }, 5*time.Second, 10*time.Millisecond, "file descriptors have leaked")
 }
 
-// tryOnSockets tests misbehaving brokers on real sockets, with at most atOnce cases in parallel. The argument hostile
-// selects either the brokers that try to exhaust the client's memory (only a sample; see isSampled) or the other kinds.
+// tryOnSockets tests misbehaving brokers on real sockets, with at most atOnce cases in parallel. With hostile set to true,
+// it tests a sample of the brokers that try to exhaust the client's memory (see isSampled). With false, it tests the other
+// kinds of misbehavior.
 func tryOnSockets(t *testing.T, hostile bool, atOnce int) {
 	turns := make(chan struct{}, atOnce)
 	var wg sync.WaitGroup

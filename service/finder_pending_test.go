@@ -36,8 +36,8 @@ func (r *rig) findInBackground(wg *sync.WaitGroup, keys ...string) {
 // linger is how long a batch waits for more keys if the Finder is busy.
 const linger = 500 * time.Microsecond
 
-// lingerAbove is a threshold of the Finder. It delays a batch to collect more keys only if calls are waiting for more keys
-// than this.
+// lingerAbove is how many keys can be pending before the Finder counts as busy. Only a busy Finder delays a batch so that
+// further calls can join.
 const lingerAbove = 16
 
 // waitHalfALinger sleeps for half of [linger], the time for which a batch may wait for more keys. A test can then tell
@@ -83,8 +83,8 @@ func TestLookupsAreDelayedForBatchingOnlyWhenMoreThan16KeysArePending(t *testing
 		check()
 		check()
 
-		// When responses are slow, the Finder sends the same keys twice. Repeat the check afterward: if the Finder still
-		// counted any of these keys as waiting, it would delay batches needlessly.
+		// Run check once more after a call that is so slow that the Finder sends its keys twice. Resending must not leave the
+		// count of pending keys too high, or the Finder would seem busy and delay batches needlessly.
 		r.onLookup(kafkatest.After(2*time.Second, kafkatest.Default))
 		r.requireFound(r.find(10*time.Second, keysOf(50, "slow")...))
 		time.Sleep(10 * time.Second)

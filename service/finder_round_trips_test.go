@@ -129,8 +129,8 @@ func TestLookupOfUnder200KeysOnOldBrokersTakesAboutOneRoundTrip(t *testing.T) {
 func TestLookupOf100KeysOnOldKafkaWaitsForOnlyAFewResponsesFromASlowBroker(t *testing.T) {
 	const (
 		slowRequest = 100 * time.Millisecond
-		// usualTime is the expected duration of a call: the Finder should send only 4 keys, its minimum batch, over each
-		// connection to the slow broker.
+		// usualTime is how long a call should take: one round trip, plus the slow broker's time for 4 keys. The Finder should
+		// give that broker only 4 keys per connection, which is its minimum batch.
 		usualTime = slowRoundTrip + 4*slowRequest
 	)
 

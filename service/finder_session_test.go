@@ -75,8 +75,8 @@ func TestAuthorizationErrorIsRetriedIfTheSASLSessionIsAboutToExpire(t *testing.T
 	}
 }
 
-// The broker answers lookups on all existing connections with ILLEGAL_SASL_STATE. The Finder retries a key only once after
-// that error, so it must retry on a new connection, and not on an old one that has yet to fail.
+// The broker loses the SASL sessions of all open connections, and answers lookups on them with ILLEGAL_SASL_STATE. The
+// Finder retries a key only once after that error, so the retry must use a new connection.
 func TestLookupSucceedsAfterABrokerLosesItsSASLSessions(t *testing.T) {
 	inSimulation(t, 1, "2.8.2", service.FinderConfig{}, func(r *rig) {
 		r.onLookup(kafkatest.After(30*time.Millisecond, kafkatest.Default))

@@ -103,9 +103,8 @@ func TestListKeysMarksItsResultIncompleteIfTwoBrokersListTheSameGroups(t *testin
 	require.Contains(t, keys.GetNotSeen()[0], "groups of broker 2: it returned the same list as broker 1")
 }
 
-// serviceWithSwappedAddresses returns a service whose brokers 1 and 2 advertise each other's address. It also returns the
-// cluster's groups, team-0 to team-19. ACLs hide the broker configs, and allow OffsetFetch only for groups with the given
-// prefix. Unlike Kafka 4.4, the brokers don't check the broker id in an ApiVersions request.
+// serviceWithSwappedAddresses returns a service for a cluster in which brokers 1 and 2 advertise each other's address. It
+// also returns the cluster's groups, team-0 to team-19.
 func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorService, groups []string) {
 	for n := range 20 {
 		groups = append(groups, "team-"+strconv.Itoa(n))
@@ -115,6 +114,10 @@ func serviceWithSwappedAddresses(t *testing.T, allowed string) (s *CoordinatorSe
 	})
 	return serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {
 		swap(node, resp)
+
+		// Leave coordsvc only one way to find out which broker is behind an address: OffsetFetch for a group with the allowed
+		// prefix. The other ways fail, because ACLs hide the broker configs, and these brokers ignore the broker id in
+		// ApiVersions.
 		switch r := resp.(type) {
 		case *kafkawire.DescribeConfigsResponse:
 			if r.Resources[0].Type == kafkawire.ConfigResourceBroker {

@@ -118,9 +118,9 @@ const (
 	changeAfter = 900 * time.Millisecond
 )
 
-// hold delays the responses of one kind (see [kindOfResponse]) until 4.5 seconds after the first of them, and calls change
-// during that delay. The returned channel receives the time of the change. For the kind brokerList, hold delays only one
-// response per broker, because new connections need that list too.
+// hold stalls one kind of response (see [kindOfResponse]), so that a test can change the cluster in the middle of a call.
+// The stall begins with the first such response and lasts 4.5 seconds. Meanwhile, hold runs the given function, and sends
+// the time of that change on the returned channel.
 func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time {
 	changedAt := make(chan time.Time, 1)
 	var until time.Time
@@ -229,9 +229,9 @@ var (
 	longTimeout  = durationpb.New(30 * time.Second)
 )
 
-// TestClusterChangesDuringACall changes the cluster while a call waits for a delayed response from Kafka. It tries one
-// kind of response at a time. After a harmless change, the call must report no problem. After a harmful change, the call
-// must report a problem, unless the change is at most setup.bound old when the call ends.
+// TestClusterChangesDuringACall checks that a call notices a harmful change, such as a broker crash, that happens while
+// the call waits for Kafka. A harmless change, such as a new topic, must not be reported as a problem. To hit different
+// stages of the call, the subtests delay different kinds of response.
 func TestClusterChangesDuringACall(t *testing.T) {
 	t.Parallel()
 	for _, setup := range []struct {
@@ -279,14 +279,16 @@ func TestClusterChangesDuringACall(t *testing.T) {
 					answeredAt := time.Now()
 					age := answeredAt.Sub(<-changedAt)
 
-					// While the broker lists are delayed, broker 2 may be the only broker that has responded. A fault on broker 2
-					// then leaves the call with no broker to read Metadata from, so the test accepts an error.
+					// This subtest may be delaying the brokers' Metadata responses, and broker 2 may be the only one that has
+					// responded. If the change then breaks broker 2, the call has no broker left to read from, and may fail.
 					if err != nil && kind == brokerList {
 						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
 						return
 					}
 
 					require.NoError(t, err)
+
+					// A call may miss a change that happens just before the call ends, but must report any earlier one.
 					if age > setup.bound {
 						require.NotEmpty(t, reasons, "the call reported no problem %s after the change", age)
 					}

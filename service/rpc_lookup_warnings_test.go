@@ -158,8 +158,8 @@ func TestLookupsAvoidABrokerOnlyWhileItIsFenced(t *testing.T) {
 	}
 }
 
-// The broker is fenced after replaceIfStale has accepted its result, but before respond builds the response. It is then
-// too late to ask another broker, and the response must not warn that the result is stale.
+// The warning about stale results is meant for a broker that was already fenced when its result arrived. Here the broker
+// is fenced later, just before coordsvc builds the response, so the response must have no warning.
 func TestLookupDoesNotWarnIfTheBrokerIsFencedOnlyAfterItAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool
@@ -204,9 +204,9 @@ func TestLookupWarnsIfOnlyAFencedBrokerIsReachable(t *testing.T) {
 	})
 }
 
-// Lookups must stop going to a fenced broker within 10 seconds, even with 150 brokers. The pool notices the fencing when
-// the other brokers omit that broker from Metadata. In a large cluster, this depends on the periodic Metadata refresh,
-// because pings normally use ApiVersions.
+// Lookups must stop going to a fenced broker within 10 seconds, even with 150 brokers. In a small cluster, the pool's
+// pings fetch Metadata, which shows that the broker is gone. In a large cluster, the pings normally send ApiVersions to
+// save traffic, so the periodic Metadata refresh has to reveal the fencing.
 func TestLookupsAvoidAFencedBrokerInALargeCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fenced atomic.Bool

@@ -14,13 +14,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// newClusterWithBystander returns a cluster with an extra broker 4, which shares its only topic with broker 3. To confirm
-// a verdict, a call reads the cluster twice. Here the first read takes one second, and the delay function applies from
-// just before that read ends.
+// newClusterWithBystander returns a cluster with a broker 4 that has nothing to do with stopping broker 1: its only topic
+// is shared with broker 3. A call reads the cluster a second time to confirm its verdict. The given function sets the
+// response delays for that second read.
 func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) time.Duration) *changingCluster {
 	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
 	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
 
+	// Stretch the first read to one second, and switch to the test's own delays just before that read ends.
 	c.slowDown("ListGroups", time.Second)
 	time.AfterFunc(changeAfter, func() { c.setDelay(delay) })
 
@@ -83,9 +84,9 @@ func TestOkToStopReturnsUnknownWhenAReplicaMovesToAHungBrokerMidCall(t *testing.
 	}
 }
 
-// Both calls share their first read of the cluster. OkToStop then rereads the ISRs while IsWhole is still waiting for
-// broker 4. Afterward, broker 4 drops out of an ISR. IsWhole would miss that change if it reused the ISRs that OkToStop
-// has read.
+// OkToStop and IsWhole run concurrently, and each rereads the ISRs before it answers. A slow broker 4 holds up IsWhole,
+// and drops out of an ISR after OkToStop has finished. IsWhole must report that change, so it can't reuse the ISRs that
+// OkToStop has read.
 func TestClusterHealthCheckDoesNotReuseISRsReadByAConcurrentOkToStopCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWithBystander(t, func(node int32, kind string) time.Duration {

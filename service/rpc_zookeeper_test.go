@@ -131,9 +131,8 @@ func TestLookupThatNeedsANewInternalTopicReportsThatZooKeeperIsDown(t *testing.T
 	})
 }
 
-// One broker never responds to a lookup that would create __transaction_state, which suggests that ZooKeeper
-// is down. coordsvc must keep reporting ZOOKEEPER_SILENT until that broker lists the topic, even though the
-// other brokers already list it.
+// A lookup that may have to create __transaction_state gets no response from its broker, so coordsvc suspects that
+// ZooKeeper is down. coordsvc must keep reporting ZOOKEEPER_SILENT until that same broker shows the topic in its Metadata.
 func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var receiver atomic.Value // the address of the broker whose lookup was dropped
@@ -141,6 +140,9 @@ func TestZooKeeperIsReportedUnresponsiveWhileTopicAutoCreationHangs(t *testing.T
 		layout := democluster.Scene("staging")
 		layout.Alter = func(node int32, resp kafkawire.Response) {
 			withZooKeeper(11)(resp)
+
+			// Only the broker whose lookup was dropped omits the topic. Brokers learn of a new topic at different times, so the
+			// other brokers' Metadata doesn't prove that this broker has stopped waiting for ZooKeeper.
 			if receiver.Load() == brokerAddr(node) && !showsTopic.Load() {
 				withOnlyGroups(resp)
 			}
