@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A topic that is in DescribeLogDirs but not in Metadata may be hidden by an ACL. Calls share their list of such topics.
-// Here "salaries" disappears between two Metadata snapshots. The list for the older snapshot is empty, so a call with the
-// newer snapshot must not reuse that list.
+// storedTopicsNotIn returns the topics that are on a broker's disk but not in Metadata, and caches its result. The topic
+// "salaries" is on disk throughout, but only the older Metadata lists it, as if an ACL had then hidden it. A call with the
+// newer Metadata must report "salaries", instead of reusing the cached empty result.
 func TestCachedDescribeLogDirsResultIsNotUsedWithNewerMetadata(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newFakeCluster(t)

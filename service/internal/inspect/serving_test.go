@@ -11,9 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Metadata lists broker 2 as a partition's leader, but broker 2 says that broker 3 is the coordinator. If the leader has
-// just changed, coordsvc must report the partition as not checked. If it hasn't, broker 2 is only hashing keys with a
-// different partition count, and coordsvc must report the partition as healthy.
+// Broker 2 refuses a key of a partition that it should lead, and names broker 3 as the coordinator. If broker 2's own
+// Metadata shows a new leader, coordsvc must report the partition as not checked. Otherwise the refusal only means that
+// broker 2 hashed the key to another partition, so the partition must count as healthy.
 func TestHealthCheckDistinguishesALeaderChangeFromAWrongPartitionCount(t *testing.T) {
 	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
 		simulate(t, func(t *testing.T) {
