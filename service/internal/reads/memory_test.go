@@ -35,8 +35,9 @@ func TestOneCallCanReserveTheWholeMemoryBudget(t *testing.T) {
 	}
 }
 
-// A MemoryError with Need > Max tells the caller that a retry can't succeed. Here the limit is 80 bytes, and a call that
-// holds 10 bytes asks for more. Those 10 bytes count toward Need only if no other call holds memory.
+// A MemoryError is permanent if Need > Max, which tells the caller not to retry. Here the limit is 80 bytes, and the call
+// already holds 10. Asking for 75 more fails permanently if the call is alone, but only temporarily if it competes with
+// others for memory. Asking for 81 fails permanently even with competition.
 func TestMemoryLimitErrorIsPermanentOnlyIfARetryWouldAlsoExceedTheLimit(t *testing.T) {
 	for _, tc := range []struct {
 		others, more int64

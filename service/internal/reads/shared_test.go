@@ -30,8 +30,9 @@ func TestCacheFetchesAtOnceIfTheContextDisablesTheBatchingDelay(t *testing.T) {
 	})
 }
 
-// While calls hold maxLargeResults large results for one id, a new call for that id waits. If it times out, it fails with
-// a memory error. A retry succeeds after one of those calls has ended. If memory is tight, the limit is one large result.
+// Only maxLargeResults large copies of the same data may be in use at once, or just one if memory is tight. A call that
+// needs another copy waits until its deadline, and then gets a memory error. A retry succeeds once an earlier call has
+// released its copy.
 func TestCallGetsAMemoryErrorWhileOtherCallsHoldTooManyLargeResponses(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
