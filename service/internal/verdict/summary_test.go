@@ -89,8 +89,9 @@ func TestOkToStopSummaryStatesTheAnswerItsCauseTheEffectsAndWhatToDo(t *testing.
 	}
 }
 
-// The report has two problems. The main one is that topic "b" has a single replica. The other is that broker 4 is down and
-// may be hung. The summary must still include both sentences of the advice about broker 4.
+// A broker that Kafka considers down may still have a hung process. So the advice for broker 4 must say to
+// start it, and to restart it if it is still running. That must hold even though the report has a worse
+// problem: topic "b" has only one replica.
 func TestOkToStopAdvisesRestartingADownBrokerIfItsProcessIsHung(t *testing.T) {
 	j := newJudge(topic("a", "24", "2", 1), topic("b", "2", "2", 1))
 	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, Remedy: partitions.StartOrRestart})

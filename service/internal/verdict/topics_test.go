@@ -322,9 +322,9 @@ func TestSuggestedIgnoreTopicFlagOmitsTopicNamesWithSpecialCharacters(t *testing
 	}
 }
 
-// coordsvc's authorization policy can hide a topic's name from the caller. The caller must not be able to guess that name
-// by trying --ignore-topic patterns. So a pattern that matches the hidden topic gives the same result as a pattern that
-// doesn't. The exception is "*", which does ignore the topic.
+// coordsvc's authorization policy can hide a topic's name from the caller. If --ignore-topic patterns matched such a
+// topic, the caller could guess the name by watching the verdict change. So the patterns "secret" and "s*" don't ignore
+// the hidden topic "secret". The pattern "*" does, because it reveals nothing about the name.
 func TestIgnoreTopicPatternsDoNotRevealTopicNamesThatTheAccessPolicyHides(t *testing.T) {
 	ask := func(pattern string) *Report {
 		return judge(broker2, topic("secret", "2", "2", 1), ignoreTopics(pattern), func(c *cluster) {
