@@ -18,13 +18,13 @@ var (
 	fenced    = regexp.MustCompile("(?s)```.*?```")
 	// placeholder matches a part of a file name that is written in angle brackets, for the reader to fill in.
 	placeholder = regexp.MustCompile(`<\w+>`)
-	// goFileName matches a path or a glob pattern with the extension of a Go file. In a host name such as pkg.go.dev, the
-	// match includes ".dev", so that the test can tell the host name from a file name.
+	// goFileName matches a path or a glob pattern with the extension of a Go file. The optional ".dev" keeps the start of
+	// the host name pkg.go.dev from being mistaken for a file name.
 	goFileName = regexp.MustCompile(`[\w/*.-]*[\w*]\.go(\.dev)?\b`)
 )
 
-// A Go file may be named by the end of its path, without the leading directories. But if a Go comment gives no directory
-// at all, the file must be in the same directory as the comment.
+// Comments and documents often refer to Go files, and those files must exist. A reference may leave out the leading
+// directories of the path.
 func TestGoFilesNamedInCommentsAndDocumentsExist(t *testing.T) {
 	root := os.DirFS("..")
 	var files []string
@@ -49,10 +49,13 @@ func TestGoFilesNamedInCommentsAndDocumentsExist(t *testing.T) {
 		}
 
 		for _, name := range goFileName.FindAllString(placeholder.ReplaceAllString(text, "*"), -1) {
+			// Skip host names such as pkg.go.dev.
 			if path.Ext(name) != ".go" {
 				continue
 			}
 			pattern := strings.TrimLeft(name, "./")
+
+			// In a Go comment, a bare file name refers to a file in the same directory.
 			if isGo && !strings.Contains(name, "/") {
 				pattern = path.Join(path.Dir(file), name)
 			}

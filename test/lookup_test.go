@@ -155,8 +155,8 @@ func TestKafkaLookups(t *testing.T) {
 		r := expectationsFor(t, version)
 		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers, Partitions: cmp.Or(r.partitions, kafkatest.FewPartitions)})
 		e := newEnvironment(t, r, cluster.Bootstrap())
-		// Skip this subtest on Kafka versions that are too old for transactions, because there coordsvc can't tell whether an
-		// internal topic exists. r.transaction is the error expected from a TRANSACTION lookup, if any.
+		// Run this subtest only from Kafka 0.11 on, where TRANSACTION lookups are expected to return no error. With older
+		// brokers, coordsvc can't tell whether an internal topic is missing or hidden by ACLs.
 		if r.transaction == "" {
 			t.Run("read-only commands create no topic", func(t *testing.T) { inspectCold(t, cluster) })
 		}

@@ -72,13 +72,14 @@ func (o *oracle) watch(ctx context.Context) {
 	}
 }
 
-// record adds a broker's response to the history. Polling doesn't show exactly when a key's coordinator changed, so record
-// assumes the earliest possible time. It takes the time of each live broker's last poll, and uses the oldest.
+// record adds a broker's FindCoordinator response to the history of each key's coordinators.
 func (o *oracle) record(addr string, found []kafkatest.RawCoordinator, begin time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.polls++
 
+	// Polling doesn't show exactly when a coordinator changed. Any live broker could have learned of the change right after
+	// its last poll, so date the change back to the oldest of those polls.
 	earliest := begin
 	for _, at := range o.asked {
 		if at.Before(earliest) {

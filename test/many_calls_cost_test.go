@@ -70,9 +70,9 @@ func (p *process) rest(t *testing.T, path string, body []byte) (status int, text
 	return resp.StatusCode, text
 }
 
-// droppable is the margin, in bytes, by which the peak RSS may exceed a container's memory limit. It keeps a late garbage
-// collection from failing the tests. The margin is safe because the RSS includes the program's code, which the kernel
-// evicts from memory before it kills a container. That code is about three times as large as the margin.
+// droppable is how many bytes of peak RSS the tests tolerate above a container's memory limit, to allow for a late garbage
+// collection. Such an excess wouldn't get a container killed, because the kernel first evicts the program's code from
+// memory. The code counts toward the RSS, and is about three times this size.
 const droppable = 8 << 20
 
 // This test checks, for several mixes of calls, that the process stays within the memory limit of its container.

@@ -32,8 +32,8 @@ type operator struct {
 
 func newOperator(t *testing.T, cluster *kafkatest.Cluster) operator {
 	t.Helper()
-	// Limit the API versions, because from Kafka 4.1 on, OffsetCommit can identify topics by id, and commitOffset sets
-	// only names.
+	// Limit the API versions, because the newest version of OffsetCommit identifies topics by id, and commitOffset sets only
+	// names.
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.MaxVersions(kversion.V3_7_0()))
 	require.NoError(t, err)
 	t.Cleanup(client.Close)

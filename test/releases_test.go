@@ -87,10 +87,11 @@ func (r *release) reason(t coordsvcv1.KeyType) string {
 	}
 }
 
-// timeout returns the timeout for lookups of the key type, or 0 for the default. If this Kafka version never has a
-// coordinator available for the key type, a lookup retries until it times out. The timeout is short in that case.
+// timeout returns the timeout for lookups of the key type, or 0 for the default.
 func (r *release) timeout(t coordsvcv1.KeyType) time.Duration {
 	if r.reason(t) == notAvailable {
+		// This Kafka version never has a coordinator for the key type, so a lookup retries until it times out.
+		// Keep that wait short.
 		return time.Second
 	}
 	return 0

@@ -87,8 +87,9 @@ func (in *incident) commitForStreams(topic string, offset int64) {
 	in.eventually("a commit", func() bool { return in.commitTo(in.t.Context(), topic, in.stopped.streams, offset) == nil })
 }
 
-// advanceStoppedGroups gives the streams group and the share group an offset in "orders" that is beyond the end of
-// staleBroker's log. The caller passes an upper bound for that end as cut.
+// advanceStoppedGroups moves the streams group and the share group to an offset in "orders" that staleBroker never
+// received. The repair will then have to move both groups back. The argument "cut" must be at least the end offset of
+// staleBroker's log.
 func (in *incident) advanceStoppedGroups(cut int64) {
 	if in.stopped == nil {
 		return

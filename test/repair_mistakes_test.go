@@ -37,8 +37,8 @@ func (in *incident) saveTooLittle(hosts string) {
 	in.term.write("before.json", "{}") // simulates a leftover file, which the next run of the step must overwrite
 }
 
-// saveAfterElection makes the mistake of saving the leader epochs again after the leader election. The manual's commands
-// must not change the file with the epochs from before the election.
+// saveAfterElection simulates an operator who repeats the step that saves the leader epochs, after the leader election has
+// already run. Later steps need the epochs from before the election, so before.json must stay unchanged.
 func (in *incident) saveAfterElection() {
 	saved := in.term.read("before.json")
 	require.Contains(in.t, saved, "orders-0")

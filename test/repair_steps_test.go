@@ -200,9 +200,10 @@ func (in *incident) startConsumersAndProducers(s step) {
 	}
 }
 
-// startConsumers starts the stopped consumers. It first waits for new records, so that a consumer that has lost its
-// offset would skip some and fail the test.
+// startConsumers starts the stopped consumers.
 func (in *incident) startConsumers(step) {
+	// Let the producers get ahead first, to expose a lost offset. A consumer without an offset restarts at the end of the
+	// log, so it would skip these records and fail the test.
 	in.awaitRecords(10)
 	for _, c := range in.consumers {
 		if !c.running() {

@@ -149,7 +149,8 @@ type incident struct {
 	// stopped describes the test's streams group and share group, which have no members. It is nil if the Kafka version
 	// doesn't support streams groups.
 	stopped *stoppedGroups
-	// forgetsProducers makes the test leave all producers running, although the manual says to stop some of them.
+	// forgetsProducers simulates an operator's mistake, which the repair must survive. The test then leaves the producers of
+	// the offline topics running, although docs/repairs.md says to stop them.
 	forgetsProducers bool
 
 	// saveStep and findStep are steps of docs/repairs.md that the test runs again later. saveStep saves the leader epochs,
@@ -315,8 +316,9 @@ func (in *incident) moveToSecondDisk(topics ...string) {
 	}
 }
 
-// changeLeaderAgain makes the replacement broker the leader of "orders". The new leader epoch starts far beyond the offset
-// at which the log was truncated. The repair must not mistake the start of this epoch for the truncation offset.
+// changeLeaderAgain tries to mislead the repair with a second leader change in "orders". The repair finds the offset at
+// which a log was truncated by looking up where the first new leader epoch begins. This change adds a later epoch that
+// begins at a much higher offset, and the repair must ignore that epoch.
 func (in *incident) changeLeaderAgain() {
 	in.eventually("the new replicas", in.replicasInSync)
 	in.term.run(`kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --topic orders --partition 0`)

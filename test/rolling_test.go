@@ -63,7 +63,9 @@ func (u *upgrade) check(way string, keys []string, resp *coordsvcv1.FindCoordina
 	}
 }
 
-// checkVersion checks that a result's FindCoordinator version fits the Kafka version that its broker ran during the call.
+// checkVersion checks that a lookup used the old FindCoordinator version on a broker that awaits its
+// upgrade, and the new version on an upgraded broker. The last two arguments are the broker's upgrade stages
+// at the start and at the end of the lookup.
 func (u *upgrade) checkVersion(way string, r *coordsvcv1.CoordinatorResult, before, after int32) {
 	addr, v := r.GetAnsweredBy(), r.GetApiVersion()
 	u.mu.Lock()

@@ -89,9 +89,8 @@ func rollWithProbe(t *testing.T, o operator, service *process) {
 	w.verify(t)
 }
 
-// killWithProbe kills a partition leader and restarts it at once. The probe must not pass before Kafka has noticed the
-// crash. The test removes the probe's initial delay, because a cluster's session timeout can be longer than any such
-// delay.
+// killWithProbe kills a partition leader and restarts it at once. The broker's startup probe must not pass before Kafka
+// has noticed the crash.
 func killWithProbe(t *testing.T, o operator, service *process) {
 	w := newWorkload(o, probeTopic)
 	w.write(probeTopic, 1)
@@ -102,6 +101,9 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	survivor := o.cluster.Broker(killed.ID%3 + 1)
 	addr, responses := recordResponses(t, service)
 	probe := probeFromPage(t, addr, killed.Addr())
+
+	// The probe must work without help from its initial delay. A real cluster with a long session timeout may notice a crash
+	// only after that delay has ended.
 	probe.initialDelay = 0
 
 	killed.Kill()
@@ -118,8 +120,9 @@ func killWithProbe(t *testing.T, o operator, service *process) {
 	run.requireWaitsFor(responses, saysSilent, 1)
 	require.NoError(t, inSync(survivor.Addr(), 3), "Kafka must still list the killed broker as in sync")
 
-	// Check the leader as soon as coordsvc reports a healthy cluster, not when the probe passes. The probe's script also
-	// waits for the broker's port, and that wait could hide a report that came too early.
+	// coordsvc must not report a healthy cluster until another broker leads the killed broker's partition. Check that at the
+	// first such report. By the time the probe passes, its script has also waited for the broker's port, and Kafka may have
+	// elected a leader anyway.
 	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probePatience, 10*time.Millisecond, "%s", responses)
 	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
 	run.requirePasses()

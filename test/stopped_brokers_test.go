@@ -87,8 +87,8 @@ func TestKafkaOkToStopPredictsLeadersWhenTwoBrokersStop(t *testing.T) {
 			o := newOperator(t, cluster)
 			first, second := []*kafkatest.Broker{cluster.Broker(2), cluster.Broker(3)}, []*kafkatest.Broker{cluster.Broker(4), cluster.Broker(5)}
 			o.predict(func() { require.NoError(t, concurrently(first, (*kafkatest.Broker).Stop)) }, 2, 3)
-			// The test restarts brokers 2 and 3, and then crashes 4 and 5. Crashing 2 and 3 would move no leader, because a
-			// restarted broker leads no partitions for some minutes.
+			// The second prediction needs leaders to move, but a restarted broker leads no partitions for some minutes. So after
+			// restarting brokers 2 and 3, crash 4 and 5.
 			require.NoError(t, concurrently(first, func(b *kafkatest.Broker) error { return b.Restart(t.Context()) }))
 			o.predict(func() {
 				require.NoError(t, concurrently(second, func(b *kafkatest.Broker) error { b.Kill(); return nil }))

@@ -57,9 +57,8 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 	require.Subset(t, alerts, alertName.FindAllString(string(page), -1))
 }
 
-// coordsvc's messages link to sections of docs/repairs.md, so readers skip the top of that page. Each linked section must
-// therefore have a "Conditions" paragraph that links to "Before you begin". The section on restoring the quorum is exempt,
-// because "Before you begin" itself sends readers there.
+// A reader who follows a link in one of coordsvc's messages lands in the middle of docs/repairs.md, and misses the section
+// "Before you begin". So each linked section must have a "Conditions" paragraph that links back to "Before you begin".
 func TestRepairGuideSectionsLinkedFromMessagesStateTheirPreconditions(t *testing.T) {
 	source, err := os.ReadFile("../service/internal/partitions/repairs.go")
 	require.NoError(t, err)
@@ -68,6 +67,8 @@ func TestRepairGuideSectionsLinkedFromMessagesStateTheirPreconditions(t *testing
 	require.Contains(t, sectionUnder(t, repairsPage, "before-you-begin"), "(#restore-the-quorum-first)")
 	for _, link := range links {
 		section := sectionUnder(t, repairsPage, link[1])
+
+		// The section on restoring the quorum needs no link back, because a working quorum is itself one of the preconditions.
 		if link[1] != "restore-the-quorum-first" {
 			assert.Regexp(t, `\*\*Conditions\.\*\* .*\(#before-you-begin\)`, section, link[1])
 		}

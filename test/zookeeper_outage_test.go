@@ -21,12 +21,13 @@ import (
 
 const zooKeeperDown = "ZooKeeper is probably down"
 
-// Kafka keeps accepting writes while ZooKeeper is down, unless requests that wait for ZooKeeper block all request handler
-// threads of a broker. So coordsvc must block only a few threads. The test includes Kafka 2.7 because two things differ
-// before 2.8: coordsvc's concurrent checks share a Metadata request, and a lookup waits for ZooKeeper if its internal
-// topic is missing.
+// While ZooKeeper is down, each request that needs ZooKeeper blocks one of a broker's request handler threads. Kafka keeps
+// accepting writes as long as some threads are free, so coordsvc must block only a few.
 func TestKafkaKeepsAcceptingWritesWhileCoordsvcQueriesItDuringAZooKeeperOutage(t *testing.T) {
 	t.Parallel()
+
+	// Before Kafka 2.8, different requests are at risk of blocking. A lookup waits for ZooKeeper if its internal topic is
+	// missing. Also, coordsvc has to request Metadata for all topics, and its concurrent checks share that request.
 	for _, version := range []string{"2.7.2", "2.8.2"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
