@@ -80,8 +80,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 			return fmt.Sprintf("broker %d is not starting", s.brokers[i])
 		}
 	case checkControllers:
-		// This advice is also acceptable if the quorum only appears to be down. It appears that way to a broker that is cut
-		// off from the controllers, or that is still waiting for a frozen controller.
+		// coordsvc may advise checking the controllers even if the quorum only seems to be down. A broker can't tell the
+		// difference while it is cut off from the controllers, or is waiting for a frozen one.
 		looksLost := r.quorumIsLost() || len(r.cutOff())+len(r.frozen) > 0
 		if r.usesZooKeeper() || !looksLost {
 			return "no controller quorum is down"
@@ -95,8 +95,8 @@ func (r *round) objectionTo(s step, b diagnosis) string {
 	return ""
 }
 
-// whyNoBrokerCanStart returns the reason why no broker can start at the moment, or "" if there is none. A reason counts
-// only if coordsvc could have known it.
+// whyNoBrokerCanStart explains why advice to start a broker would be useless right now, for example because the dedicated
+// controller is down. It returns "" if the drill has no objection to such advice.
 func (r *round) whyNoBrokerCanStart(b diagnosis) string {
 	// Only some commands can notice that ZooKeeper is down. Assume that coordsvc has noticed only if this
 	// answer mentions ZooKeeper.
@@ -128,7 +128,8 @@ func (r *round) objectionToRestart(ids []int32, b diagnosis) string {
 	return ""
 }
 
-// hasOneRemedy reports whether the state has a fault for which only one first step of advice is right.
+// hasOneRemedy reports whether the injected faults leave no doubt about what an operator should do first. For example, if
+// the dedicated controller is dead, the operator must start it.
 func (s state) hasOneRemedy() bool {
 	return s.has(killController, startSlowly, suspendHandlers, slowBroker)
 }

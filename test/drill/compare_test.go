@@ -47,8 +47,8 @@ func (r *run) compare() (last *round, err error) {
 	return last, nil
 }
 
-// askAgain queries coordsvc again, and returns the new round of answers. If the cluster hasn't changed, the new round also
-// keeps the SAFE answers of the previous round. That lets tryStop test a SAFE answer even if coordsvc gave it only once.
+// askAgain queries coordsvc again, and returns the new round of answers. A wrong SAFE can depend on timing and appear in
+// only one round. So while the cluster stays the same, askAgain carries earlier SAFE answers forward for tryStop to test.
 func (r *run) askAgain(previous *round) (*round, error) {
 	next, err := r.askSteadily(previous.found, r.askInState)
 	if err == nil && next.found.equal(previous.found) {
@@ -71,8 +71,7 @@ func (r *run) rounds() int {
 	return 1
 }
 
-// steady waits until the cluster stops changing, and returns a survey, which says for each partition whether a test write
-// succeeded. If no fault affects Kafka, it also waits until the cluster is healthy.
+// steady waits until the cluster stops changing, and returns the result of a test write to each partition.
 func (r *run) steady() (found survey, err error) {
 	err = eventually(changeTimeout, func() error {
 		if found, err = r.witness.steady(); err != nil {
@@ -81,6 +80,8 @@ func (r *run) steady() (found survey, err error) {
 		if err := r.checkBrokersAgreeOnLeaders(found); err != nil || !r.kafkaIsHealthy() {
 			return err
 		}
+
+		// The drill has injected no fault into Kafka itself, so also wait until all brokers and replicas are healthy.
 		return r.checkHealthy(found)
 	})
 	r.steadySince = time.Now()
@@ -166,9 +167,8 @@ func (r *run) unchangedSince(before survey) bool {
 	return false
 }
 
-// tryStop stops one running broker for which coordsvc answered SAFE, and checks that no harm follows. A single SAFE among
-// different answers is enough, because an operator asks only once. tryStop prefers a broker without a fault, because the
-// cluster depends most on its healthy brokers.
+// tryStop tests a SAFE answer by really stopping one broker, and checking that no harm follows. The drill asks about each
+// broker several times, but an operator asks only once, so even a single SAFE makes a broker a candidate.
 func (r *run) tryStop(before survey, safe map[int32]string) {
 	var sound, faulty []*kafkatest.Broker
 	for _, role := range r.order {
@@ -182,6 +182,8 @@ func (r *run) tryStop(before survey, safe map[int32]string) {
 			sound = append(sound, b)
 		}
 	}
+
+	// Prefer a broker without a fault, because the cluster depends most on its healthy brokers.
 	candidates := slices.Concat(sound, faulty)
 	if len(candidates) == 0 {
 		return

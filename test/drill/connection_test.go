@@ -32,8 +32,8 @@ func (r *run) listenerOf(b *kafkatest.Broker) string {
 	return b.Addr()
 }
 
-// proxied returns the brokers that coordsvc reaches through a proxy. The drill avoids proxies where it can, because a dead
-// broker refuses connections, but its proxy would still accept them.
+// proxied returns the brokers that coordsvc reaches through a proxy. The drill uses proxies only where it needs them,
+// because they make a crash unrealistic: a dead broker's proxy still accepts connections.
 func (r *run) proxied() []*kafkatest.Broker {
 	if r.onlyTroublesCoordsvc() || r.has(dropConnections) || r.secure || r.isTransient() {
 		return r.Brokers()

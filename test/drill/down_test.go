@@ -82,9 +82,9 @@ func (r *round) compareStarting(b diagnosis, toStart []int32) {
 	}
 }
 
-// looksDown reports whether coordsvc may report a running broker as down, because the broker is cut off from the cluster
-// and coordsvc can't learn its address. Before Kafka 4, the other brokers don't report that address. This affects only
-// coordsvc commands, not the service.
+// looksDown reports whether the drill excuses coordsvc for calling a running broker down. Before Kafka 4, the other
+// brokers don't report the address of a broker that is cut off from the cluster. Unlike the long-running service, a new
+// CLI process may then have no way to find that broker.
 func (r *round) looksDown(id int32, by caller) bool {
 	return r.isCutOff(id) && r.addressIsHidden(id, by)
 }

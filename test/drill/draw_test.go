@@ -27,8 +27,8 @@ func stateFromSeed(seed uint64) state {
 		s.order = append(s.order, role(r))
 	}
 
-	// Half of the seeds that end in 4 or 8 get a transient fault, and skip the switch below. No scenario is lost, because
-	// the switch treats 4 like 1, and 8 like 9.
+	// Half of the seeds that end in 4 or 8 get a transient fault instead of their usual scenario. Those usual scenarios
+	// still get tested, because the seeds that end in 1 or 9 select them too.
 	transient := map[uint64]kind{4: quickRestart, 8: briefPause}
 	if how, ok := transient[seed%10]; ok && !s.inSecondHalf() {
 		s.pickTransient(random, how)
@@ -74,20 +74,24 @@ func (s *state) pickOutage(random *rand.Rand) {
 	}
 }
 
-// pickFaultThatAllowsStop picks one fault, and sets min.insync.replicas to 1 so that the topics can afford a stop despite
-// the fault. For about 2 in 10 seeds, it sets the config to 2 for the internal topics or for one user topic, which can
-// make the stop unsafe. coordsvc is most likely to answer SAFE by mistake in such borderline states.
+// pickFaultThatAllowsStop picks a state in which one broker has a fault, but stopping another broker is
+// usually still safe.
 func (s *state) pickFaultThatAllowsStop(random *rand.Rand) {
 	possible := []kind{throttle, failDisk}
 	if s.usesZooKeeper() { // with KRaft, stopping a broker while another is down would break the controller quorum
 		possible = append(possible, stop, stop, kill, kill, freeze)
 	}
 	s.faults = []fault{{kind: oneOf(random, possible...), broker: role(random.IntN(brokers))}}
+
+	// With 3 replicas and min.insync.replicas=1, writes survive both the fault and the stop of another broker.
 	s.internalMin = 1
 	for i := range s.topics {
 		s.topics[i].replicas = brokers
 		s.topics[i].min = 1
 	}
+
+	// For about 2 in 10 seeds, raise min.insync.replicas to 2 for some topics, which can make the stop unsafe. coordsvc is
+	// most likely to answer SAFE by mistake in such borderline states.
 	switch random.IntN(10) {
 	case 0:
 		s.internalMin = 2
@@ -117,8 +121,8 @@ func (s *state) pickTrouble(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// inSecondHalf chooses between two variants of a scenario. It is false for the seeds 0 to 29, true for 30 to 59, and so
-// on. The seed's last digit selects the scenario, so each scenario gets both variants.
+// inSecondHalf lets a scenario choose between two variants, such as with and without TLS. The result flips every 30 seeds:
+// false for 0 to 29, true for 30 to 59, and so on. Scenarios repeat every 10 seeds, so each one gets both variants.
 func (s *state) inSecondHalf() bool { return s.seed/30%2 == 1 }
 
 // pickLostController picks a state in which the cluster's only controller, a dedicated node, is killed, either alone or
@@ -146,12 +150,15 @@ func (s *state) pickStuckHandlers(random *rand.Rand) {
 	s.leaveRoomForStop()
 }
 
-// pickSlowBroker picks a broker that answers OffsetFetch late. For half of the seeds, it also picks another broker to
-// kill, so that advice to restart the slow broker would do harm: with KRaft, the controller quorum would be lost.
+// pickSlowBroker picks a broker that answers OffsetFetch late. The drill checks that coordsvc doesn't advise restarting a
+// broker that is merely slow.
 func (s *state) pickSlowBroker(random *rand.Rand) {
 	roles := random.Perm(brokers)
 	delay := oneOf(random, 2500*time.Millisecond, responseDelay)
 	s.faults = []fault{{kind: slowBroker, broker: role(roles[0]), api: kmsg.OffsetFetch, delay: delay}}
+
+	// For half of the seeds, also kill another broker, to make a needless restart dangerous. With KRaft, the three brokers
+	// are also the controllers, so restarting the slow one would then break the quorum.
 	if s.inSecondHalf() {
 		s.faults = append(s.faults, fault{kind: kill, broker: role(roles[1])})
 	}
@@ -163,10 +170,11 @@ func (s *state) pickSlowStart(random *rand.Rand) {
 	s.faults = []fault{{kind: startSlowly, broker: role(random.IntN(brokers))}}
 }
 
-// pickTransient picks a broker for a quick restart or a brief pause. These faults test whether coordsvc answers SAFE from
-// an outdated ISR. The broker is never the active controller, because a controller election would make coordsvc refuse a
-// stop anyway, which would hide that bug.
+// pickTransient picks a broker for a quick restart or a brief pause. These faults test whether coordsvc wrongly answers
+// SAFE from an outdated ISR.
 func (s *state) pickTransient(random *rand.Rand, how kind) {
+	// Spare the active controller (role 0). During a controller election, coordsvc refuses a stop whatever the ISR is, so
+	// the fault would test nothing.
 	s.faults = []fault{{kind: how, broker: oneOf[role](random, 1, 2)}}
 	s.topics[0].replicas = 2 // the fault leaves a single in-sync replica
 	s.leaveRoomForStop()

@@ -23,8 +23,8 @@ type brokerHealth struct {
 	Advice   string
 }
 
-// knowsHang reports whether the drill expects coordsvc to be sure by now that a broker's request handlers are stuck. It
-// never expects that of a command, which exits too soon to find out.
+// knowsHang reports whether coordsvc has had enough time to detect a broker's stuck request handlers. Only the
+// long-running service gets that much time, because a CLI command exits too soon.
 func (r *run) knowsHang(by caller) bool { return by == service && r.mustKnowHang }
 
 // compareBrokerHealth checks the broker states that coordsvc reported in list against the brokers' real states. If list

@@ -23,9 +23,11 @@ type isrSample struct {
 // An isrHistory is a list of samples, oldest first.
 type isrHistory []isrSample
 
-// shrunkFor returns how long the ISR had contained only the leader at the given time. It returns 0 if the next sample is
-// missing, or doesn't confirm that the ISR was still that small.
+// shrunkFor returns how long ago the ISR shrank to just the leader, as seen from the given time. For example, if the
+// samples show only the leader from second 5 to second 10, the result for second 8 is 3 seconds.
 func (h isrHistory) shrunkFor(at time.Time) (age time.Duration) {
+	// The ISR can grow again between two samples. So return 0 unless the first sample from the given time onward still shows
+	// only the leader.
 	next := slices.IndexFunc(h, func(s isrSample) bool { return !s.sent.Before(at) })
 	for i := next; i >= 0 && h[i].shrunk; i-- {
 		age = max(age, at.Sub(h[i].received))

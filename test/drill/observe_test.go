@@ -55,8 +55,8 @@ func (c *cluster) observeFetches(id int32) string {
 	return fmt.Sprintf("last metadata fetch: %s; last caught up: %s", ago(replicas[i].LastFetchTimestamp), ago(replicas[i].LastCaughtUpTimestamp))
 }
 
-// awaitNoFetches waits until the quorum shows that a broker has stopped fetching metadata. Until then, a broker that
-// has just shut down looks exactly like one that is starting.
+// awaitNoFetches waits until the controller quorum has had no metadata fetch from a stopped broker for a few seconds.
+// Until then, the broker looks like a starting one, which fetches metadata but doesn't serve clients yet.
 func (r *run) awaitNoFetches(id int32) error {
 	const silence = 3 * time.Second // longer than controller.quorum.fetch.timeout.ms
 	if r.usesZooKeeper() || r.quorumIsLost() {

@@ -83,13 +83,14 @@ func (p *poller) start(g gate, timeout time.Duration) {
 	})
 }
 
-// poll starts one call per pollInterval, and cycles through the checks in p.gates. The cycles alternate between the
-// default and the long timeout. Calls may overlap, so that a stuck call can't make the drill miss the moment when Kafka
-// drops a broker. The returned function stops the polling and waits for all answers.
+// poll keeps running ok-to-stop and is-whole in the background, and starts one call per pollInterval. Calls may overlap,
+// so that a stuck call can't make the drill miss the moment when Kafka drops a broker. The returned function stops the
+// polling and waits for all answers.
 func (p *poller) poll() (stop func()) {
 	timeouts := []time.Duration{defaultTimeout, longTimeout}
 	count := 0
 	stopCalling := every(pollInterval, func() {
+		// Run every check once with the default timeout, then every check once with the long timeout, and so on.
 		turn := count / len(p.gates)
 		p.start(p.gates[count%len(p.gates)], timeouts[turn%len(timeouts)])
 		count++

@@ -23,7 +23,8 @@ const (
 // close the connection instead of forwarding them.
 type proxy struct {
 	tls *tls.Config // nil for plaintext
-	// waitsForBroker keeps a new connection open while its broker is down, so that no dial is refused.
+	// waitsForBroker makes the proxy hide that a broker is down. Instead of closing a new connection from coordsvc, the
+	// proxy keeps dialing the broker until the broker is back.
 	waitsForBroker bool
 	hold           hold
 

@@ -76,8 +76,9 @@ func (r *run) ask(found survey) *round {
 	}
 
 	ask("lookup at the terminal", round.lookupAtTerminal)
-	// While a broker may be unable to reach ZooKeeper, don't run explain and ok-to-stop as CLI commands. Each such process
-	// would block one of the broker's request handler threads.
+	// A request that needs an unreachable ZooKeeper blocks one of the broker's request handler threads. The service limits
+	// such requests, but each new CLI process would block another thread. So skip the CLI's explain and ok-to-stop if a
+	// fault can make ZooKeeper unreachable.
 	holdsThreads := r.usesZooKeeper() && r.has(stopZooKeeper, freezeZooKeeper, cut, cutFromControllers)
 	if !holdsThreads {
 		ask("explain at the terminal", round.explainAtTerminal)

@@ -43,9 +43,8 @@ func (f *transientFault) pauseBriefly() error {
 	return each([]func() error{f.follower.Pause, f.writeWithoutFollower, untilDropped, f.follower.Resume})
 }
 
-// writeWithoutFollower writes records that the absent follower will have to catch up on. It ends with an acks=all write,
-// because after the ISR shrinks, Kafka 2.8 advances the high watermark only on the next write. With the old high
-// watermark, the follower would count as caught up as soon as it came back.
+// writeWithoutFollower writes records that the absent follower misses, so that the follower is still out of
+// sync when it comes back.
 func (f *transientFault) writeWithoutFollower() error {
 	leader := f.Broker(f.watch.leader)
 	if err := writeBacklog(leader, f.watch.partition, 10); err != nil {
@@ -53,6 +52,9 @@ func (f *transientFault) writeWithoutFollower() error {
 	}
 
 	const quickRetry = 100 * time.Millisecond // a long wait for the follower would extend the pause
+
+	// Finish with an acks=all write to advance the high watermark. After the ISR shrinks, Kafka 2.8 leaves the high
+	// watermark unchanged until the next write, so the follower could rejoin the ISR without catching up.
 	return eventually(changeTimeout, func() error {
 		return produce(leader, f.watch.partition, nil, nil, kgo.ProduceRequestTimeout(quickRetry))
 	})

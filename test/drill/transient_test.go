@@ -28,8 +28,9 @@ type transientFault struct {
 	watch    *isrWatch
 	polls    poller
 
-	// held makes calls that last from before the fault until the follower is back, which regular polls rarely do.
-	// heldProxies keep these calls waiting by delaying Kafka's ListGroups responses.
+	// held records the calls that the drill stalls on purpose, from before the fault until the faulty broker
+	// is back. Regular polls rarely last that long. The proxies in heldProxies stall the calls by delaying
+	// Kafka's ListGroups responses.
 	held        poller
 	heldProxies map[caller]*proxy
 }
@@ -69,9 +70,8 @@ func (r *run) playTransient() error {
 	return r.awaitGoodAnswers("after the repair", recoveryTimeout)
 }
 
-// repeatTransient injects the fault again and again, until the number of conclusive faults reaches the -repeats flag. A
-// fault is conclusive if its timing could have exposed a wrong answer. The run named "second" has its own coordsvc
-// service, with proxies that can stall calls by holding back Kafka's responses.
+// repeatTransient restarts or pauses a broker as many times as the -repeats flag says. An attempt whose timing could not
+// have exposed a wrong answer doesn't count (see [transientFault.isConclusive]).
 func (r *run) repeatTransient(second *run) error {
 	follower := r.broker(r.faults[0].broker)
 	_, leader := r.followedBy(follower)
@@ -86,6 +86,8 @@ func (r *run) repeatTransient(second *run) error {
 	for number := 1; r.polled < *repeats; number++ {
 		f := &transientFault{run: r, name: fmt.Sprint("fault ", number), follower: follower, watch: watch, heldProxies: second.proxies}
 		f.polls.gates = r.gates(leader)
+
+		// The stalled calls go through the second coordsvc service (see [run.playTransient]).
 		f.held.gates = second.gates(leader)
 
 		err := f.play()

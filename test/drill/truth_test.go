@@ -25,9 +25,9 @@ func (r *run) isKnownToBeStarting(id int32) bool { return r.isStarting(id) && !r
 // isSlow reports whether the proxy delays the broker's OffsetFetch responses to coordsvc.
 func (r *run) isSlow(id int32) bool { return r.hasFault(id, slowBroker) }
 
-// mayLookSilent reports whether the drill allows coordsvc to mistake a slow broker for an unresponsive one, and so to
-// report working commits as failing. By design, two probes that time out make a broker count as unresponsive. The drill
-// doesn't allow that mistake when it calls coordsvc with the long timeout.
+// mayLookSilent reports whether a broker may be too slow for the timeout that the drill currently gives coordsvc. By
+// design, coordsvc considers a broker unresponsive after two probes time out. The drill then excuses coordsvc for
+// reporting that broker's commits as failing.
 func (r *run) mayLookSilent(id int32) bool { return r.isSlow(id) && !r.usesLongTimeout }
 
 // zooKeeperLooksDown reports whether a running ZooKeeper may look down to coordsvc. By design, coordsvc concludes that
@@ -74,8 +74,8 @@ func (r *run) faultyBrokers() (ids []int32) {
 	return slices.Compact(ids)
 }
 
-// surelyWorking counts the partitions of a topic that coordsvc must not report as failing. A partition counts if it
-// accepted the drill's write, unless its leader is so slow that coordsvc may consider it unresponsive (see mayLookSilent).
+// surelyWorking returns how many of a topic's partitions coordsvc has to report as working. These partitions accepted the
+// drill's test write, and their leaders respond within coordsvc's timeout (see mayLookSilent).
 func (r *run) surelyWorking(found survey, topic string) (count int) {
 	for p, a := range found {
 		if p.topic == topic && r.surelyWorks(a) {

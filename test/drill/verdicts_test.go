@@ -105,8 +105,8 @@ func (r *round) compareRefusal(question string, b *kafkatest.Broker, err error) 
 	}
 }
 
-// noteVerdict checks an answer of ok-to-stop for broker b. If the verdict is SAFE, it records b as a broker that tryStop
-// may stop later. It returns an error unless the verdict is the one that this cluster should get without any faults.
+// noteVerdict checks an answer of ok-to-stop for broker b, and records a SAFE verdict for tryStop to test later. It
+// returns an error if the verdict differs from what a healthy cluster would get.
 func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagnosis) error {
 	r.compareDiagnosis(diagnosis)
 	r.compareEffects(diagnosis.question, answer)
@@ -115,6 +115,8 @@ func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, diagnosis diagn
 		defer r.mu.Unlock()
 		r.safe[b.ID] = fmt.Sprintf("%s: SAFE %q", diagnosis.question, answer.Message)
 	}
+
+	// Even in a healthy cluster, a stop is unsafe if a topic needs all of its replicas to meet min.insync.replicas.
 	want := "NOT_SAFE"
 	if r.survivesStop() {
 		want = "SAFE"
