@@ -142,8 +142,8 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 	return exitOK
 }
 
-// newCLI returns the command definitions for kong. If it can tell the command from the first word, it adds the flags for
-// settings, such as --kafka-brokers, only to that command. There are many such flags, and kong is slow to process them.
+// newCLI returns the command definitions for kong. The flags for settings, such as --kafka-brokers, are so numerous that
+// they slow kong down. So newCLI tries to add them only to the command that the first word names.
 func newCLI(words ...string) *cli {
 	c := new(cli)
 	addSettings := map[string]func(){

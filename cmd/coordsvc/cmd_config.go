@@ -68,8 +68,8 @@ func (c *configCmd) Run(inv *invocation) error {
 	return nil
 }
 
-// showTerminal prints the settings that client commands such as lookup use, for "coordsvc config --terminal". It omits
-// default values in the sections "lookup" and "kafka". If the commands call a service, it omits the whole "kafka" section.
+// showTerminal implements "coordsvc config --terminal". It prints the settings for client commands, such as "coordsvc
+// lookup", instead of those for the service.
 func (c *configCmd) showTerminal(inv *invocation) error {
 	c.terminal, c.listens = true, false
 	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)
@@ -79,6 +79,9 @@ func (c *configCmd) showTerminal(inv *invocation) error {
 	t, mistakes := t.chooseCluster()
 
 	entries := t.terminal.Entries()
+
+	// Add the settings that the user has given in the sections "lookup" and "kafka". The kafka section is irrelevant when
+	// the commands go through a service.
 	for _, e := range t.Entries() {
 		used := e.Section() == "lookup" || e.Section() == "kafka" && !t.isService() && e.Cluster == t.Cluster
 		if used && e.Origin.Source != config.SourceDefault {

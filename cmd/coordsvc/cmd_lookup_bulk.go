@@ -27,8 +27,8 @@ type bulkLookup struct {
 	printer       printer
 	flush         func() error
 	progress      *progress
-	// printEveryKey makes the lookup print an error result for each key if the first call fails as a whole, such as when no
-	// broker is reachable.
+	// printEveryKey is set for JSON output. The output then has a result for each key even if the lookup fails right at the
+	// start, as when no broker is reachable.
 	printEveryKey bool
 	warn          func(string) // prints a response's warning; may be nil
 }
@@ -116,9 +116,9 @@ func failedCallText(done, part, keys, failedCalls int, err error) string {
 	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
-// manyKeys is the smallest batch in which [bulkLookup.ask] retries failed keys. A large batch may need more
-// than one timeout, because brokers before Kafka 3.0 take one key per request, and a new cluster must first
-// create its internal topic.
+// manyKeys is how many keys a batch must have before [bulkLookup.ask] retries the failed ones. A large batch can time out
+// even on a healthy cluster. Brokers before Kafka 3.0 take only one key per request, and a new cluster must first create
+// its internal topic.
 const manyKeys = 100
 
 // ask looks up one batch of keys. In a large batch (see manyKeys), it retries the keys that failed with a retriable error,

@@ -194,12 +194,14 @@ func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.Coordina
 	return before.outcome != current.outcome
 }
 
-// showFailure prints the error of a call, unless err is nil or the previous call failed with the same error. After a
-// failure, [watcher.show] prints unchanged results again, so that the user sees when the outage has ended.
+// showFailure prints the error of a failed call, without repeating the same error for consecutive calls. It prints nothing
+// if err is nil.
 func (w *watcher) showFailure(out io.Writer, now time.Time, err error) {
 	text := ""
 	if err != nil {
 		text = lookupFailure(err).Error()
+
+		// Make [watcher.show] print each key's next result even if it is unchanged, so that the user sees the outage end.
 		for key, state := range w.last {
 			state.superseded = true
 			w.last[key] = state

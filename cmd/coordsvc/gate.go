@@ -35,8 +35,8 @@ const (
 	// at most maxPause. The pause is cut short when --wait or --stable-for runs out.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
-	// confirmFor keeps a brief false alarm from ending --wait early. If a failure looks permanent but may be such an alarm
-	// (see mayBeMomentary), --wait gives up only after the failure has lasted this long.
+	// confirmFor is how long --wait tolerates a failure that looks permanent but may be a false alarm (see mayBeMomentary).
+	// For example, a starting broker can briefly look as if its disk had failed.
 	confirmFor = 10 * time.Second
 )
 

@@ -21,8 +21,8 @@ func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gate
 	}
 
 	overridden := t.OverriddenTargets(t.terminal)
-	// Passing the demo's address with --server is probably deliberate, even if a settings file names a real cluster. In that
-	// case, only brokers in an environment variable still count as a conflict.
+	// A user who passes --server probably wants the demo, so don't fail just because a settings file names a real cluster.
+	// Compare the demo only with brokers that an environment variable names.
 	if t.terminal.Server.Origin.Source == config.SourceFlag {
 		overridden = slices.DeleteFunc(overridden, func(other config.Target) bool { return !isBrokersVariable(other) })
 	}
@@ -51,9 +51,8 @@ func isBrokersVariable(other config.Target) bool {
 	return other.Origin.Source == config.SourceEnv && len(other.Brokers) > 0
 }
 
-// mayBeLeftOver reports whether the command may be connecting to an address that the user forgot to remove after trying
-// "coordsvc demo". The suspects are a service URL, and brokers from an environment variable. Brokers that are chosen in
-// any other way count as deliberate.
+// mayBeLeftOver reports whether the command's address could be a forgotten setting from trying "coordsvc demo". That is
+// possible for any service URL. Broker addresses are suspect only if they come from an environment variable.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
 		return true

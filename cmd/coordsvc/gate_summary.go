@@ -14,8 +14,8 @@ func summaryOf(a gateAnswer) *coordsvcv1.Summary {
 	}
 	s := &coordsvcv1.Summary{Headline: a.GetMessage(), Action: a.GetAdvice()}
 	for _, reason := range a.GetReasons() {
-		// Each reason has its own verdict, and the worst comes first. Add a line only for reasons with a milder verdict,
-		// because the headline should already describe the worst problems.
+		// The reasons are sorted worst first, and the headline should already cover those that share the first reason's
+		// verdict. Mention each less severe reason in an "Also:" line.
 		if reason.GetVerdict() != a.GetReasons()[0].GetVerdict() {
 			s.Effects = append(s.Effects, "Also: "+reason.GetMessage()+".")
 		}

@@ -28,8 +28,8 @@ type askedKey struct {
 	line int // the line number in standard input, or 0 for an argument
 }
 
-// inputKeys returns the keys from the arguments and from standard input. It fails if there is no key or if a key is
-// invalid, and it warns about keys that look like mistakes.
+// inputKeys returns the keys from the arguments, or from standard input for the argument "-". It fails if there is no key
+// or if a key is invalid, and it warns about keys that look like mistakes.
 func (inv *invocation) inputKeys(t keyType, args []string) ([]askedKey, error) {
 	keys, err := collectKeys(inv.ctx, args, inv.in)
 	if err != nil {
