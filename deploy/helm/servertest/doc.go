@@ -8,6 +8,6 @@
 // runs to completion, such as a Job's, always succeeds. So the tests check that Kubernetes accepts the chart's objects,
 // and check selectors, Pod counts and the order of events, but they prove nothing about coordsvc itself.
 //
-// The package runs only on Linux, because it relies on the kernel for two things. The kernel kills the control plane's
-// processes no matter how the test ends. It also keeps each process's port reserved until the process listens on it.
+// The package runs only on Linux, because it needs two kernel features. Pdeathsig kills the control plane's processes no
+// matter how the test ends. Linux's handling of SO_REUSEADDR lets the test reserve a port for a process that starts later.
 package servertest

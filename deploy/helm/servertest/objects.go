@@ -120,8 +120,8 @@ func (w *watch) follow(events io.Reader, all int) {
 	}
 }
 
-// seen lets the watch catch up, because Pod events arrive with a delay. It waits until w.fewest, the lowest number of
-// ready Pods since all were first ready, is at most the given number.
+// seen waits for Pod events, which arrive with a delay. For example, after one of 3 ready Pods is deleted, seen(ctx, 2)
+// waits until the watch has counted 2 or fewer ready Pods. The watch starts counting once all Pods are ready.
 func (w *watch) seen(ctx context.Context, few int) error {
 	return w.plane.eventually(ctx, 30*time.Second, func() error {
 		w.mu.Lock()
@@ -133,8 +133,8 @@ func (w *watch) seen(ctx context.Context, few int) error {
 	})
 }
 
-// stop ends the watch. It returns the lowest number of ready Pods since all Pods were first ready, or -1 if they never
-// were. It also returns the highest number of Pods that existed at once.
+// stop ends the watch, and returns the lowest number of ready Pods and the highest number of existing Pods. Ready Pods are
+// counted from the first time that all were ready. If that never happened, the first result is -1.
 func (w *watch) stop() (fewest, most int, err error) {
 	select {
 	case <-w.done:
