@@ -50,17 +50,18 @@ func (d *Direct) Close() {
 // ZooKeeper is down. Such a thread stays blocked until ZooKeeper is back.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
-// dialsWithinTimeout caps the default kafka.dial-timeout at a quarter of a command's timeout, which leaves time to report
-// a broker that never answers. Connecting can take three dial timeouts: two for ApiVersions requests that Kafka 0.9.0
-// ignores, and one for Metadata.
+// dialsWithinTimeout is how many default dial timeouts must fit into a command's timeout. Connecting can take three: two
+// for ApiVersions requests that Kafka 0.9.0 ignores, and one for Metadata. The fourth leaves time to report a broker that
+// never answers.
 const dialsWithinTimeout = 4
 
-// FitTimeouts adjusts the settings to the timeout of a CLI command (lookup.default-timeout). Call it before Connect. It
-// raises lookup.max-timeout and pool.acquire-timeout to at least the command's timeout, because these two limits exist
-// only to protect a service's clients from each other. Unless the user has set kafka.dial-timeout, a dial gets at most a
-// quarter of the command's timeout.
+// FitTimeouts adapts the other timeouts in the settings to the timeout of a CLI command (lookup.default-timeout). Call it
+// before Connect.
 func FitTimeouts(loaded *config.Loaded) {
 	timeout := loaded.Lookup.DefaultTimeout
+
+	// These two limits only protect a service's clients from each other. A command has no other clients, so the limits must
+	// not cut it short.
 	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)
 	loaded.Pool.AcquireTimeout = max(loaded.Pool.AcquireTimeout, timeout)
 	if loaded.Origin("kafka.dial-timeout").Source == config.SourceDefault {

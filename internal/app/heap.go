@@ -13,8 +13,8 @@ const (
 	// By default, Go collects when the heap has doubled. The live heap of coordsvc is only a few MiB, so that would mean
 	// hundreds of collections per second under load.
 	heapRoom = 16 << 20
-	// maxGCPercent caps the GC percentage (GOGC), because Go also scales its minimum heap size by that percentage. The
-	// minimum is 4 MiB at 100%, and reaches the 16 MiB of heapRoom at 400%. A higher percentage would only waste memory.
+	// maxGCPercent is the highest useful GC percentage (GOGC). Go lets even a tiny heap grow to 4 MiB at 100%, and to 16 MiB
+	// at 400%. That already equals heapRoom, so a higher percentage would only waste memory.
 	maxGCPercent = 100 * heapRoom / (4 << 20)
 )
 

@@ -69,12 +69,13 @@ func containerLimit(root fs.FS) int64 {
 	return least
 }
 
-// lowestLimit returns the lowest memory limit of a cgroup and its ancestors. It reads the file with the given name in
-// each directory from mount/group up to mount. Missing files are skipped, because inside a container, the cgroup's path may
-// exist only on the host. The container's own limit is then directly under the mount point.
+// lowestLimit returns the lowest memory limit of a cgroup and its ancestors. The arguments give the cgroup file system's
+// mount point, the cgroup's path below it, and the name of the limit file, such as memory.max.
 func lowestLimit(root fs.FS, mount, group, name string) int64 {
 	least := int64(math.MaxInt64)
 	for group = path.Clean("/" + group); ; group = path.Dir(group) {
+		// Skip missing files, because a container may not see its cgroup's directory. The container's limit is then directly
+		// under the mount point, which this loop reaches last.
 		text, err := fs.ReadFile(root, path.Join(mount, group, name))
 		if n, parseErr := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && parseErr == nil && n > 0 {
 			least = min(least, n)
