@@ -89,9 +89,9 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 		return "", refusal
 	}
 
-	// The cache trusts a token only until the issuer's keys change, so it needs a snapshot of those keys. Take the snapshot
-	// before looking up the signing key. Otherwise a key that is revoked in between would go unnoticed, and the token would
-	// stay trusted.
+	// The cache stores verified tokens with the issuer's key set, and stops trusting them when that set changes. Read the
+	// set now, before verifying the token. If we read it afterward, a token whose key was just revoked could be cached under
+	// the new set and stay trusted.
 	keys := v.keys.current.Load()
 	key, refusal := v.keys.find(ctx, header)
 	if refusal != nil {
