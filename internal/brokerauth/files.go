@@ -74,8 +74,9 @@ type secretFile struct {
 	reload.File
 
 	read func(content []byte) (string, error)
-	// owner says whose secret this is, for example a user name. ownerSetting is the setting that holds the owner. coordsvc
-	// refuses to reload a secret from the Kafka properties file if that file now names a different owner.
+	// owner is the user name or client id that the secret belongs to, and ownerSetting names its setting, such as
+	// kafka.sasl.username. The owner is read only at startup. So if the Kafka properties file later names someone else,
+	// coordsvc refuses to reload the secret from that file.
 	ownerSetting, owner string
 }
 
@@ -96,8 +97,8 @@ func (f secretFile) secret(kafka *config.Kafka, fixedSecret string, logger *slog
 
 	inClient := f.Path == kafka.PropertiesFile
 	if !inClient {
-		// loadReloadable also reads any properties file that the Kafka settings name. This password or token is stored
-		// elsewhere, so pass empty settings. Otherwise a mistake in the properties file would block reloads.
+		// The secret has a file of its own, so a mistake in the Kafka properties file must not block reloading it. Empty
+		// settings keep loadReloadable from reading the properties file.
 		kafka = new(config.Kafka)
 	}
 	current, err := loadReloadable(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {

@@ -35,9 +35,9 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 		}
 	}
 
-	// Clusters can share a refresh token, which the endpoint may replace on each use. refreshTokens remembers the
-	// replacement only while a registered grant still refers to the shared token. So register g now, in case the other
-	// clusters move to a new token before g's first request.
+	// This call adds g to refreshTokens before g's first request. Another cluster with the same refresh token may use it
+	// first, and get a replacement from the endpoint. The entry for g keeps that replacement available, even if the other
+	// cluster's token file changes.
 	g.sharedRefreshToken()
 	return g, nil
 }

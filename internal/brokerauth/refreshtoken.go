@@ -12,9 +12,9 @@ type refreshToken struct {
 	current string
 }
 
-// refreshTokens maps each [grant] (a set of OAuth credentials) to the [refreshToken] that the grant used last. The map is
-// global because grants in different clusters may share a token. When the endpoint replaces that token, they all need the
-// replacement.
+// refreshTokens lets clusters share a refresh token, so that all of them learn when the endpoint replaces it. The map has
+// an entry for each [grant] (one cluster's OAuth credentials) with a refresh token. Grants that share a token point to the
+// same [refreshToken].
 var refreshTokens = struct {
 	sync.Mutex
 

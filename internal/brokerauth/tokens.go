@@ -18,8 +18,7 @@ const (
 	// freshPart is the fraction of a token's lifetime after which we fetch the next token. If the fetch fails, the old
 	// token still works for the rest of its lifetime.
 	freshPart = 0.8
-	// minLifetime limits the fallback after a failed fetch: we use the old token only if it has more than this
-	// much time left.
+	// minLifetime is how much time an old token must have left for us to keep using it when we can't fetch a new one.
 	minLifetime = 5 * time.Second
 )
 
