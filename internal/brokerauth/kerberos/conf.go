@@ -107,7 +107,7 @@ func isOff(value string) bool {
 	return slices.Contains([]string{"false", "no", "n", "off", "nil", "0"}, strings.ToLower(firstWord(value)))
 }
 
-// kdcs returns host:port of each KDC that krb5.conf lists for a realm.
+// kdcs returns the addresses (host:port) of up to maxKDCs KDCs that krb5.conf lists for a realm. It omits KDC proxies.
 func (c *conf) kdcs(realm string) []string { return c.servers(realm, "kdc") }
 
 // primaryKDCs returns the realm's primary KDCs, which learn of a new key before the replicas do. master_kdc is the

@@ -66,8 +66,8 @@ func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
 	list.primaries = c.primaryKDCs(realm)
 	replicas := slices.DeleteFunc(list.addrs, list.isPrimary)
 
-	// The kinit tool asks a replica first, and retries on the primary if the key is refused. Don't copy that order: both
-	// KDCs would refuse a wrong key, which counts as two failed logins.
+	// A refusal from the primary is final, so with this order a wrong key counts as only one failed login. Don't copy kinit,
+	// which asks a replica and then retries on the primary, and so causes two.
 	list.addrs = slices.Concat(list.primaries, replicas)
 	return list
 }

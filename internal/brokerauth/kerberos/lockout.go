@@ -12,8 +12,8 @@ import (
 // locks out every other program that uses it.
 
 // refusalPause is how long coordsvc waits before it retries a key that the KDC has refused. A typical KDC locks the
-// account after five failed logins, but resets the count after 30 minutes without a failure. Two hours leaves room for
-// that reset even if three instances share the account: evenly spread, their failures are 40 minutes apart.
+// account after five failed logins, but resets the count after 30 minutes without a failure. The pause is long enough to
+// leave such a gap even if three coordsvc instances share the account.
 const refusalPause = 2 * time.Hour
 
 // A loginHistory records the last time that a KDC refused a login with a Kerberos key from the keytab. coordsvc then

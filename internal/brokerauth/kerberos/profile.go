@@ -140,8 +140,8 @@ func (p *profile) readBraces(at *position, name, rest, dir string) error {
 // includedName matches the names of the files that MIT Kerberos reads from an includedir.
 var includedName = regexp.MustCompile(`^([A-Za-z0-9_-]+|[^.].*\.conf)$`)
 
-// include handles an include, includedir or module directive. It ignores a missing includedir, because people copy Red
-// Hat's krb5.conf into containers that don't have the directory.
+// include handles an include or includedir directive, and rejects a module directive. It ignores a missing includedir,
+// because people copy Red Hat's krb5.conf into containers that don't have the directory.
 func (p *profile) include(kind, path, dir string) error {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(dir, path)
