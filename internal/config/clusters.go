@@ -121,8 +121,8 @@ func renamePaths(text string, rename func(path string) string) string {
 	return named.String() + text[done:]
 }
 
-// restOfAddress helps renamePaths tell an address from a setting's path. If kafka.proxy is followed by text such as
-// ".example" or ":9092", it is part of an address and must not be renamed.
+// restOfAddress keeps renamePaths from mistaking an address in a message for a setting. For example, kafka.proxy is a
+// setting, but kafka.proxy.example and kafka.proxy:9092 are addresses. The pattern matches the start of such a suffix.
 var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
 
 // OwnNames rewrites the setting paths in text for this cluster: kafka.tls.ca-file becomes clusters.NAME.tls.ca-file.
@@ -150,9 +150,9 @@ var kafkaPaths = func() *regexp.Regexp {
 	return regexp.MustCompile(`\b(` + strings.Join(paths, "|") + `)\b|\bkafka(\.[a-z]+)+\.\*`)
 }()
 
-// replaces keeps credentials from different places from being mixed, such as one user's name with another user's password.
-// If a named cluster has a setting that is a key of this map, the cluster doesn't inherit the listed settings from the
-// kafka section.
+// replaces limits what a named cluster inherits from the kafka section. If the cluster sets a key of this map, it doesn't
+// inherit the listed settings. For example, a cluster with its own user name doesn't inherit the password, which may
+// belong to another user.
 var replaces = map[string][]string{
 	"kafka.sasl.username":                 {"kafka.sasl.password", "kafka.sasl.password-file"},
 	"kafka.sasl.password":                 {"kafka.sasl.password-file"},
@@ -195,8 +195,8 @@ func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error
 	cluster.Cluster, cluster.Warnings, cluster.named, cluster.parent = c.name, nil, nil, l
 	cluster.origins, cluster.shown, cluster.own = maps.Clone(l.origins), maps.Clone(l.shown), make(map[string][]located)
 	for _, v := range slices.Concat(c.values, flags) {
-		// Skip --kafka-brokers and --kafka-properties-file. These two flags belong to the top-level kafka section, and don't
-		// override a named cluster's own values.
+		// The flags --kafka-brokers and --kafka-properties-file apply to the top-level kafka section. Treat every other value
+		// as the named cluster's own.
 		if v.origin.Source != SourceFlag || v.path != brokersSetting && v.path != propertiesFile {
 			cluster.own[v.path] = append(cluster.own[v.path], v)
 		}
@@ -272,8 +272,9 @@ func (l *Loaded) Select(name string) (*Loaded, error) {
 	}
 }
 
-// Check returns the mistakes in the settings of a named cluster, as an error that joins one *Error for each mistake. It is
-// needed only with Sources.OneCluster. Without that option, [Load] reports these mistakes itself.
+// Check returns the mistakes in a named cluster's settings, as joined *Error values. A command that uses only one cluster
+// (Sources.OneCluster) must not fail because of the others, so [Load] leaves these mistakes to Check. For other commands,
+// Load reports them itself.
 func (l *Loaded) Check() error {
 	if l.mistakes == nil && l.checkDeferred {
 		l.checkDeferred = false // checkKafka must run only once, because it strips the protocol from the brokers
@@ -290,6 +291,7 @@ func (l *Loaded) Describe(setting, reason string) error {
 	return inCluster(l.Cluster, &Error{Setting: setting, Origin: l.Origin(setting), Reason: reason})
 }
 
-// inherits reports whether l describes a named cluster that has no value of its own for a setting. The value may then come
-// from the shared kafka section, and may be meant for other clusters.
+// inherits reports whether l is a named cluster that doesn't give a setting itself, and so relies on the
+// shared kafka section. An inherited value need not suit every cluster: for example, a shared CA file is
+// useless to a cluster without TLS.
 func (l *Loaded) inherits(path string) bool { return l.Cluster != "" && l.own[path] == nil }

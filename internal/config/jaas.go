@@ -45,9 +45,8 @@ func (l *Loaded) addJAAS(valuesByPath map[string][]located, properties *clientfi
 	}
 
 	overridden := overriddenIn(file, valuesByPath)
-	// A JAAS file normally turns on GSSAPI, but security.protocol in the properties file takes precedence.
-	// Package clientfile sets kafka.tls.enabled for every valid security.protocol, so that setting shows
-	// whether a protocol was given.
+	// If the properties file has security.protocol, the JAAS file must not turn on GSSAPI. To detect that config, look for
+	// kafka.tls.enabled, which package clientfile derives from every valid security.protocol.
 	overridden["kafka.sasl.mechanism"] = properties.Value("kafka.tls.enabled") != ""
 	for _, setting := range file.Settings {
 		origin := inProperties(path, setting.Line)

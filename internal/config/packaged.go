@@ -23,9 +23,9 @@ func PackagedFile() string {
 	return b.String()
 }
 
-// OpenGroups writes the YAML parent keys of a setting, such as "kafka:" and "tls:". The argument "wanted" lists these
-// keys, and "open" lists the parent keys of the previous setting. Parents that the two settings share are not written
-// again. OpenGroups returns "wanted", to be passed as "open" in the next call.
+// OpenGroups writes the YAML parent keys that the next setting needs and that are not written yet. For example, with
+// open=[kafka sasl] and wanted=[kafka tls], it writes only the line for tls. It returns its last argument, which the
+// caller passes as "open" for the following setting.
 func OpenGroups(b *strings.Builder, open, wanted []string) []string {
 	same := 0
 	for same < min(len(open), len(wanted)) && open[same] == wanted[same] {

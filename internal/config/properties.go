@@ -50,8 +50,8 @@ func (l *Loaded) addProperties(valuesByPath map[string][]located, clusters []nam
 	}
 	file, wrong := clientfile.Read(path, text)
 	if wrong == nil {
-		// Environment variables may fill in an incomplete OAuth login. A named cluster can supply the missing parts too, so
-		// variablesFor needs the clusters to tell whether the login is complete.
+		// Environment variables apply only if the OAuth login is otherwise incomplete. Pass the named clusters too, because
+		// their settings may complete the login.
 		if l.Kafka.Variables = l.variablesFor(file, valuesByPath, clusters); l.Kafka.Variables != nil {
 			file, wrong = clientfile.Read(path, text, l.Kafka.Variables...)
 		}
@@ -110,9 +110,9 @@ func overriddenIn(file *clientfile.File, valuesByPath map[string][]located) map[
 			}
 		}
 	}
-	// A keytab or ticket cache that is chosen outside the file, as with a flag, replaces the file's conflicting Kerberos
-	// settings. kerberosPrincipal is deliberately missing from this list. Otherwise, giving only a principal would discard
-	// the file's keytab, and the login would use the default ticket cache.
+	// If the user chooses a keytab or ticket cache, for example with a flag, ignore the client file's conflicting Kerberos
+	// settings. Don't add kerberosPrincipal to this list. A user who gives only a principal still needs the client file's
+	// keytab, or the login would use the default ticket cache.
 	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || valuesByPath[stronger] != nil
@@ -152,9 +152,9 @@ func isRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// inlineSecret handles a properties file that is a pipe, from which a secret can't be read again later. It replaces a
-// setting such as kafka.sasl.password-file with kafka.sasl.password, which holds the secret itself. A setting without such
-// a counterpart is returned unchanged.
+// inlineSecret copies a secret out of a properties file that can be read only once, such as a pipe. Normally
+// kafka.sasl.password-file names the properties file itself, so that the password can be reloaded from there. inlineSecret
+// turns such a setting into kafka.sasl.password, or returns it unchanged if it has no inline counterpart.
 func (l *Loaded) inlineSecret(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
 		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)

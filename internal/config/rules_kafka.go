@@ -24,8 +24,8 @@ func (l *Loaded) isNonDefault(path string) bool {
 	return s != nil && s.format(&l.Settings) != s.Default
 }
 
-// rejectUnused is called for a setting that has no effect, such as a CA file while TLS is off. If the setting differs from
-// its default, rejectUnused either reports a mistake or resets the setting.
+// rejectUnused reports a mistake if the user has changed a setting that has no effect, such as a CA file while TLS is off.
+// A value that is inherited, or comes from a Kafka client file, is reset to the default instead.
 func (l *Loaded) rejectUnused(broken brokenRule, path, format string, args ...any) {
 	switch {
 	case !l.isNonDefault(path):

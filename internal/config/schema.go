@@ -15,9 +15,9 @@ import (
 // check the range of a number that is written as a string.
 func JSONSchema() string { return jsonSchema(table) }
 
-// FileSchema returns the text of docs/coordsvc.schema.json. Unlike [JSONSchema], it also allows the command-line client's
-// settings, such as a top-level token-file. The Helm chart must not use this schema, which would accept a token-file that
-// the user forgot to indent under "auth".
+// FileSchema returns the text of docs/coordsvc.schema.json: [JSONSchema] plus the settings of the command-line client. The
+// Helm chart must not use this wider schema. If a user forgot to indent the service's auth.token-file, the schema would
+// accept the line as the client's top-level token-file.
 func FileSchema() string { return jsonSchema(table, terminalTable...) }
 
 func jsonSchema(table []*Setting, terminal ...*Setting) string {

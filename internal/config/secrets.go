@@ -50,8 +50,8 @@ var plainName = regexp.MustCompile(`^[\pL\d_. -]*$`)
 // typo can turn a secret into a key. For example, password=SECRET is parsed as one key. In {password: abc,xyz}, the comma
 // makes xyz a key without a value.
 //
-// An ordinary typo should still be shown, so mayBeSecret checks whether the key looks like a name or
-// resembles a known key.
+// An error about a misspelled setting should still show the key. So mayBeSecret normally returns false for a key that
+// resembles a known key, or that looks like a name, such as dial-timeout.
 func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	if len(key) > 64 || !plainName.MatchString(key) || redact.Needed(key) {
 		return true
@@ -99,11 +99,11 @@ const continuesOnNextLine = "the value continues on the next line, which is not 
 // hideSecret keeps a misplaced secret out of the output. It is called after the raw value v has been assigned to the
 // setting s, and handles two cases.
 //
-// If the setting takes a file path, the user may have given a secret by mistake. So hideSecret redacts the value before an
-// error can show it. A path that exists is left unchanged, and still works.
+// A user may paste a secret where a file path belongs. If no such file exists and the value may be a secret, hideSecret
+// overwrites the setting with redacted text that errors can safely show.
 //
-// If the user indents a line such as "password: hunter2" too far, YAML can take that line for part of the unquoted text
-// above. So hideSecret makes [Loaded.Entries] show only the first line of such a text.
+// YAML can append a line that is indented too far, such as "password: hunter2", to the previous setting's unquoted value.
+// So hideSecret makes [Loaded.Entries] show only the first line of an unquoted value.
 func (l *Loaded) hideSecret(s *Setting, v located) {
 	delete(l.shown, s.Path)
 	value, isText := s.field(&l.Settings).(*string)

@@ -12,9 +12,9 @@ type Target struct {
 	Origin  Origin
 }
 
-// OverriddenTargets returns the services and brokers that the settings name besides the one in use. For example, with
-// --server, the result includes the brokers in the settings file. It assumes that the command connects to t.Server, or to
-// the top-level kafka.brokers if t.Server is empty.
+// OverriddenTargets returns the services and brokers that are configured, but that the command doesn't use. For example,
+// --server overrides the brokers in the settings file. The command is assumed to use t.Server if that is set, and the
+// top-level kafka.brokers otherwise.
 func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
 	for _, v := range slices.Backward(l.brokers) { // the strongest first
 		var parsed Settings

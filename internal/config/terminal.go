@@ -67,9 +67,9 @@ var similarServiceSettings = map[string]string{
 
 // keepTerminal saves the settings of the command-line client, such as server and token, for [Loaded.Terminal].
 //
-// When the settings are for the service (listens is true), such a setting may be an indentation mistake, so keepTerminal
-// can add a warning. For example, a token-file that is not indented under "auth" would silently leave the service without
-// authentication.
+// The service ignores the client's settings, so finding one in the service's configuration (listens is true) can cause a
+// warning. For example, a user who forgets to indent token-file under "auth" would otherwise not notice that the service
+// has no authentication.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
 		similar := similarServiceSettings[s.Path]
