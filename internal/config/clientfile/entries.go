@@ -26,8 +26,7 @@ func option(name string) string { return optionPrefix + name }
 // find takes alternative names for one config, and returns the entry for the first name that has a value. It resolves
 // placeholders such as ${env:NAME} in the value, and records any mistake or warning about it.
 //
-// find marks the entry as used, to prevent a warning about an unused config. If the file sets the same value under another
-// of the names, that entry counts as used too.
+// The returned config counts as used, so the user gets no warning that coordsvc ignores it.
 func (t *translator) find(names ...string) (entry, bool) {
 	i := slices.IndexFunc(names, t.has)
 	if i < 0 {
@@ -35,6 +34,8 @@ func (t *translator) find(names ...string) (entry, bool) {
 	}
 
 	written := t.entries[names[i]]
+
+	// A file may repeat the same value under an alternative name. Count such a duplicate as used too.
 	for _, name := range names {
 		t.used[name] = t.used[name] || t.entries[name].value == written.value
 	}
@@ -98,8 +99,8 @@ func (t *translator) setInline(path string, names ...string) bool {
 	if e.value != "" {
 		t.file.texts[path] = e.value
 
-		// The setting expects a file name, as kafka.sasl.password-file does. Point it to the properties file, so that coordsvc
-		// can reload the secret or certificate from there.
+		// A setting such as kafka.sasl.password-file needs a file name, so give it the name of the properties file itself.
+		// coordsvc recognizes that name, and reloads just this secret or certificate from the file (see [File.Text]).
 		t.set(path, t.path, e)
 	}
 	return ok
@@ -115,8 +116,9 @@ func (t *translator) setLocation(path string, names ...string) bool {
 	return ok
 }
 
-// absolute makes a path absolute, so that errors show where the file was expected. If the path may be a secret that the
-// user gave by mistake, it stays unchanged, so that errors can still redact it (see redact.Join).
+// absolute makes a path absolute, so that errors show where the file was expected. A value that may be a secret, given by
+// mistake, stays unchanged. With a directory in front, the secret could pass for a path and escape redaction (see
+// redact.Join).
 func absolute(path string) string {
 	if dir, err := os.Getwd(); err == nil && !filepath.IsAbs(path) {
 		return redact.Join(dir, path)

@@ -30,8 +30,8 @@ type Variable struct {
 	option, value string
 }
 
-// Variables returns the variables in environ with which Strimzi's OAuth library would override this file's login options.
-// It leaves out variables that would change nothing. environ has the form of os.Environ.
+// Variables returns the environment variables that would change this file's OAuth login. Strimzi's OAuth library lets
+// variables such as OAUTH_CLIENT_ID override the login options in a file. The argument has the form of os.Environ.
 func (f *File) Variables(environ []string) []Variable {
 	set := make(map[string]string)
 	for _, variable := range environ {
@@ -44,10 +44,10 @@ func (f *File) Variables(environ []string) []Variable {
 		if _, ok := set[name]; !ok {
 			name = option
 		}
-		// Keep only variables that would change the login. An empty endpoint identification algorithm always counts as a
-		// change, because it turns off the host name check. For an option that the file lacks, equivalentValues lists the
-		// values that change nothing.
+		// Skip a variable that only repeats the file's value. An empty endpoint identification algorithm is never skipped,
+		// because it turns off the host name check.
 		if value, ok := set[name]; ok && (value != f.overridable[option] || strings.HasSuffix(option, ".algorithm") && value == "") &&
+			// If the file lacks the option, also skip a variable that asks for what coordsvc does anyway.
 			(f.overridable[option] != "" || !slices.Contains(equivalentValues[option], strings.ToLower(value))) {
 			found = append(found, Variable{name, option, value})
 		}

@@ -80,9 +80,9 @@ func (t *translator) orderedNames(strimziOption string, others ...string) []stri
 	return append(others, option(strimziOption))
 }
 
-// secret translates a token that Strimzi accepts in two forms: inline, as in oauth.access.token, or in a file, as in
-// oauth.access.token.location. A readable file takes precedence. secret points the coordsvc setting with the given path to
-// the file that holds the token, and reports whether it found a token.
+// secret translates a Strimzi token option into a coordsvc setting, and reports whether it found a token.
+// The token can be inline, as in oauth.access.token, or in a separate file, as in
+// oauth.access.token.location. A readable file takes precedence.
 func (t *translator) secret(path, name string) bool {
 	if e, ok := t.find(option(name + ".location")); ok {
 		if _, ok := t.readOptionalFile(e); ok {

@@ -78,12 +78,13 @@ func (t *translator) resolve(e entry) entry {
 	return e
 }
 
-// referredValue returns the value of text, which is one ${...} placeholder in the entry e. If the placeholder names a
-// provider that has no class in the properties file, referredValue returns text unchanged. On failure, it records a
+// referredValue resolves one placeholder, such as ${env:NAME}, from the value of the entry e. On failure, it records a
 // mistake and returns false.
 func (t *translator) referredValue(e entry, text string) (string, bool) {
 	parts := reference.FindStringSubmatch(text)
 	class := t.entries["config.providers."+parts[1]+".class"]
+
+	// The properties file doesn't define this provider (config.providers.NAME.class), so the placeholder stays as it is.
 	if class.value == "" {
 		return text, true
 	}

@@ -32,9 +32,9 @@ type File struct {
 	OAuthTruststorePassword string
 
 	texts map[string]string // inline secrets and certificates, by setting path; see Text
-	// overridable has an entry for each login module option that Strimzi's OAuth client lets an environment variable
-	// override. The entry holds the file's own value, or "" if there is none. [File.Variables] compares the environment with
-	// these values, to skip variables that merely repeat the file.
+	// overridable holds the properties file's values for Strimzi's OAuth options, with "" for an option that is not set.
+	// Environment variables can override these options. [File.Variables] uses the map to skip variables that only repeat the
+	// file's value.
 	overridable map[string]string
 }
 
@@ -106,8 +106,8 @@ type translator struct {
 	file      File
 	mistakes  []*Error
 	referred  referredFiles
-	// activePrefixes limits the warnings about unused configs to features that matter for this file. For example, if the
-	// file turns on TLS, the list includes "ssl.", and an unused ssl.* config can get a warning.
+	// activePrefixes lists the config name prefixes of the features that matter for this file, such as "ssl." if TLS is on.
+	// Unused configs of other features don't need a warning.
 	activePrefixes []string
 }
 

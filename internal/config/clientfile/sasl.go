@@ -72,14 +72,16 @@ func (t *translator) password() {
 	t.setInline("kafka.sasl.password-file", password...)
 }
 
-// orSame chooses the config names to read for a credential that has both a Java name (first) and a
-// librdkafka name (second). Only the Java value counts, because mixing the two could pair one client's user
-// name with the other's password.
+// orSame returns the names to pass to [translator.find] for a user name or password in a file with sasl.jaas.config. The
+// arguments are the credential's Java name and its librdkafka name.
 func (t *translator) orSame(first, second string) []string {
 	if t.entries[first].value == t.entries[second].value {
-		// The librdkafka config only repeats the Java value. Include its name, so that no warning calls it unused.
+		// Both configs have the same value. Return both names, so that the librdkafka config gets no warning for being unused.
 		return []string{first, second}
 	}
+
+	// Ignore the librdkafka value, even if there is no Java value. Mixing the two could pair one client's user name with the
+	// other's password.
 	return []string{first}
 }
 

@@ -30,9 +30,9 @@ const runsIntoSecretReason = "the value runs into another setting that has a sec
 
 var word = regexp.MustCompile(`^[\w-]{1,20}$`)
 
-// shown returns a rejected value for use in a message such as "the class X is not supported". It shows only a single word
-// or a class name, and only if the value doesn't look like a generated password. Any other value may be a secret, so shown
-// returns the words "in the file" instead.
+// shown keeps secrets out of error messages that quote a rejected value. It returns the value only if that is a single
+// word or a class name, and doesn't look like a generated password. Otherwise it returns a stand-in, so that "the class X
+// is not supported" becomes "the class in the file is not supported" instead.
 func shown(value string) string {
 	if (word.MatchString(value) || className.MatchString(value)) && !redact.IsRandom(value) {
 		return value
