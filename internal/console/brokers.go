@@ -78,8 +78,8 @@ func (t *brokerTable) EvenShares() string {
 
 // An evenShare is the marker for the average on the bar chart of keys per broker. X is the marker's position in percent.
 type evenShare struct {
-	// Keys is the average number of keys per running broker, or 0 to hide the marker. The marker is shown only for a healthy
-	// cluster whose average is known and at least minEvenShare.
+	// Keys is how many keys each running broker would have if the keys were spread evenly. It is 0 if the chart should not
+	// show this average: the cluster is unhealthy, counts are missing, or the average is below minEvenShare.
 	Keys int
 	X    float64
 }

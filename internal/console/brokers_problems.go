@@ -174,8 +174,9 @@ func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
 
-// mustStayUp returns the brokers that must keep running until the given failed brokers are back. Such a broker has the
-// verdict NOT_SAFE, and is in the ISR of a partition that also has a replica on a failed broker.
+// mustStayUp returns the brokers that the page warns against stopping until the failed brokers are back. For example, if a
+// partition has replicas 1 and 2, and broker 1 has failed, the partition depends on broker 2. The result includes only
+// brokers that ListPartitions reports as NOT_SAFE to stop.
 func (t *brokerTable) mustStayUp(down []int32, all partitions) (nodes []int32) {
 	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {

@@ -48,8 +48,8 @@ func (p *page) whichCluster() *answer {
 	return a
 }
 
-// A clusterLink is an entry of the menu for switching clusters. It opens the current page for the entry's cluster. If the
-// current page belongs to no tab, the link opens the lookup page instead.
+// A clusterLink is an entry in the menu for switching clusters. It normally keeps the user on the same page: from the
+// broker list of one cluster, it leads to the broker list of the chosen cluster.
 type clusterLink struct {
 	link
 	Current, Reachable bool

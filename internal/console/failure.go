@@ -146,16 +146,17 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 	return a
 }
 
-// requestAccess fills in the answer to a lookup that the access policy has denied, and suggests a rule that would allow
-// the lookup. allKeys holds the keys that were requested, and n is the number of denied keys.
+// requestAccess writes the page's message for a lookup that the access policy has denied, and suggests a policy rule that
+// would allow the lookup. The user asked for allKeys, of which n were denied. namedKeys holds the denied keys that the
+// error lists, which may be fewer than n.
 func (p *page) requestAccess(a *answer, kind *keyKind, allKeys, namedKeys []string, n int) {
 	what := fmt.Sprintf("%d of %s", n, kind.count(len(allKeys)))
 	if n == len(allKeys) {
 		what = english.Form(n, "this "+kind.Noun, "these "+kind.Noun+"s")
 	}
 
-	// namedKeys holds the denied keys that the error names. If the error names only some of them, base the suggested rule on
-	// all requested keys.
+	// The page suggests a policy rule that must allow all n denied keys. If the error lists only some of those keys, make
+	// the rule cover every requested key.
 	if n > len(namedKeys) {
 		namedKeys = allKeys
 	}

@@ -157,8 +157,9 @@ func (s *keysScreen) paginate(p *page, a *answer, resp *coordsvcv1.ListKeysRespo
 	}
 
 	switch {
-	// Leave out "Page x of y" when a number could be wrong. A page token doesn't tell how many pages came before it. In a
-	// response with Gaps, the total may count keys that the access policy hides from this user.
+	// Leave out "Page x of y" if either number could be wrong. After a page token, x is unknown, because the token doesn't
+	// count the earlier pages. In a response with Gaps, y may be too high, because the total may include keys that this user
+	// may not see.
 	case token != "", next != "" && len(resp.GetGaps()) > 0:
 		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":

@@ -72,8 +72,8 @@ func (p *page) fill(req request, ownParams ...string) error {
 }
 
 // withExtraSecond returns a context that ends one second later than ctx. The service needs that second to double-check the
-// cluster before it reports "safe to stop" or "healthy". The caller must also set the request's timeout with
-// [verdictTimeout], or the service could spend the extra second on its main check.
+// cluster before it reports "safe to stop" or "healthy". To keep the second free for that purpose, the caller must also
+// limit the first check by setting the request's timeout to [verdictTimeout].
 func (p *page) withExtraSecond(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, _ := ctx.Deadline()
 	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))

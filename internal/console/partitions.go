@@ -95,8 +95,8 @@ func (list partitions) names() string {
 	return strings.Join(names, ", ")
 }
 
-// causes returns a text that states the first partition's problem, and names the partitions that share it. Partitions with
-// a different problem are only counted.
+// causes describes what is wrong with the partitions. It spells out only the first partition's problem, in the form
+// "<affected partitions>: <problem>". The rest get a sentence such as "2 other partitions have a similar problem".
 func (list partitions) causes() string {
 	alike := list.where(func(p *partition) bool { return p.GetProblem() == list[0].GetProblem() })
 	text := alike.names() + ": " + list[0].GetProblem()

@@ -94,13 +94,15 @@ func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) 
 }
 
 // countGroups lists the partitions of __consumer_offsets with their group counts. If that fails, it returns nil and a Gap
-// that says why the counts are missing. The request sets KeyType, because without it the service would also check whether
-// each broker is safe to stop.
+// that says why the counts are missing.
 func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsResponse, []*coordsvcv1.Gap) {
 	const fact = "how many groups each broker coordinates"
 	if ctx.Err() != nil {
 		return nil, []*coordsvcv1.Gap{{Fact: fact, Cause: "Kafka responded too slowly, so the page ran out of time"}}
 	}
+
+	// Ask only about groups. A request for all key types would also check whether each broker is safe to stop, which this
+	// page doesn't need.
 	resp, err := p.api.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{Cluster: p.Cluster.GetName(), KeyType: groups.Type})
 	if err != nil {
 		return nil, []*coordsvcv1.Gap{{Fact: fact, Cause: status.Convert(err).Message()}}

@@ -66,8 +66,8 @@ type keyAtRisk struct {
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
-		// A broker that has left the cluster can't be selected. While the cluster is unreachable, coordsvc wouldn't notice the
-		// broker coming back, so the checkbox stays enabled.
+		// Disable the checkbox of a broker that has left. Keep it enabled while the cluster is unreachable, because coordsvc
+		// wouldn't notice the broker coming back.
 		hasLeft := withNode(p.brokers.GetDeparted(), node) != nil && !p.isUnreachable()
 		neverSeen := b != nil && b.GetHost() == ""
 		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || hasLeft})

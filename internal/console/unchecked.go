@@ -74,10 +74,10 @@ func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
 	return u
 }
 
-// needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon. SERVING and
-// PARTITION_COUNT gaps are common even on healthy clusters, so they get the icon only if an ACL is missing. If a real
-// problem has caused such a gap, the page shows that problem elsewhere.
+// needsAttention reports whether a gap (a check that coordsvc could not make) deserves a warning icon.
 func needsAttention(gap *coordsvcv1.Gap) bool {
+	// These two kinds of gap are common even on healthy clusters, and the page shows any real problem behind them elsewhere.
+	// So they get the icon only if an ACL is missing.
 	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
 	return !oftenHidden || gap.GetMissingAcl() != nil
 }

@@ -81,8 +81,8 @@ func (a *answer) addSummary(resp verdictResponse) {
 		if last := summary.GetLastResort(); last != nil {
 			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 		}
-		// The check has found problems, so add a notice about what the "ignore" options excluded. When a check passes, its
-		// summary already says that.
+		// Tell the user what the "ignore" options left out of the check. Only a failed check needs this notice, because the
+		// summary of a passed check already has the information.
 		if ignored := resp.GetIgnored().GetSummary(); ignored != "" {
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
 		}

@@ -62,7 +62,8 @@ func adviceBox(advice string) *fix {
 // from a broker or a caller.
 var manualAddress = regexp.MustCompile(`https://github\.com/coordsvc/coordsvc/blob/main/docs/[a-z-]+\.md(#[\w-]+)?`)
 
-// linkManual splits a message into plain text and links to the manual.
+// linkManual makes the manual's URLs in a message clickable. It splits the message into parts, and a part with an empty
+// URL is plain text.
 func linkManual(message string) (parts []link) {
 	end := 0
 	for _, match := range manualAddress.FindAllStringIndex(message, -1) {
