@@ -206,8 +206,9 @@ func (s scene) stopping() []int32 {
 	}
 }
 
-// listUntil returns a hook for Layout.Alter that adds the scene's stopping brokers to Metadata responses. Once stopped is
-// true, it no longer adds them, so coordsvc sees them leave the cluster.
+// listUntil returns a hook for Layout.Alter that lets coordsvc see brokers leave the cluster. At first, the hook pretends
+// that the brokers from [scene.stopping] are still members, by adding them to Metadata responses. They disappear when the
+// caller sets the stopped flag.
 func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 	return func(from int32, resp kafkawire.Response) {
 		if s.layout.Alter != nil {
