@@ -1,9 +1,9 @@
 // Package dns resolves host names, and keeps the wait for DNS from counting against other timeouts.
 //
-// If a name server is down, the resolver asks the next one only after about five seconds. A timeout that is meant for a
-// broker or another server would cancel the query before that, and the error would blame the wrong server. So the clock of
-// [WithTimeout] stops while a DNS query is running. To make that work, each query tells the [Watch] in its context when it
-// starts and ends. Go's resolver still decides which name servers to ask, and when.
+// If a name server is down, Go's resolver tries the next one only after about five seconds. A shorter
+// timeout for connecting to a broker would expire first, and the error would blame the broker. So
+// [WithTimeout] pauses its timeout during DNS queries, which a [Watch] in the context tracks. The resolver
+// still decides which name servers to ask, and when.
 package dns
 
 import (
@@ -78,8 +78,8 @@ func Query[T any](ctx context.Context, name string, ask func(context.Context, st
 // that such a name doesn't exist. In Go's error, only an undocumented message distinguishes SERVFAIL from an
 // unreachable name server, so a test checks that message.
 func isUnknownToSystemd(name string, failed *net.DNSError) bool {
-	// Check the name that was actually queried (failed.Name) too. An SRV query for "CORP" asks for "_kerberos._tcp.CORP",
-	// and SERVFAIL for a name with dots is a real failure.
+	// SERVFAIL can mean "no such host" only for a name without dots. The resolver may have queried a longer name than the
+	// caller gave, such as "_kerberos._tcp.CORP" for an SRV lookup of "CORP", so check both names.
 	isSingleLabel := !strings.ContainsAny(name, ".:") && !strings.Contains(failed.Name, ".")
 	return isSingleLabel && failed.IsTemporary && failed.Err == "server misbehaving"
 }

@@ -37,8 +37,9 @@ func WithTimeout(parent context.Context, timeout time.Duration) (context.Context
 	}
 }
 
-// A timeoutContext is a context whose timeout can be paused. A standard context won't do, because its deadline can't be
-// moved. Canceling one from a timer would report [context.Canceled] instead of [context.DeadlineExceeded].
+// A timeoutContext is a context whose timeout can be paused. [context.WithTimeout] won't do, because its deadline can't be
+// moved. Neither will [context.WithCancel] with a timer, because the error would be [context.Canceled] instead of
+// [context.DeadlineExceeded].
 type timeoutContext struct {
 	context.Context
 

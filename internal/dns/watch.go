@@ -34,8 +34,9 @@ func watchOf(ctx context.Context) *Watch {
 	return new(Watch)
 }
 
-// ShareWith makes w report its DNS queries to the Watch in ctx too, until stop is called. That lets a caller's timeout
-// pause while shared work, such as a token fetch, waits for DNS. The Watch in ctx must not be w itself.
+// ShareWith lets a caller's timeout pause while shared work, such as a token fetch, waits for DNS. The receiver watches
+// the shared work, and ctx is the caller's context. Until stop is called, w forwards its queries to the Watch in ctx,
+// which must not be w itself.
 func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
 	follower := watchOf(ctx)
 
