@@ -1,6 +1,7 @@
 // Package envproxy chooses the HTTP proxy from the environment, and names it in errors.
 //
-// If errors didn't name the proxy, the user would blame the server for the proxy's failures, and change the wrong setting.
+// A proxy's failure can look like a failure of the server behind it. Naming the proxy in the error keeps the user from
+// changing the wrong setting.
 package envproxy
 
 import (
@@ -168,12 +169,12 @@ func Fault(err error) *Error {
 	return p.fault(untrusted, "cannot be used (%s); check the proxy, or correct %s", connect.Err, p.variable)
 }
 
-// Doubt returns advice for an error about an unexpected HTTP status code from the URL target. The advice says that a proxy
-// may have sent the response instead of the server. Doubt returns "" unless target is an http:// URL with a proxy, because
-// a proxy can't alter a TLS connection.
+// Doubt returns a hint that an unexpected HTTP status code may have come from a proxy instead of the server. The caller
+// adds the hint to its error. The hint is "" if the target URL doesn't use a proxy, or isn't plain http://.
 func Doubt(target string, code int) string {
 	p := chooseFor(target)
 	switch {
+	// A proxy can't alter a response inside a TLS connection.
 	case p == nil || p.target.Scheme != "http":
 		return ""
 	case code == http.StatusProxyAuthRequired:
