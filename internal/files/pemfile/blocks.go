@@ -30,9 +30,9 @@ func (b block) errorPrefix() string {
 }
 
 var (
-	// boundary matches the BEGIN and END lines of a PEM block, even untidy ones that are indented or have lost a dash. Each
-	// word of the label, such as "PRIVATE KEY", may have at most 16 characters. Error messages quote the label, and a longer
-	// word may be part of the key itself.
+	// boundary matches the BEGIN and END lines of a PEM block, even untidy ones that are indented or have lost a dash. Error
+	// messages quote the block's label, such as "CERTIFICATE". To keep secret base64 data out of those messages, each word
+	// of the label is limited to 16 characters.
 	boundary = regexp.MustCompile(`(?i)[-–—]+ *(BEGIN|END) +([A-Z0-9]{1,16}\b(?: +[A-Z0-9]{1,16}\b){0,7}) *[-–—]{0,5}`)
 	// data matches a line that looks like base64 data, because it begins with at least 32 base64 characters.
 	data    = regexp.MustCompile(`(?m)^\s*[A-Za-z0-9+/]{32}`)

@@ -80,7 +80,8 @@ func readCACertificates(content []byte, logger *slog.Logger) ([]*x509.Certificat
 
 func (b block) isCertificate() bool { return strings.HasSuffix(b.label, labelCertificate) }
 
-// certificates returns the blocks that hold certificates, or an error if there are none.
+// certificates returns the blocks that hold certificates. It returns an error if there are none, or if a block has a form
+// that coordsvc can't use, such as PKCS #7.
 func certificates(content []byte, blocks []block) ([]block, error) {
 	var found []block
 	for _, b := range blocks {

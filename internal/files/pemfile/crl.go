@@ -75,8 +75,9 @@ func (c CRLs) Check(chain []*x509.Certificate, now time.Time) error {
 	return nil
 }
 
-// status reports whether the certificate is revoked. The error is nil if a complete, unexpired list covers the
-// certificate. Otherwise it explains why the lists can't prove that the certificate is valid.
+// status looks up a certificate in its issuer's CRLs, and reports whether the certificate is revoked. A certificate that
+// isn't listed is known to be good only if a complete, unexpired CRL applies to it. Without such a CRL, the second result
+// says what is wrong, even if the first result is true.
 func (c CRLs) status(certificate, issuer *x509.Certificate, now time.Time) (revoked bool, unknown error) {
 	lists := c.signedBy(issuer)
 	if len(lists) == 0 {

@@ -96,8 +96,9 @@ func (s scope) covers(certificate *x509.Certificate, issuer pkix.RDNSequence) bo
 	})
 }
 
-// whyIncomplete returns an error if the list might omit a revoked certificate that is within its scope, as a delta CRL
-// does. The error's text completes a sentence that begins with the words "the certificate revocation list".
+// whyIncomplete returns an error if a certificate could be revoked without appearing in this CRL, although the CRL applies
+// to it. For example, a delta CRL lists only recent changes. The error's text has no subject, because the caller puts "the
+// certificate revocation list" in front.
 func (l crl) whyIncomplete() error {
 	const advice = "; add the complete list of this CA"
 	if l.scope.OnlyReasons.FullBytes != nil {
