@@ -8,14 +8,15 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// Shown selects which predictions of an ok-to-stop response to show to the user. If the stop is safe and keeps the
-// controller quorum, it returns all of them. Otherwise it returns only the predicted failures. Good news such as "broker 3
-// takes over" is then unreliable, because broker 3 may be down, or Kafka may be unable to elect it.
+// Shown selects which predictions of an ok-to-stop response to show to the user. Predicted failures are always shown. Good
+// news, such as "broker 3 takes over", is shown only if the stop is safe and the controllers keep their quorum.
 func Shown(resp *coordsvcv1.OkToStopResponse) []*coordsvcv1.StopOutcome {
 	if resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE && !resp.GetBreaksQuorum() {
 		return resp.GetOutcomes()
 	}
 
+	// Keep only the failures. A predicted new leader can't be relied on here, because that broker may be down, or Kafka may
+	// be unable to elect it.
 	return slices.DeleteFunc(slices.Clone(resp.GetOutcomes()), func(o *coordsvcv1.StopOutcome) bool {
 		return o.GetFate() != coordsvcv1.Fate_NO_COORDINATOR && o.GetFate() != coordsvcv1.Fate_COMMITS_FAIL
 	})
