@@ -20,16 +20,17 @@
 // # Terms
 //
 //   - A step is one interceptor in the chain.
-//   - An inspection is an expensive call: a list (ListKeys, ListPartitions), a check (OkToStop, IsWhole), or a lookup
-//     with explanations.
 //   - A reservation is the memory set aside for one call, based on an estimate. It counts against MaxMemory.
 //   - A permit is what a call gets when the server admits it. It counts against MaxCallsInFlight, and holds the
 //     call's reservation.
-//   - A share is the part of a limit that one cluster, or one kind of call, may use. For example, inspections may use
-//     a quarter of MaxCallsInFlight.
-//   - A slot counts one inspection, running or waiting, against such a share. An inspection needs a slot in each share
-//     that applies to it, such as its cluster's and the whole server's.
-//   - A turn is an inspection's permission to start running. The inspection may have to queue for it (turns.go).
+//   - An inspection is an expensive call: a list (ListKeys, ListPartitions), a check (OkToStop, IsWhole), or a lookup
+//     with explanations.
+//   - A share is the part of a limit that one cluster, or one kind of call, may use. For example, with a
+//     MaxCallsInFlight of 100, the share for inspections is 25 calls.
+//   - A slot is room in a share for one inspection, whether running or waiting. An inspection needs a slot in each
+//     share that applies to it, such as its cluster's and the whole server's.
+//   - A turn is permission to start running. An inspection that has its slots may still have to queue for its turn
+//     (turns.go).
 //
 // # Adding an RPC
 //

@@ -97,8 +97,8 @@ const requestIDHeader = "x-request-id"
 
 // requestID returns the interceptor that takes the caller's request id, or creates one, and sends it back in the response.
 //
-// A unary gRPC call always gets the id in its trailers, but in its headers only if it succeeds. That is because
-// gRPC clients retry a failed call only if the response consists of nothing but trailers (gRFC A6).
+// gRPC clients don't retry a failed call once they have received response headers (gRFC A6). So a unary call that fails
+// returns the id only in its trailers. A successful one returns the id in both headers and trailers.
 func requestID() step {
 	identify := func(ctx context.Context) metadata.MD {
 		var offered string

@@ -197,8 +197,8 @@ func admission(l *limiter) step {
 				return nil, l.reportLimit(err)
 			}
 
-			// A console page reuses one permit for several API calls in a row. So first stop counting the page's previous call
-			// against its shares, such as the per-cluster limits.
+			// A console page makes several API calls in a row with the same permit. The previous call has finished, so it must
+			// no longer count against limits such as the per-cluster ones.
 			permit.endShare()
 			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit

@@ -112,8 +112,9 @@ func (r *reservation) take(n int64) error {
 	return nil
 }
 
-// full returns the OVERLOADED error for a call that is refused because the memory for calls, or a share of it, is used up.
-// The argument cause is a code for the error's details, such as CALL_MEMORY, and problem is the start of the message.
+// full returns the OVERLOADED error for a call that is refused for lack of memory. The first argument goes
+// into the error's details, and identifies the limit that was reached, such as CALL_MEMORY. The second
+// argument begins the error message.
 func (r *reservation) full(cause, problem string) error {
 	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
 		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", problem, r.of.max, LimitMemory, r.orFewerKeys()))

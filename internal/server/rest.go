@@ -376,9 +376,9 @@ func (h *restHandler) writeError(ctx context.Context, _ *runtime.ServeMux, _ run
 // body is longer, net/http closes the connection.
 const netHTTPDiscardBytes = 256 << 10
 
-// hasLongBody reports whether the server needs [restHandler.discardBody] if it leaves the request's body unread. net/http
-// discards a short body by itself. On a long body it closes the connection instead, and a client that is still sending may
-// lose the response.
+// hasLongBody reports whether the request's body may be too long to leave unread. net/http discards a short unread body,
+// but closes the connection on a long one, so a client that is still sending may lose the response.
+// [restHandler.discardBody] prevents that loss.
 func hasLongBody(r *http.Request) bool {
 	// A client that sends an Expect header waits for permission before it sends the body.
 	waits := r.Header.Get("Expect") != ""

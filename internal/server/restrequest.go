@@ -43,9 +43,9 @@ func restCallOf(ctx context.Context) *restCall {
 	return c
 }
 
-// admit counts this HTTP request against the limit on calls in flight, and returns its [permit]. A request is counted only
-// once, even if it is for a console page that makes several API calls. The permit is normally held until ServeHTTP has
-// written the response, which occupies memory until then. For the exception, see [restCall.releasePermitEarly].
+// admit counts this HTTP request against the limit on calls in flight, and returns its [permit]. A console page makes
+// several API calls in one HTTP request, so later calls get the same permit. A response occupies memory until it has been
+// sent, so the permit is normally held until ServeHTTP ends (but see [restCall.releasePermitEarly]).
 func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	if c.permit == nil {
 		c.permit, err = l.admit()
@@ -57,7 +57,7 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 // written. Otherwise, a client that keeps retrying could fill the limit on calls in flight with refused calls, and lock
 // out other clients.
 func (c *restCall) releasePermitEarly() {
-	// A console page keeps its permit, because the page may make more API calls.
+	// Don't release early for a console page, which may make more API calls under the same permit.
 	if !c.isConsolePage {
 		c.permit.release()
 		c.permit = nil

@@ -184,11 +184,12 @@ type Server struct {
 	grpcListener, restListener, adminListener net.Listener
 }
 
-// drain holds the signals for the two stages of a shutdown. First, the flag drain.stopping makes the server report that it
-// is not ready, although it still serves. After DrainDelay, drain.endStreams cancels the context drain.streams, which ends
-// the gRPC health and reflection streams.
+// drain holds the signals for the two stages of a shutdown. First, the server reports that it is not ready, but keeps
+// serving. After DrainDelay, it ends the gRPC health and reflection streams.
 type drain struct {
-	stopping   atomic.Bool
+	// stopping is set when a shutdown begins, and makes the readiness check fail.
+	stopping atomic.Bool
+	// streams is the context that ends the health and reflection streams. Calling endStreams cancels it.
 	streams    context.Context
 	endStreams context.CancelFunc
 }
@@ -238,8 +239,9 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		Handler:           rest,
 		ConnContext:       recordConnectTime,
 		ReadHeaderTimeout: cfg.headerTimeout,
-		// ReadTimeout and WriteTimeout start when the request arrives, so they must include the time for the call itself.
-		// That is true even of ReadTimeout, because net/http cancels the call when that timeout expires.
+		// Both ReadTimeout and WriteTimeout start when the request arrives, so they must leave time for the handler to run.
+		// ReadTimeout matters even after the body has been read, because net/http cancels the request's context when that
+		// timeout expires.
 		ReadTimeout:                  readBodyTimeout + cfg.MaxTimeout,
 		WriteTimeout:                 readBodyTimeout + cfg.MaxTimeout + writeSlack,
 		IdleTimeout:                  cfg.HTTPIdleTimeout,

@@ -26,8 +26,8 @@ import (
 //	memory of waiting inspections            1/8 of MaxMemory
 //	memory of lists kept for later pages     1/4 of MaxMemory
 //
-// The limits marked (*) are halved if there are several clusters. The memory of lookups without explanations is limited
-// separately, by [shares.admitLookup].
+// A (*) in the table means that the limit is halved if there are several clusters. The table doesn't cover plain lookups,
+// whose memory [shares.admitLookup] limits.
 type shares struct {
 	limits         *limiter
 	several        bool // there is more than one cluster
@@ -134,8 +134,8 @@ func sharing(s *shares) step {
 }
 
 // admitLookup keeps the lookups for one cluster from taking the memory that other clusters need. If there are several
-// clusters, each may fill about half of the available memory: its lookups are refused once they hold more than is left
-// free. service.Clusters applies a similar rule to the number of calls in flight.
+// clusters, each may fill about half of the available memory. service.Clusters applies a similar rule to the number of
+// calls in flight.
 func (s *shares) admitLookup(p *permit, cluster string) error {
 	if !s.several {
 		return nil
@@ -143,6 +143,9 @@ func (s *shares) admitLookup(p *permit, cluster string) error {
 	c, memory, need := s.of(cluster), s.limits.memory, p.memory.taken
 	others := c.lookups.Add(need) - need
 	p.leaveShare = func() { c.lookups.Add(-need) }
+
+	// Refuse the lookup if the cluster's other lookups hold more memory than is still free. For example, with 100 MB
+	// available, a cluster that holds 51 MB leaves only 49 MB free, and gets no more.
 	if others > max(0, memory.limitFor(need)-memory.used.Load()) {
 		p.endShare()
 		return p.memory.full("CLUSTER_MEMORY", "the calls to this cluster have used up their share of the memory for calls")
@@ -150,9 +153,8 @@ func (s *shares) admitLookup(p *permit, cluster string) error {
 	return nil
 }
 
-// timeoutOf returns how long a call may take: the timeout in its request, or else the time until its deadline, or else the
-// default timeout. MaxTimeout and the deadline limit the result. The service follows the same rules, but also leaves a
-// safety margin before the deadline.
+// timeoutOf returns how long a call may take in total, so that [sharing] can limit the call's wait in a queue. Package
+// service computes the call's timeout by the same rules, but also leaves a safety margin before the deadline.
 func (s *shares) timeoutOf(ctx context.Context, req any) time.Duration {
 	timeout, most := s.defaultTimeout, s.limits.maxTimeout
 	if ends, ok := ctx.Deadline(); ok {

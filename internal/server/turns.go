@@ -28,9 +28,9 @@ func newQueue(size int64, running *quota) *queue {
 	return &queue{turns: semaphore.NewWeighted(size), size: size, running: running}
 }
 
-// An inspection records what one expensive call, such as OkToStop, holds: its memory and its places under the limits on
-// concurrent calls. [queue] lists the expensive calls. Always call [inspection.release] at the end, even if
-// [inspection.admit] fails.
+// An inspection is an expensive call, such as OkToStop or ListKeys, that may have to wait in a [queue]. The struct records
+// what the call has taken from the limits on memory and on concurrent calls. Always call [inspection.release] at the end,
+// even if [inspection.admit] fails.
 type inspection struct {
 	shares *shares
 	memory *reservation // the memory reserved for the call, which belongs to its permit
