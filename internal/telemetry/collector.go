@@ -174,8 +174,8 @@ func (ch scrape) brokers(all []pool.BrokerStatus) {
 	ch.gauge(brokers, unreachable, "false")
 }
 
-// countBrokers counts the reachable and unreachable brokers, each node id once. Bootstrap addresses without an id, such
-// as a load balancer, count only while no broker with an id is reachable, because the pool then depends on them.
+// countBrokers counts the reachable and unreachable brokers. Entries with the same node id count as one broker. A
+// bootstrap address without a node id, such as a load balancer, is normally left out.
 func countBrokers(all []pool.BrokerStatus) (reachable, unreachable int) {
 	isReachable := map[int32]bool{}
 	workingAddresses := 0
@@ -186,6 +186,8 @@ func countBrokers(all []pool.BrokerStatus) (reachable, unreachable int) {
 			workingAddresses += oneIf(b.Reachable)
 		}
 	}
+
+	// No node id is known, so count the bootstrap addresses instead.
 	if len(isReachable) == 0 {
 		return workingAddresses, len(all) - workingAddresses
 	}
@@ -194,5 +196,6 @@ func countBrokers(all []pool.BrokerStatus) (reachable, unreachable int) {
 		reachable += oneIf(ok)
 	}
 
+	// If no known broker is reachable, the pool depends on the bootstrap addresses, so count those that work.
 	return cmp.Or(reachable, workingAddresses), len(isReachable) - reachable
 }

@@ -25,9 +25,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
-// OpenTelemetry reports its errors through two global hooks. These error messages can contain the credential for the
-// collector in two ways. OpenTelemetry quotes environment variables that it can't parse, and a collector may echo a
-// request header in its response. This file therefore logs only text that is known to be safe.
+// OpenTelemetry's error messages can reveal the credential for the collector. They quote environment variables that can't
+// be parsed, and responses in which a collector may echo a request header. This file therefore intercepts the messages
+// with OpenTelemetry's global hooks, and logs only text that is known to be safe.
 
 // logOpenTelemetry sends the messages of OpenTelemetry to logger.
 func logOpenTelemetry(logger *slog.Logger) {

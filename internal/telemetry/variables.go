@@ -12,13 +12,14 @@ const (
 )
 
 // ignoredVariables lists the standard OpenTelemetry environment variables that coordsvc ignores, and what to do instead.
-// Some platforms inject them into every container, so honoring them would change the behavior of existing installations.
-// As an exception, the exporter library does honor the value http/json in the two PROTOCOL variables.
+// Some platforms set these variables in every container. If coordsvc honored them, existing installations on those
+// platforms would change their behavior unasked.
 var ignoredVariables = []struct{ name, instead string }{
 	{"OTEL_SDK_DISABLED", onOrOff},
 	{"OTEL_TRACES_EXPORTER", onOrOff},
 	{"OTEL_EXPORTER_OTLP_ENDPOINT", "use tracing.endpoint"},
 	{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "use tracing.endpoint"},
+	// The next two variables are not ignored entirely: the exporter library honors the value http/json.
 	{"OTEL_EXPORTER_OTLP_PROTOCOL", onlyHTTP},
 	{"OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", onlyHTTP},
 	{"OTEL_EXPORTER_OTLP_INSECURE", "use http:// or https:// in tracing.endpoint"},
