@@ -86,9 +86,9 @@ func Path(path string) string {
 // PathAdvice is the text to append to an error about a path that Path has redacted.
 const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
 
-// Join is like filepath.Join, for a file name from the user, who may have given a secret by mistake. If the file doesn't
-// exist and the name may be a secret, Join returns the name unchanged. Adding the directory could make the secret look
-// like an ordinary path, which [Path] would not redact.
+// Join is like filepath.Join, for a file name that may really be a secret that the user pasted by mistake. With a
+// directory in front, the secret could look like an ordinary path, and [Path] would not redact it. So if a suspicious name
+// matches no file, Join returns the name without the directory.
 func Join(dir, name string) string {
 	if path := filepath.Join(dir, name); exists(path) || Path(name) == name {
 		return path
