@@ -90,8 +90,8 @@ func countSlips(a, b Folded) int {
 		return 1
 	}
 
-	// Without a common prefix or suffix, a and b differ at both ends. So two typos are enough only if one is at the start
-	// and the other is at the end.
+	// The common prefix and suffix have been removed, so a and b differ at both ends. If there are only two typos, one must
+	// be at the start and the other at the end. Try each kind of typo at the start.
 	for _, first := range allSlips {
 		possible := first.fits(a, b) && (first != swap || swapped(a, b))
 		if possible && differAtEnd(a[first.a:], b[first.b:]) {
