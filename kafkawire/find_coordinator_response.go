@@ -151,7 +151,7 @@ func (m *FindCoordinatorResponse) DecodeSharing(src []byte, v Version, keys []st
 	return err
 }
 
-// Hosts is the type of the last parameter of DecodeSharing.
+// Hosts is an empty placeholder for the last argument of DecodeSharing.
 //
 // Deprecated: it has no effect.
 type Hosts struct{}

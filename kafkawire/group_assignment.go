@@ -20,16 +20,16 @@ type GroupAssignment struct {
 	// Pattern is the regular expression of the first member that subscribes by pattern, or "". Only
 	// ConsumerGroupDescribe reports it.
 	Pattern string
-	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics.
-	// If it is set, Encode makes up different subscriptions: the first topic for the first member, and the
-	// remaining topics for the other members.
+	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics. A test broker
+	// can set it to simulate such a group. Encode then subscribes the first member to the first topic, and the other members
+	// to the remaining topics.
 	SubscriptionsDiffer bool
 	// Stray identifies the first member of a classic group that owns partitions of a topic without subscribing to that
 	// topic. It is nil if there is no such member. Decode checks only the topics in Topics, and Encode ignores Stray.
 	Stray *StrayAssignment
-	// Owned maps a topic name to the partitions that the topic's subscribers own, sorted and without duplicates. Decode sets
-	// it only for a classic group, with an entry for each topic in Topics that has a subscriber. Encode, which test brokers
-	// use, ignores Owned and gives the members consecutive partition numbers.
+	// Owned lists, by topic name, the partitions that are assigned to members who subscribe to that topic. Each list is
+	// sorted and has no duplicates. Decode fills Owned only for a classic group, with an entry for each subscribed topic in
+	// Topics. Encode ignores Owned, and assigns consecutive partition numbers.
 	Owned map[string][]int32
 	// InternalTopics lists up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports
 	// that the group has more than that.
@@ -70,9 +70,9 @@ type GroupTopic struct {
 
 const maxGroupTopics = 100
 
-// An assignmentSums value builds a group's [GroupAssignment] summary while the group's members are decoded. Test brokers
-// also use it to encode a group, and it then invents subscriptions and assignments that match the summary. It handles one
-// group at a time, and is reused for the next.
+// An assignmentSums holds the state for converting between a group's members on the wire and their [GroupAssignment]
+// summary. Decoding adds each member to the summary. Encoding, which test brokers use, makes up subscriptions and
+// assignments that match the summary. The same value is reused for one group after another.
 type assignmentSums struct {
 	GroupAssignment
 
@@ -109,8 +109,8 @@ func (s *assignmentSums) startMember(i int) {
 		return
 	}
 
-	// A caller of Encode may list more members in the group than in its GroupAssignment. Write the extra members without a
-	// subscription or partitions.
+	// The group that is being encoded has no entry in s.Members for this member. Clear the summary, so that the member is
+	// written without a subscription or partitions.
 	s.GroupAssignment = GroupAssignment{}
 	s.member = MemberAssignment{}
 }
@@ -158,8 +158,8 @@ func (s *assignmentSums) internalTopic(name []byte) {
 	}
 }
 
-// firstTopic returns the name of the group's first topic, or "". Encode lists all of a member's partitions under this
-// topic, because a [GroupAssignment] records only how many partitions the member has.
+// firstTopic returns the name of the group's first topic, or "". When a test broker encodes a group, the [GroupAssignment]
+// says how many partitions each member has, but not of which topics. So Encode uses the first topic for all of them.
 func (s *assignmentSums) firstTopic() string {
 	if len(s.Topics) == 0 {
 		return ""
@@ -231,15 +231,15 @@ func (s *assignmentSums) topicPartitions(c *codec, count *int32) int {
 	return n
 }
 
-// countPartitions encodes or decodes an array of partition numbers. Decoding adds the array's length to *count, while
-// encoding writes *count consecutive numbers, such as 5, 6, 7 for first=5. The result is the highest number plus one, or 0
-// for an empty array.
+// countPartitions encodes or decodes an array of partition numbers, and returns the highest number plus one, or 0 for an
+// empty array. Decoding adds the array's length to *count, and encoding writes *count numbers.
 func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {
 		*count += int32(n)
 	}
 	for i := range n {
+		// Encoding makes up consecutive numbers, such as 5, 6, 7 for first=5. Decoding overwrites this value.
 		partition := first + int32(i)
 		c.int32("Partitions", &partition)
 		end = max(end, min(partition, math.MaxInt32-1)+1)

@@ -63,15 +63,17 @@ func (c *codec) embedded(field string) codec {
 	return inner
 }
 
-// consumerMessage encodes or decodes a subscription or an assignment. The message is nested in a bytes field of c, and
-// inner is its codec (see [codec.embedded]). The callback handles the fields that we need, which follow the version
-// number. Decoding ignores the rest of the message, because it differs between versions. Encoding writes v0.
+// consumerMessage encodes or decodes a consumer's subscription or assignment, which Kafka nests in a bytes field of the
+// outer message. The codec c handles the outer message, and the codec "inner" handles the nested one (see
+// [codec.embedded]). The callback handles the nested fields that follow the version number.
 func (s *assignmentSums) consumerMessage(c, inner *codec, fields func()) {
 	switch {
+	// Decode only the first fields of the nested message, because the rest differs between versions.
 	case c.decoding && !s.unreadable && inner.r.left() > 0:
 		inner.unusedInt16("Version")
 		fields()
 		s.unreadable = inner.r.err != nil
+	// Always encode the nested message as v0.
 	case c.writing && len(s.Members) > 0:
 		inner.unusedInt16("Version")
 		fields()
