@@ -140,9 +140,8 @@ func (a *activity) silentFor(now int64) time.Duration {
 	return time.Duration(max(0, now-max(a.waitingSince.Load(), a.throttledUntil.Load())))
 }
 
-// silence returns the longest time that a request or a dial has waited in vain since the broker's last response. A request
-// that has timed out or failed still counts, with the time that it had waited. In contrast, silentFor counts only requests
-// that are still in flight.
+// silence returns how long the broker has been unresponsive, measured as the longest wait of a request or a dial since the
+// broker's last response. Unlike in silentFor, a request that has timed out or failed still counts.
 func (a *activity) silence(now int64) time.Duration {
 	return max(a.silentFor(now), time.Duration(a.longestUnanswered.Load()), a.unansweredFor(now))
 }

@@ -40,8 +40,8 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 // checkTimeout), forEach closes k.done early, so that one slow broker doesn't hold up the goroutines that wait for k.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
-		// Wait longer if an ACL hides the brokers' ids. The pool may then have to infer a broker's id from the keys that it
-		// coordinates, and confirm the result after settlePause (see identifyBy).
+		// Give the checks more time if an ACL keeps the pool from reading the brokers' ids. The pool then infers the ids
+		// indirectly, which can include a wait of settlePause (see identifyBy).
 		if c.IDsDenied() {
 			time.AfterFunc(settlePause+checkTimeout, k.end)
 		} else {
@@ -128,8 +128,8 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // sawCluster records the broker list in a Metadata response from addr. For a bootstrap address, it also records the
 // cluster id. [identity.verify] calls it.
 //
-// An address can lead to a different cluster than the one that the pool uses. sawCluster records a response from another
-// cluster only during the first check of a bootstrap address.
+// The pool needs each bootstrap address's cluster id to detect that the addresses belong to different clusters. So the
+// first response from a bootstrap address is recorded even if it comes from another cluster.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -138,8 +138,8 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	b, ours := c.byAddr[strings.ToLower(addr)], c.id.id.Load()
 	foreign := ours != nil && id != *ours
 
-	// If an address starts to lead to a different cluster later, there is no need to record that here. [identity.verify]
-	// rejects its connections, and the periodic checks in visits.go report the change.
+	// Ignore a response from another cluster, except in the first check of a bootstrap address. [identity.verify] rejects
+	// such connections anyway, and visits.go reports a bootstrap address that has moved to another cluster.
 	if b == nil || foreign && (b.clusterChecked || !b.bootstrap) {
 		return
 	}
@@ -175,8 +175,8 @@ func (c *Cluster) recheckBootstrap() {
 		b.clusterChecked = false
 		b.visits = visits{}
 
-		// If the bootstrap addresses have reported different cluster ids, keep those ids. Starting over doesn't fix that
-		// problem, so the pool must go on reporting it.
+		// Forget the address's cluster id only if the bootstrap addresses agree on the cluster. A disagreement is a problem
+		// that a recheck doesn't fix, and the pool needs the ids to go on reporting it.
 		if !mixed {
 			b.clusterID = ""
 		}

@@ -19,8 +19,8 @@ import (
 // first hint is that two bootstrap addresses return broker lists with no address in common. But two listeners of one
 // cluster also return such lists, so the pool then compares broker configs and topics.
 //
-// The pool can mistake two clusters for one if their broker lists have an address in common. The same can happen if one
-// cluster is a clone of the other, and the pool is not allowed to read the broker configs.
+// The detection has two blind spots. Two clusters can look like one if their broker lists have an address in common. A
+// cluster and its clone have the same topics, so telling them apart can require permission to read the broker configs.
 
 const (
 	// compareAgainAfter is how long the pool waits to repeat a [comparison] that failed, or that found several clusters. If
@@ -50,10 +50,10 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists is the last step of [Cluster.CheckBootstrap]. Two bootstrap addresses whose broker lists don't overlap
-// may lead to different clusters, so the pool compares such addresses periodically in the background. CheckBrokerLists
-// starts the first comparison if necessary and waits for its result, which [Cluster.AddressProblems] then shows. It
-// returns immediately if there is nothing to compare.
+// CheckBrokerLists checks whether bootstrap addresses that list no broker in common lead to different clusters, and
+// [Cluster.AddressProblems] shows the result. The pool repeats this comparison in the background, but CheckBrokerLists
+// waits only for the first run, which it starts if necessary. It returns immediately if there is nothing to compare.
+// [Cluster.CheckBootstrap] calls it as its last step.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -61,9 +61,9 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists starts a background [comparison] when one is due, to find out whether the bootstrap addresses lead to
-// different clusters. The comparison is repeated periodically, but callers need to wait only for its first run. So the
-// result is that first run, which may have ended long ago, or nil if there is none. The caller holds c.mu.
+// checkBrokerLists starts a background [comparison] of the bootstrap addresses if one is due. It returns the check that
+// callers should wait for, or nil if there is none. Callers need not wait for repeats, so that check always belongs to the
+// first comparison of these addresses. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
@@ -131,9 +131,8 @@ func (c *Cluster) compare(suspects []*broker) {
 
 	m.problem = problem
 	if problem == nil && c.IDsPaused() {
-		// The addresses seem to lead to one cluster, but the pool may have decided that without reading the brokers' listener
-		// configs. It briefly stops requesting configs after such a request fails (see [Cluster.IDsPaused]). Compare the
-		// addresses again when that pause ends.
+		// The comparison found no problem, but may have missed one, because the pool has paused its requests for broker
+		// configs after a failure (see [Cluster.IDsPaused]). Compare again when the pause ends.
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
@@ -277,18 +276,18 @@ func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether a Metadata broker list shows the broker p.node at one of that broker's own listener
-// addresses. One cluster returns a different list on each listener, such as INTERNAL and EXTERNAL. So a match suggests
-// that the list is from this broker's cluster, even if it differs from p.brokers.
+// advertises reports whether a Metadata broker list gives broker p.node an address from that broker's listener configs. If
+// so, the list probably comes from that broker's cluster. Comparing with p.brokers would not be enough, because one
+// cluster returns different addresses on each listener, such as INTERNAL and EXTERNAL.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether two profiles seem to use the same node id for different brokers. For example, p comes from
-// broker 1, but the other profile lists broker 1 at an address that is not in p.listeners.
+// contradicts reports whether the two profiles seem to disagree about where a broker is, which suggests two clusters. For
+// example, p says that broker 1 listens only on a:9092, but the other profile lists broker 1 at b:9092.
 func (p *profile) contradicts(other *profile) bool {
-	// First check that the broker's own list matches its listeners. If not, a proxy is probably rewriting addresses, and a
-	// mismatch in the other list proves nothing.
+	// A proxy can rewrite the addresses in Metadata, so that they match none of the broker's listeners. A mismatch in
+	// other.brokers therefore counts only if p.brokers does match.
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
 
@@ -308,9 +307,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// Broker lists with no common address suggest two clusters. But they could come from two listeners of one cluster, if
-	// they share a node id and both profiles have a cluster id. Kafka versions without cluster ids allow only one listener
-	// per security protocol.
+	// Broker lists with no common address suggest two clusters, but lists that share a node id may come from two listeners
+	// of one cluster. Allow for that only if both profiles have a cluster id. Kafka versions too old for cluster ids can't
+	// have two listeners with the same security protocol.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -166,8 +166,8 @@ const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// With discovery off, count only the addresses that have an open connection. In that mode, an outage doesn't clear the
-		// stored cluster ids, so an unconnected address may have an id from before the cluster was recreated.
+		// A cluster can be recreated with a new id during an outage. With discovery off, the pool doesn't clear the old ids
+		// then, so it trusts an address's id only while a connection to that address is open.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}
@@ -229,9 +229,8 @@ func (c *Cluster) wrongBroker(cn *conn, node, found int32) AddressProblem {
 // with KRaft, and 18 seconds with ZooKeeper.
 const listedWhileDown = time.Minute
 
-// advertisedUnreachable reports the brokers whose advertised address coordsvc has never reached. It returns one problem
-// for all of them, or nil if there are none. An unreachable broker may simply have crashed. So a broker counts only if
-// there is a sign that it is running, or that the network is at fault. The caller holds c.mu.
+// advertisedUnreachable looks for brokers whose advertised address coordsvc has never reached. It returns one problem for
+// all such brokers, or nil if there are none. The caller holds c.mu.
 func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	var failing, aliases []*broker
 	tunneled := false // at least one broker is reachable through the address map
@@ -247,6 +246,9 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	}
 
 	allFail := len(failing) == c.discovered && len(aliases) > 0
+
+	// An unreachable broker may simply have crashed. Report it only if it seems to be running, or if the network seems to be
+	// at fault, as when all advertised addresses fail but a bootstrap address works.
 	failing = slices.DeleteFunc(failing, func(b *broker) bool {
 		runs := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
 		return !allFail && !runs && (!tunneled || c.cfg.dialAddr(b.addr) != b.addr)

@@ -73,8 +73,8 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	changed := b.identified != cn || cn.leadsTo != node
 	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
 	cn.identified, cn.leadsTo = true, node
-	// The pool judges an address by a single connection, b.identified, which is normally the one that was checked last. A
-	// connection that leads to the wrong broker keeps that role, so that the problem stays reported.
+	// b.identified is the connection that tells the pool which broker is behind this address. Switch to the connection that
+	// was just checked, but don't replace one that leads to the wrong broker, so that the problem stays reported.
 	if changed && (b.identified == cn || !c.leadsToWrongBroker(b)) {
 		b.identified = cn
 		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right

@@ -18,18 +18,18 @@ const (
 	// finish. While a group moves from broker 1 to broker 2, broker 1 may still serve the group, yet name broker 2 as the
 	// coordinator. Broker 1 then looks like broker 2.
 	settlePause = 500 * time.Millisecond
-	// inferredFor is how soon a connection expires after identifyBy has concluded that it leads to the wrong
-	// broker. That conclusion may be a mistake. The pool checks the broker's id once per connection, so only a
-	// new connection brings a new check.
+	// inferredFor is how long the pool trusts its inference that a connection leads to the wrong broker (see identifyBy).
+	// The inference may be a mistake, and the pool checks each connection only once. So the connection expires within this
+	// time, and its replacement gets a new check.
 	inferredFor = time.Minute
 )
 
 // madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default.
 //
-// The suffixes are chosen so that every partition gets exactly one name. Kafka picks the partition by the name's Java hash
-// code, modulo 50. The suffixes "aa" to "ay" give 25 consecutive hash codes, and "za" to "zy" give the other 25 remainders
-// (each code is higher by 25 × 31).
+// Kafka assigns a group to a partition by the Java hash code of its name, modulo 50. The suffixes "aa" to "ay" give
+// consecutive hash codes, so they cover 25 partitions. The suffixes "za" to "zy" cover the other 25.
 var madeUpGroups = func() (keys []string) {
+	// Using "z" instead of "a" adds 25 × 31 = 775 to a name's hash code, which shifts its partition by 25.
 	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
 			keys = append(keys, prefix+string(last))
@@ -38,10 +38,10 @@ var madeUpGroups = func() (keys []string) {
 	return keys
 }()
 
-// Identify checks that the connection really leads to the broker [Lease.Node], by asking who coordinates the keys. Pass a
-// few groups or transactional ids that the broker has listed. If the connection leads to another broker, the error wraps a
-// *[AddressProblem]. If the response is inconclusive, Identify returns nil. There is no need to call it if
-// [Cluster.Identified] is true.
+// Identify checks that the connection really leads to the broker [Lease.Node]. Pass a few ids from that broker's
+// ListGroups or ListTransactions response. A broker lists only what it coordinates, so the coordinator of those ids is the
+// broker that really responded. If that is another broker, the error wraps a *[AddressProblem]. An inconclusive check
+// returns nil. The call is unnecessary if [Cluster.Identified] is true.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
 	seen, err := l.identifyBy(ctx, l.node, t, keys)
 	if err != nil || seen.node == kafkawire.NoNode {
@@ -61,9 +61,9 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	if seen.denied {
 		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
-	// The id was inferred from the groups that the broker serves. That doesn't work on some Kafka-compatible servers, where
-	// every node serves every group. So believe an unexpected id only if the broker has refused at least one group with
-	// NOT_COORDINATOR.
+	// identifyBy assumes that a broker serves only the groups that it coordinates, but some Kafka-compatible servers serve
+	// every group on every node. A NOT_COORDINATOR error rules out such a server. Without that error, don't trust an
+	// unexpected broker id.
 	if seen.node != expected && !seen.refuses {
 		return kafkawire.NoNode, err
 	}
@@ -103,9 +103,8 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 // of the keys (group ids or transactional ids) this broker coordinates. FindCoordinator for those keys
 // should then return the broker's own id.
 //
-// A few keys are often enough to confirm the id that the caller expects, so probeKeys sends them in batches of 1, 2, 4 and
-// so on. Starting small also keeps the broker's log short: Kafka logs every key that an ACL denies, and the first denial
-// ends the search.
+// A few keys are often enough to confirm that this is the expected broker, so probeKeys uses batches of 1, 2, 4 and so on.
+// A small first batch also keeps the broker's log short if an ACL denies the keys, because Kafka logs each denied key.
 func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32
@@ -128,8 +127,9 @@ func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyTy
 			case kafkawire.ErrNotCoordinator:
 				seen.refuses = true
 			default:
-				// Give up, because the error may mean that the broker is busy loading a partition. Such a broker can be minutes
-				// behind, and still serve keys that have moved to another broker. We could then mistake one broker for the other.
+				// Any other error leaves the broker unidentified, because the broker may be busy loading a partition and be
+				// minutes behind. For example, broker 1 could still serve a key that has moved to broker 2, and we would take it
+				// for broker 2.
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}

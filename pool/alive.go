@@ -13,18 +13,17 @@ import (
 // A firewall may silently drop an idle connection, which then looks open but never delivers a response. This file
 // replaces such connections:
 //
-//  1. Before the first request on a lease, the pool tests the connection with a ping, unless the connection has just
-//     responded (see [Lease.needsPing]). A request that is as cheap as a ping serves as the test itself. Ordinary
-//     coordinator lookups skip the test, because the service retries a slow lookup on another broker.
-//  2. If the response is late, the pool sends the same request on a new connection. A slow broker responds on the old
-//     connection first, and a hung broker on neither. In both cases the lease keeps the old connection.
-//  3. If only the new connection gets a response, the pool replaces the old connection with the new one, and closes the
-//     other connections to that broker. The pool also pings the other brokers immediately, because they are probably
-//     behind the same firewall.
+//  1. Before the first request on a lease, the pool may test the connection with a ping (see [Lease.needsPing]). A
+//     request that is as cheap as a ping serves as the test itself. Ordinary coordinator lookups need no test, because
+//     the service retries a slow lookup on another broker.
+//  2. If the response to the test is late, the pool repeats the test on a new connection. The lease keeps the old
+//     connection if that one responds first (the broker is slow), or if neither responds (the broker is hung).
+//  3. If only the new connection gets a response, it replaces the old one, and the pool closes its other connections to
+//     that broker. The pool also pings the other brokers immediately, because they are probably behind the same firewall.
 
-// oldConnGrace gives a silent connection a last chance to respond before the pool replaces it. The time starts when a copy
-// of the request succeeds on a new connection. A broker that was only paused answers both requests at about the same time,
-// so nothing needs replacing.
+// oldConnGrace keeps the pool from replacing a connection just because the broker was paused. When a response is late, the
+// pool repeats the request on a new connection, and a broker that resumes answers both at about the same time. So after
+// the new connection gets its response, the pool waits this long for the old one.
 const oldConnGrace = 50 * time.Millisecond
 
 var errReplaced = errors.New("a new connection has replaced this one")
@@ -174,8 +173,8 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 	return cn
 }
 
-// dialNow opens a connection that doesn't count toward MaxConnectionsPerBroker, even if the broker's dial backoff has not
-// ended. It records a failure in the broker's health, unless ctx has ended.
+// dialNow opens an extra connection without waiting for the broker's dial backoff to end. The connection doesn't count
+// toward MaxConnectionsPerBroker. A failed dial counts against the broker's health, unless ctx has ended.
 func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	opened := c.clock.now()
 	cn, err := c.connect(ctx, b)
@@ -192,8 +191,9 @@ func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	return cn, err
 }
 
-// replace moves the socket of a fresh connection into cn, which has gone silent, so that the lease on cn stays valid. It
-// also discards the pool's other connections to b, because they may be dead too (see [Cluster.reset]).
+// replace repairs the silent connection cn by giving it the socket of a new connection, so that the lease on cn stays
+// valid. It also discards the pool's other connections to the same broker, because they may be dead too (see
+// [Cluster.reset]).
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()

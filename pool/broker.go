@@ -200,7 +200,8 @@ func (b *broker) whyUnconnected() error {
 		// clear that the error is from the previous attempt.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
-		// Even during a new dial, an Unreachable or Timeout error is up to date, because the broker still isn't responding.
+		// If a dial is in progress, the last error is Unreachable or Timeout. The broker still isn't responding, so that error
+		// needs no note that it comes from an earlier attempt.
 		return b.lastError.err
 	default:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("not connected")}

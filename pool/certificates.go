@@ -21,8 +21,8 @@ type handshake struct {
 	err error // guarded by Cluster.mu
 }
 
-// CheckCertificates finds the brokers whose certificates fail verification, although older connections to them still work.
-// It makes one new connection to each connected broker whose last known certificate was rejected or has expired. The
+// CheckCertificates finds connected brokers whose certificates would make a new connection fail. If a broker's last known
+// certificate has expired or was rejected, CheckCertificates dials that broker once to verify its current certificate. The
 // result maps node ids to verification errors, and leaves out timeouts and other dial errors.
 func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
 	handshakes := c.beginHandshakes()

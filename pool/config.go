@@ -110,10 +110,10 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler makes the pool try to block at most one request handler thread in the cluster while ZooKeeper is down. A
-	// request that waits for ZooKeeper keeps its thread even if the connection is lost, so each retry would block another.
-	// By default, the pool still allows retries, possibly after a pause. If this field is true, such a loss makes the pool
-	// refuse all requests that need ZooKeeper. The function [OneHandler] says for how long.
+	// OneHandler makes the pool try to block at most one of the cluster's request handler threads while ZooKeeper is down. A
+	// request that waits for ZooKeeper keeps its thread even after its connection is lost, so each retry would block
+	// another. If this field is true, losing such a connection makes the pool refuse requests that need ZooKeeper (the
+	// function [OneHandler] says for how long). If it is false, the pool allows retries, possibly after a pause.
 	OneHandler bool
 
 	// SettingNames rewrites error texts, so that a program can replace the names of coordsvc's settings, such as

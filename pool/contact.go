@@ -22,23 +22,22 @@ type Contact struct {
 	// Connecting is how long the pool has been trying to connect to the broker. It goes back to 0 when a dial succeeds,
 	// or when the broker responds on an established connection.
 	Connecting time.Duration
-	// Stalled is how long the broker has been accepting new connections without answering requests on them, or 0. A stall is
-	// counted only while the pool is getting responses from some broker (see [Cluster.Ready]).
+	// Stalled is how long the broker has been accepting new connections without answering requests on them, or 0. If the
+	// whole cluster is silent (see [Cluster.Ready]), the pool doesn't blame this broker, and counts no stall.
 	Stalled time.Duration
 	// LastServed is when the broker last answered a request after the login. It is zero if it never has.
 	LastServed time.Time
 	// LastRefused is when a dial to the broker was last refused, or zero if the pool knows of no refusal. The refusal may
 	// come from a SOCKS5 proxy that is down, or from a target in [Config.AddressMap].
 	LastRefused time.Time
-	// DialError is set only while the pool is failing to connect, that is, if the last dial failed. It is the broker's most
-	// recent error, whether from a dial or a request. If a broker has never worked (see Worked), hanging up without a
-	// response also counts as a failed dial.
+	// DialError is set only if the last dial failed. It is the broker's most recent error, which can come from a dial or a
+	// request. If a broker has never worked (see Worked), hanging up without a response also counts as a failed dial.
 	DialError *BrokerError
 	// Unanswered reports that the last dial (see DialError) failed without any response from the broker.
 	Unanswered bool
-	// DNSError is set if the broker has no connection because DNS is slow or has failed. A name that doesn't
-	// exist is not a failure of DNS, so it sets only DialError. Time spent waiting for DNS doesn't count
-	// toward the fields Silence and Connecting.
+	// DNSError is set if slow or failing DNS has left the broker without a connection. The broker is not to
+	// blame then, so waits for DNS don't count toward Silence and Connecting. If DNS answers that the name
+	// doesn't exist, only DialError is set.
 	DNSError *BrokerError
 	// Dropped reports that the pool has stopped using the broker. Either Metadata has stopped listing it, or the pool has
 	// started over from the bootstrap addresses.

@@ -11,9 +11,10 @@ import (
 // that its pings and Metadata refreshes return anyway. It then prefers other brokers to a cut-off broker (see
 // [Cluster.rank]).
 //
-// A bootstrap address such as a load balancer can look cut off by mistake. Any broker that the address last listed could
-// be behind it, including a broker that has since left the cluster. So the pool keeps pinging the address for a newer
-// broker list, until the suspicion is cleared or a dial fails (see [Cluster.keepsWarm]).
+// The pool may not know which broker is behind a bootstrap address such as a load balancer. So it suspects the address
+// when any broker from the address's last Metadata response goes missing, even a broker that has simply stopped. To
+// correct such a mistake, the pool pings the address for a newer list, until the suspicion is cleared or a dial fails (see
+// [Cluster.keepsWarm]).
 
 // A peerList is the broker list from one broker's Metadata response. For each broker B, the pool keeps a peerList that
 // came from a different broker. If that list omits B, then B may be cut off from the cluster.
@@ -72,12 +73,13 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	c.publishCutOff()
 }
 
-// isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned. A list that
-// has nothing in common with b's own (b.listed) doesn't count, because it describes another listener or cluster.
+// isOmittedFrom reports whether b is missing from otherList, the broker list that another broker has returned.
 //
-// A bootstrap address such as a load balancer can stand for several brokers. Such an address counts as missing if any one
-// of those brokers is missing.
+// If b is a bootstrap address such as a load balancer, several brokers could be behind it. The result is then true if
+// otherList omits any of those brokers.
 func (b *broker) isOmittedFrom(otherList brokerList) bool {
+	// If otherList shares no address with the list that b returned, it describes another listener or cluster, and says
+	// nothing about b.
 	if !overlap(b.listed, otherList) {
 		return false
 	}
@@ -86,7 +88,8 @@ func (b *broker) isOmittedFrom(otherList brokerList) bool {
 		return !otherList.has(own)
 	}
 
-	// No broker advertises this bootstrap address, so any broker that the address has listed could be behind it.
+	// No broker advertises this bootstrap address, so we can't tell which broker is behind it. Check every broker in the
+	// last Metadata response that came from the address.
 	for addr := range b.listed {
 		if !otherList.has(addr) {
 			return true

@@ -239,9 +239,9 @@ func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, senderAddr str
 	c.noteProblems()
 }
 
-// keepOmitted prevents one stale Metadata response from removing healthy brokers from the pool. It adds such brokers back
-// to the map argument, which holds the brokers to keep. A broker loses this protection when a response from a second
-// address omits it too. The argument "sender" is the address that the current response came from.
+// keepOmitted protects healthy brokers that a Metadata response omits, because that response may be stale. It adds them to
+// the map "listed", so that the pool keeps them. A broker that responses from two different addresses have omitted is no
+// longer protected. The argument "sender" is the address that the current response came from.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted

@@ -33,11 +33,11 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// The table's "lookups" include all requests from the pool's callers, not only FindCoordinator. Some failures say little
-// about the broker's health, so they aren't counted as failed lookups:
+// A "lookup" in the table is any request from the pool's callers, not only FindCoordinator. These failures say little
+// about the broker's health, so they don't count as failed lookups:
 //   - The broker is not to blame, for example because the caller gave up early (see [Cluster.exchangeFailed]).
-//   - The connection was closed during a request that a proxy may be blocking (see mayBeBlocked).
-//   - A request that may be slow even on a healthy broker (see kinds.go) failed without losing its connection.
+//   - The peer hung up, but it may be a proxy that forbids the request's API (see mayBeBlocked).
+//   - The request may be slow even on a healthy broker (see kinds.go), and its connection was not lost.
 //
 // In the table above, a series such as "1 s, 2 s, ... 30 s" is a backoff. The wait doubles with each consecutive failure,
 // up to the last value, and has up to 20% jitter.
@@ -142,8 +142,9 @@ func (h *health) dialFailed(kind ErrorKind, hasConnections bool, now int64) {
 // connectionLost notes that the broker's connections were closed. The next dial decides whether the broker is healthy.
 func (h *health) connectionLost() { h.connected = false }
 
-// closedWithoutResponse records that the broker closed a connection instead of responding, and reports whether that counts
-// as a failed dial. It counts only if the broker has never accepted us (see [health.accept]).
+// closedWithoutResponse records that the broker closed a connection instead of responding. If the broker has
+// never shown that it will serve us, for example by accepting our login, the hang-up counts as a failed
+// dial. The result is true in that case.
 func (h *health) closedWithoutResponse() bool {
 	if !h.accepted {
 		h.failedDials++

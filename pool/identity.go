@@ -31,13 +31,14 @@ func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
 // MaySwitch reports whether the pool may be about to switch to another cluster. It takes no lock.
 //
-// After 15 seconds without a response, or when a broker asks for it, the pool starts over from the bootstrap addresses.
-// These may lead to another cluster by then, so MaySwitch is true until the pool has found a cluster again. As an early
-// warning, MaySwitch is also true after 7.5 seconds without a response, if the pool knows a cluster id.
+// The pool starts over from the bootstrap addresses after 15 seconds without a response, or at a broker's request. Those
+// addresses may now lead to another cluster, so MaySwitch is true until the pool has found a cluster again. If the pool
+// knows its cluster's id, MaySwitch already becomes true after 7.5 seconds without a response.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 
-	// Warn early, because a request that begins now may be retried after the switch, and so reach the new cluster.
+	// Return true well before the pool starts over from the bootstrap addresses. A request that begins now may be retried
+	// after that point, and reach a different cluster.
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2
 
 	return startsOverSoon || c.id.previous.Load() != nil
@@ -46,9 +47,9 @@ func (c *Cluster) MaySwitch() bool {
 // withClusterID is the first Metadata version that has the cluster id.
 const withClusterID kafkawire.Version = 2
 
-// learn stores the cluster id from a Metadata response if the pool has none, as at startup or after
-// [identity.forget]. It reports whether the response's id differs from the one that was just forgotten,
-// which means that the pool has switched clusters.
+// learn stores the cluster id from a Metadata response if the pool has no current id. It reports whether the pool has
+// switched clusters. That is the case if the response's id differs from i.previous, which [identity.forget] saves when the
+// pool starts over.
 func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
 	// Kafka before 0.10.1 reports no cluster id.
 	if resp.ClusterID != "" && i.id.Load() == nil {

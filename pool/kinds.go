@@ -98,7 +98,8 @@ func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 	const fewTopics = 10
 	r, ok := req.(*kafkawire.MetadataRequest)
 
-	// If the broker supports only Metadata v0, a ping itself fetches all topics, so no Metadata request can cost more.
+	// On a broker that supports only Metadata v0, a ping fetches all topics. Every Metadata request is then as
+	// cheap as a ping.
 	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
 }
 
@@ -147,9 +148,10 @@ func (l *Lease) ExpectZooKeeper() {
 	l.expectsSlow = true
 }
 
-// ExpectSlow tells the pool to expect large and slow responses on this lease, until Release. A late response then doesn't
-// make the pool avoid the broker. A response may be up to 32 MiB long, or up to 1 GiB if the context has an [Admit]
-// function. ListGroups and ListTransactions responses are always limited by [Config.MaxListBytes] instead.
+// ExpectSlow tells the pool to expect large and slow responses on this lease, until Release. The pool then doesn't avoid
+// the broker for responding late, and raises the size limit for responses to 32 MiB. With an [Admit] function in the
+// context, the limit is 1 GiB. ExpectSlow doesn't change the limit for ListGroups and ListTransactions, which is
+// [Config.MaxListBytes].
 //
 // Deprecated: the pool knows which requests can be slow. For Metadata of all topics, use a context from [Yielding].
 func (l *Lease) ExpectSlow() {

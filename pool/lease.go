@@ -101,9 +101,9 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // that kind has gone unanswered for too long, Exchange returns an error that wraps an [OverdueError]. If the broker is
 // throttling coordsvc, a timeout wraps a [QuotaError].
 //
-// A firewall may silently drop an idle connection. So the first exchange normally tests the lease's connection, and
-// replaces it if necessary. To save a round trip, FindCoordinator, DescribeAcls and DescribeCluster skip the test by
-// default. With [Yielding] or [Lease.ExpectZooKeeper], they get the test too.
+// A firewall may silently drop an idle connection, so the first exchange on a lease normally tests the connection and
+// replaces it if necessary. The test costs a round trip, so FindCoordinator, DescribeAcls and DescribeCluster get it only
+// with [Yielding] or [Lease.ExpectZooKeeper].
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)
@@ -127,8 +127,8 @@ func (l *Lease) Ask(ctx, _ context.Context, reqs []kafkawire.Request, resps []ka
 	return l.Exchange(ctx, reqs, resps, v, window)
 }
 
-// Await always returns an error. There is nothing to wait for, because [Lease.Ask] finishes its exchange before it
-// returns.
+// Await exists only so that older callers still compile. It used to wait for a response that [Lease.Ask] had left pending.
+// Ask no longer leaves anything pending, so Await always returns an error.
 //
 // Deprecated: use Exchange.
 func (l *Lease) Await(_, _ context.Context) (done int, err error) {
@@ -159,7 +159,8 @@ func (l *Lease) IsSlower() bool {
 	return slices.ContainsFunc(c.brokers, func(b *broker) bool {
 		isFaster := tolerance*float64(b.activity.latency.Load()) < ownLatency
 
-		// Compare the ranks too, because a hung broker, for example, still has the low latency from before it hung.
+		// Latency alone can mislead, because a hung broker keeps the low value from before it hung. So a faster broker counts
+		// only if the pool rates it as no less usable than the lease's broker (see [Cluster.rank]).
 		return isFaster && b.open() > 0 && c.rank(b, &Want{}, now) <= ownRank
 	})
 }
@@ -183,8 +184,8 @@ func (l *Lease) SessionWaning() bool {
 	return l.conn.session.Load().expiring(l.cluster.clock.now())
 }
 
-// Found tells the pool that the broker has answered FindCoordinator with a coordinator, which shows that the broker works.
-// For one second afterward, a call to [Cluster.Shun] can't make the pool avoid this broker.
+// Found tells the pool that the broker has returned a coordinator, and so evidently works. [Cluster.Shun] then has no
+// effect on this broker for one second.
 func (l *Lease) Found() { l.broker.health.resolved(l.cluster.clock.now()) }
 
 // Retire makes Release close the connection, even though it is not broken.
@@ -257,15 +258,16 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	return &Lease{cluster: c, broker: g.b, res: g.res, conn: cn, node: g.b.node.Load()}, nil
 }
 
-// acquireTimeout returns how long a caller may wait for a connection. That is normally the setting
-// [Config.AcquireTimeout], which can be short because a lookup can retry at another broker.
+// acquireTimeout returns how long a caller may wait for a connection.
 func (c *Cluster) acquireTimeout(want *Want) time.Duration {
 	const dials = 3
 
-	// A low-priority caller (see [Yielding]) often needs one specific broker. Allow enough time for three
-	// dials, even on a slow link.
+	// A low-priority caller (see [Yielding]) often needs one specific broker, and can't retry at another. On a slow link,
+	// AcquireTimeout could expire while the pool is still connecting, so wait at least as long as three dials take.
 	if want.yields {
 		return max(c.cfg.AcquireTimeout, dials*c.DialTime())
 	}
+
+	// This timeout can be short, because a lookup that gets no connection can retry at another broker.
 	return c.cfg.AcquireTimeout
 }

@@ -21,12 +21,13 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns a FindCoordinator request that may still be waiting for ZooKeeper inside a broker (see
-// [Lease.ExpectZooKeeper]), or nil. A request qualifies once its caller has given up or its connection has been lost. Such
-// a request can make the pool hold back other requests that need ZooKeeper.
+// UnansweredLookup returns the FindCoordinator request that may be holding up the pool's ZooKeeper requests, or nil.
+// FindCoordinator can wait for ZooKeeper while the broker creates an internal topic (see [Lease.ExpectZooKeeper]). It is
+// reported here only after its caller has given up or its connection has been lost.
 //
-// Once two or more slow requests have lost their connections, UnansweredLookup stops returning lost requests. Even if the
-// last one is harmless, an earlier one may still be blocking a thread, so the pause must continue.
+// Passing the result to [Cluster.ForgetLookup] lets ZooKeeper requests resume. That is unsafe once several slow requests
+// have lost their connections, because an earlier one may still be blocking a broker thread. So UnansweredLookup then
+// reports no request whose connection was lost.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -39,10 +40,9 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 	return ln.lookup
 }
 
-// ForgetLookup ends the pause that a lookup from [Cluster.UnansweredLookup] has caused, so that requests
-// that need ZooKeeper can resume. Call it only if the broker at lookup.Addr reports that the internal topic
-// for lookup.KeyType exists. The lookup is then harmless, because FindCoordinator blocks a broker thread
-// only while that topic is being created.
+// ForgetLookup declares a request from [Cluster.UnansweredLookup] harmless, so the pool can send ZooKeeper requests again.
+// FindCoordinator blocks a broker thread only while an internal topic is being created. So call ForgetLookup only after
+// the broker at lookup.Addr reports that the topic for lookup.KeyType exists.
 func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -58,9 +58,10 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether the [lane] may be refusing requests, and its last lost request was a FindCoordinator.
-// [Cluster.ForgetLookup] can end such a pause early. The caller holds ln.mu.
+// pausesForLookup reports whether the [lane] may be refusing new requests because a FindCoordinator request lost its
+// connection. If so, [Cluster.ForgetLookup] can end the refusal early. The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
-	// A pause longer than firstPause means that an earlier request lost its connection too, and may still block a thread.
+	// The pause grows with each slow request that loses its connection, so firstPause or less means at most one such
+	// request. With several, an earlier one could still be blocking a broker thread, and the pause must continue.
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

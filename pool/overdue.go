@@ -14,11 +14,10 @@ import (
 // closed.
 //
 //  1. The pool sends requests that can block a thread (see kinds.go) one at a time, through a queue called a lane.
-//  2. A caller may give up, but its request still blocks the thread. So the pool sets that connection aside, and keeps
-//     the lane occupied until the response arrives, however long that takes. Later callers get an [OverdueError]. The
-//     response may just have been lost, so the error also says what to do in that case.
-//  3. If the connection breaks, the pool can't learn when the thread is free again. So if the request was already slow
-//     (see slowAfter), the lane pauses: it refuses requests for a while. Each further such loss makes the pause longer.
+//  2. A request keeps blocking its thread after the caller has given up. So the lane stays occupied until the response
+//     arrives, however long that takes, and later callers get an [OverdueError].
+//  3. If the connection of a slow request breaks (see slowAfter), the pool can't learn when the thread is free again. So
+//     the lane pauses: it refuses requests for a while, and for longer each time this happens.
 //
 // A request that needs no lane simply times out at its caller's deadline or after RequestTimeout, and can be
 // repeated at once.
@@ -27,30 +26,30 @@ const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker. A large
 	// request gets extra time (see [lane.isSlow]).
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter keeps callers from waiting long behind a stuck request. A request that is unanswered after this time is
-	// overdue, and the callers queued behind it get an error. Large requests and slow links get extra time (see
-	// [lane.startTimer]). A request that doesn't need ZooKeeper is never overdue while its own caller is still waiting.
+	// overdueAfter keeps callers from waiting long behind a stuck request. After this time without a response, the request
+	// can be marked as overdue, which fails the callers queued behind it. Large requests and slow links get extra time (see
+	// [lane.startTimer]).
 	overdueAfter = time.Second
 	// firstPause is how long a [lane] refuses requests the first time that a slow request loses its connection. That request
 	// may still be blocking a broker thread, and each new request could block one more.
 	firstPause = 30 * time.Second
-	// pauseFactor lengthens the pause each time another slow request loses its connection: 30 s, 2 min, 8 min and so on.
-	// That allows only seven attempts in a day, and a broker has eight threads by default. The pause is reset when a
-	// response shows that the broker is no longer blocked.
+	// pauseFactor keeps retries from using up a broker's request handler threads, of which there are eight by default. Each
+	// slow request that loses its connection may leave one thread blocked. So the pause before the next attempt grows (30 s,
+	// 2 min, 8 min and so on), which allows only seven attempts in a day.
 	pauseFactor = 4
 )
 
-// An OverdueError means that a request may be stuck inside a broker, for example because ZooKeeper is down. The pool
-// returns this error instead of sending a new request, if an earlier one is long unanswered or has lost its connection. A
-// request that was sent also gets this error if it times out and ZooKeeper is the likely cause. An OverdueError is wrapped
-// in an [Error] whose Kind is [Timeout].
+// An OverdueError means that a request may be stuck inside a broker, for example because ZooKeeper is down. It is wrapped
+// in an [Error] whose Kind is [Timeout]. A caller gets it in two situations:
+//   - The caller's request was not sent, because an earlier request is taking too long or has lost its connection.
+//   - The caller's request was sent and timed out, and ZooKeeper is the likely cause.
 type OverdueError struct {
 	// ZooKeeper is true if ZooKeeper is probably down: the earlier request needs ZooKeeper, and went unanswered for longer
 	// than a healthy broker would take.
 	ZooKeeper bool
-	// Final is true if waiting and retrying won't help, because the pool is refusing the request with no time limit. An
-	// earlier request that needs ZooKeeper lost its connection and may still be blocking a broker thread, so a retry could
-	// block a second thread. Final is set only with [Config.OneHandler], or for a context from the function [OneHandler].
+	// Final is true if waiting and retrying won't help, because the pool's refusal doesn't expire. An earlier ZooKeeper
+	// request has lost its connection and may still be blocking a broker thread. Final is set only for callers that must not
+	// block a second thread (see [OneHandler] and [Config.OneHandler]).
 	Final bool
 
 	text string
@@ -91,9 +90,9 @@ func newLane(overdueText string) *lane {
 	return &lane{overdueText: overdueText, slot: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits until the lane is free, and then occupies it with req. It fails if the request ahead becomes overdue, or
-// while the lane refuses requests after a lost connection (see [lane.refusal], which also explains oneHandler). If enter
-// returns nil, the caller must call [lane.leave] or [Cluster.awaitResponse].
+// enter waits for req's turn in the [lane], which lets one request through at a time. It returns an error if an earlier
+// request seems to be stuck inside a broker. After a nil result, the caller must call [lane.leave] or
+// [Cluster.awaitResponse], so that the lane becomes free again.
 func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneHandler bool) error {
 	if err := l.awaitThrottle(ctx); err != nil { // wait here, or throttling would make the request look overdue
 		return err
@@ -116,6 +115,8 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
+
+	// The lane is free, but an earlier request that lost its connection may still be blocking a broker thread.
 	if err := ln.refusal(oneHandler); err != nil {
 		<-ln.slot
 		return err
@@ -128,8 +129,9 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneH
 	ln.work = expectedWork(req)
 	ln.allowance = 2 * time.Duration(l.broker.activity.latency.Load())
 
-	// A request that doesn't need ZooKeeper may be slow just because it is large. Such a request gets its timer only once
-	// its caller has given up (see [Cluster.awaitResponse]).
+	// Time a ZooKeeper request from the start, so that the callers queued behind it get an error if it hangs. Any other
+	// request may be slow just because it is large, so it is timed only once its caller has given up (see
+	// [Cluster.awaitResponse]).
 	if ln.zooKeeper {
 		ln.startTimer(l.broker)
 	}
@@ -164,9 +166,8 @@ func (ln *lane) markOverdue(b *broker) {
 	close(ln.overdue)
 }
 
-// refusal returns an error if it is too soon to send a new request, because an earlier one lost its connection. The
-// earlier request may still be blocking a broker thread, and a new one could block another. With oneHandler set, the
-// refusal can last indefinitely (see [OneHandler]). The caller holds ln.mu.
+// refusal keeps new requests from blocking more and more broker threads. A request can go on blocking a thread after its
+// connection is lost, so refusal may return an error for some time afterward. The caller holds ln.mu.
 func (ln *lane) refusal(oneHandler bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
@@ -177,6 +178,8 @@ func (ln *lane) refusal(oneHandler bool) error {
 		until = ln.lostAt.Add(firstPause)
 	}
 	switch {
+	// The caller may block at most one broker thread (see [OneHandler]), and an earlier request may still be blocking one.
+	// So this refusal doesn't expire.
 	case oneHandler && ln.pause > 0:
 		e.Final = true
 	case time.Now().Before(until):
@@ -273,8 +276,8 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	ln.lostAPI = api
 	ln.wasLate = ln.wasLate || ln.isLate()
 
-	// A slow request may still be blocking a broker thread, so hold back new requests for a while. If the request wasn't
-	// slow, the loss may be harmless, because every broker restart interrupts some requests.
+	// The connection broke before the response arrived. A request that was already slow may still be blocking a broker
+	// thread, so hold back new requests for a while. Any other request may just have been interrupted by a broker restart.
 	if ln.isSlow() {
 		ln.pause = max(firstPause, pauseFactor*ln.pause)
 		ln.retryAt = ln.lostAt.Add(ln.pause)
@@ -293,7 +296,8 @@ func (ln *lane) forget(b *broker) {
 	}
 	ln.broker = nil
 
-	// It is safe to resume even requests that need ZooKeeper. Kafka could not have removed b if ZooKeeper were down.
+	// Broker b has left the cluster, so stop holding back requests on its account. That is safe for ZooKeeper requests too,
+	// because Kafka can remove a broker only while ZooKeeper is up.
 	ln.clearLosses()
 	if ln.abandon != nil {
 		ln.abandon()

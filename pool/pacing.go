@@ -32,9 +32,9 @@ func (c *Cluster) giveWay(ctx context.Context) {
 	<-c.givingWay
 }
 
-// mayPace reports whether the pool may delay a dial for want by up to lateAfter, in the hope that a busy connection
-// becomes free. Only low-priority callers (see [Yielding]) are delayed. They are not delayed if dials are slow or
-// AcquireTimeout is short, because too little time would remain for the dial.
+// mayPace reports whether a caller may be kept waiting for a busy connection, for up to lateAfter, before the pool dials a
+// new one. Only low-priority callers (see [Yielding]) wait like this. The dial must still fit into AcquireTimeout
+// afterward, which rules out slow dials and short timeouts.
 func (c *Cluster) mayPace(want *Want) bool {
 	return want.yields && c.DialTime() < hedgeAfter && c.cfg.AcquireTimeout >= 2*lateAfter
 }

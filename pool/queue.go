@@ -113,13 +113,16 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	timeout := time.NewTimer(time.Until(until))
 	defer timeout.Stop()
 
-	// Check the queue again after lateAfter. By then the pool may regard the preferred brokers as unresponsive, and let
-	// other brokers serve this caller. It may also be time to take a connection away from a low-priority caller.
+	// A caller that is still waiting after lateAfter may have new ways to get a connection, so check again then.
 	reconsider := time.AfterFunc(lateAfter+time.Millisecond, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		w.paced = false
+
+		// By now the pool may regard a silent broker as unresponsive, and let another broker serve the caller.
 		c.serveQueueAt(w.node)
+
+		// As a last resort, try to free a connection by aborting a low-priority request.
 		c.preemptFor(w)
 	})
 	defer reconsider.Stop()
@@ -150,8 +153,8 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	}
 	err, forShare := ctx.Err(), c.waitsForShare(&w.want)
 
-	// Low-priority callers may hold only some of the connections (see [Yielding]). A caller that is held up by this limit
-	// ignores the timer, and waits until its context ends.
+	// Low-priority callers may hold only some of a broker's connections (see [Yielding]), and forShare means that they have
+	// reached that limit. AcquireTimeout doesn't apply to such a wait, so keep waiting until ctx ends.
 	if err == nil && forShare {
 		return grant{}, false
 	}
@@ -261,7 +264,8 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 		}
 		rank := c.rank(b, want, now)
 
-		// A better broker displaces the choice so far, even if all its connections are busy. The caller then waits.
+		// Only the brokers with the best rank may serve the caller (see [Cluster.rank]), so forget any worse broker picked
+		// earlier. If the best brokers have no idle connection, the caller waits.
 		if rank < best {
 			best, next = rank, nil
 		}
@@ -332,11 +336,12 @@ func (c *Cluster) handOut(node int32) {
 	}
 }
 
-// dialForWaiters tries to start enough dials to give each waiting caller a connection. It allows for the dials in
-// progress, and for connections that are re-authenticating, which will soon be free. It doesn't rely on a slow dial (see
-// hedgeAfter), because another broker may be quicker.
+// dialForWaiters starts dials for the callers in the queue, aiming for one connection per caller.
 func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
+
+	// Connections that are being dialed or are re-authenticating will soon be available, so they reduce the number of new
+	// dials. Slow dials (see hedgeAfter) don't, because a new dial to another broker may finish sooner.
 	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
 	noneFrom := kafkawire.Version(math.MaxInt16) // the lowest FindCoordinator version for which nextDial found no broker
 	for e := c.waiters.Front(); e != nil && missing > 0; e = e.Next() {
@@ -407,8 +412,8 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// failUnservable spares callers a pointless wait. A caller gets an error at once unless a broker that it accepts is
-// connected, is being dialed, or can be dialed now. See [Cluster.serveQueueAt] for the parameter node.
+// failUnservable spares callers a pointless wait, by failing those that no broker can serve now. For example, a caller may
+// need a broker that is down and whose dial backoff has not ended. See [Cluster.serveQueueAt] for the parameter node.
 func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
@@ -471,12 +476,13 @@ func (c *Cluster) noBrokerError(want *Want) error {
 	return c.connections.NamedError(e)
 }
 
-// maySupport reports whether an unconnected broker might support version v of FindCoordinator. During a dial, the answer
-// is yes. Otherwise the broker's last connection decides. The caller holds c.mu.
+// maySupport reports whether the unconnected broker b might support version v of FindCoordinator. The result helps choose
+// between the errors "too old" and "unreachable". The caller holds c.mu.
 //
 // If the pool has never connected to b, its version is unknown. A broker that is merely down may come back with a version
 // that is new enough, so maySupport returns true for it.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
+	// The dial in progress may yet show that the broker's version is new enough.
 	if b.dialing > 0 {
 		return true
 	}
@@ -484,7 +490,8 @@ func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 		return b.version() >= v
 	}
 
-	// The broker doesn't count as merely down if it gave a TLS or SASL error, or if Metadata lists only other brokers.
+	// Assume that the unknown version is new enough only if b looks like a cluster member that is down. That excludes an
+	// address that gave a TLS or SASL error, and one that is missing from Metadata.
 	kind := KindOf(b.whyUnconnected())
 	mayBeMember := b.discovered || c.discovered == 0
 	return mayBeMember && (kind == Unreachable || kind == Timeout)
@@ -516,8 +523,8 @@ func (c *Cluster) notListed(want *Want) error {
 // mayDial reports whether a new dial to b may start now. It enforces MaxConnectionsPerBroker and the backoff
 // after failed dials.
 //
-// It also keeps dials from piling up at a broker that may be down or hung. Dials normally run in parallel only while the
-// broker is known to accept connections promptly.
+// A broker may be down or hung, so mayDial also keeps dials from piling up there. For example, while a dial to a connected
+// broker is slow, no further dial to that broker may start.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
 
@@ -530,10 +537,11 @@ func (c *Cluster) mayDial(b *broker, now int64) bool {
 	case b.open() > 0:
 		return b.slowDials == 0
 	default:
-		// The address may be a load balancer with one hung broker behind it. So if the address has responded recently, a new
-		// dial may reach a healthy broker. With SASL we don't try, to avoid resending the password to a broker that is just
-		// slow to check it.
+		// No connection is open yet. If all dials in progress are slow, the address may be a load balancer with one hung
+		// broker behind it. Another dial may then reach a healthy broker, provided that the address has responded recently.
 		allAreSlow := b.slowDials == b.dialing
+
+		// With SASL, an extra dial could resend the password to a broker that is just slow to check it.
 		return allAreSlow && b.dialing < few && b.dialer.SpokeRecently() && c.cfg.SASL == nil
 	}
 }

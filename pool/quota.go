@@ -29,9 +29,9 @@ func (e *QuotaError) Advice() string {
 	return fmt.Sprintf("allow a longer timeout, or raise the quota for coordsvc's user or for client id %q if the broker has spare capacity", e.clientID)
 }
 
-// NameQuota blames a timeout on a client quota: it wraps err in a [QuotaError] if err is a timeout and a broker that
-// matches the argument "want" has just throttled coordsvc. It returns other errors unchanged. Call it only for a timeout
-// that happened outside the pool, because the pool already does this for its own errors.
+// NameQuota points out a client quota as the likely cause of a timeout. If a broker that matches the [Want] has just
+// throttled coordsvc, NameQuota wraps the timeout in a [QuotaError]. It returns other errors unchanged. The pool already
+// does this for its own errors, so call NameQuota only for other timeouts, such as an expired context.
 func (c *Cluster) NameQuota(err error, want Want) error {
 	if !isPlainTimeout(err) {
 		return err

@@ -90,9 +90,9 @@ type discovery struct {
 	// asked lists the addresses that recent refreshes have asked. The next refresh prefers another address, so that the
 	// brokers take turns.
 	asked []string
-	// omitted lists the addresses of working brokers that were missing from the last Metadata response that the pool used.
-	// The pool keeps these brokers for now, because one response may be stale (see [Cluster.keepOmitted]). omittedBy is the
-	// address that sent the response, or "" if the list is empty.
+	// A stale Metadata response can leave out working brokers, so the pool doesn't drop them right away (see
+	// [Cluster.keepOmitted]). omittedBy is the address that sent such a response, and omitted lists the brokers that it left
+	// out, by address. Both are empty if the last applied response left no such broker in doubt.
 	omittedBy string
 	omitted   []string
 }

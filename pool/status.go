@@ -33,9 +33,9 @@ type BrokerStatus struct {
 	Host   string
 	Port   int32
 	Rack   string
-	// State is the current state, and StateSince is when the pool noticed it. Once Start has been called, the pool
-	// notices a change within five seconds. If the broker returns to its previous state within a second, StateSince
-	// returns to its previous value too.
+	// State is the current state, and StateSince is when the pool noticed it. After Start, the pool notices a change within
+	// five seconds. Brief interruptions don't count: a broker that goes down and is up again within a second gets its old
+	// StateSince back.
 	State      BrokerState
 	StateSince time.Time
 	// Reachable reports whether State is BrokerUp.
@@ -58,8 +58,8 @@ type BrokerStatus struct {
 	Mechanism string
 	RenewIn   *time.Duration
 	// LastError is the broker's most recent error, or nil if there is none to report. It stays set after the
-	// broker recovers. While a slow DNS lookup is all that keeps the pool from connecting, LastError reports
-	// that delay as the error.
+	// broker recovers. A slow DNS lookup counts as an error too, but only as long as it is the sole reason for
+	// having no connection.
 	LastError *BrokerError
 	// Recovered reports whether a dial has succeeded since LastError occurred.
 	Recovered bool
@@ -101,10 +101,9 @@ func (c *Cluster) Status() ClusterStatus {
 	return s
 }
 
-// Brokers returns the status of each discovered broker, and of each bootstrap address that no broker advertises. Such a
-// bootstrap address is mainly a fallback for when no discovered broker is reachable, and may be another name for one of
-// them. Brokers that advertise the same address get the same status, but their connections are counted only in the first
-// broker's entry.
+// Brokers returns the status of each discovered broker. It also lists each bootstrap address that no broker advertises,
+// which the pool keeps mainly as a fallback. That address may be an alias, so the same broker can appear twice. If several
+// brokers advertise one address, they share a status, and only the first entry counts the connections.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -175,8 +175,9 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 
 	b := c.byAddr[strings.ToLower(cn.Addr())]
 
-	// Record the broker list only while we don't know which cluster is at this address. If every check recorded the list, a
-	// load balancer could sooner or later give us a broker whose list is out of date.
+	// Behind a load balancer, repeated checks could sooner or later reach a broker whose broker list is stale. Recording
+	// that list could cause a false report of a cut-off broker (see cutoff.go). So record a list only while the cluster at
+	// this address is still unknown.
 	if b.isUnchecked() {
 		c.noteCluster(b, resp.ClusterID, c.shareList(resp))
 	}

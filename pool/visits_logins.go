@@ -12,9 +12,8 @@ import (
 // file keeps visits from repeating a refused login, because repeated failures could lock the account. This file also
 // records the logins of the pool's ordinary dials, but never delays those dials. They have their own backoff in health.go.
 
-// Repeated failed logins can lock an account. So after a refused login, the pool's periodic checks of a bootstrap address
-// stop trying those credentials for a while. The three pauses below normally apply in order, for as long as the login
-// keeps being refused.
+// Repeated failed logins can lock an account. So after a refused login, the pool pauses before it checks that bootstrap
+// address with the same credentials again. The pause grows if the login keeps being refused.
 //
 // The pauses are chosen for a typical lockout policy. Such a policy locks an account after five failed logins, and resets
 // the count after 30 minutes without a failure.
@@ -24,8 +23,8 @@ const (
 	// secondLoginPause is long enough for the account's count of failed logins to reset. We pause this long after only two
 	// failures, because another coordsvc instance may be adding to the same count.
 	secondLoginPause = 32 * time.Minute
-	// longLoginPause follows the third and later refusals. It follows even the first refusal if no login at the address has
-	// ever worked, or if a token endpoint, a KDC or AWS refused the credentials.
+	// longLoginPause follows the third and later refusals. Some kinds of refusal get this pause right away (see
+	// [logins.beginPause]).
 	longLoginPause = 2 * time.Hour
 )
 
@@ -43,6 +42,8 @@ type logins struct {
 // password or token has changed (see [Cluster.mayLogIn]).
 func (l *logins) beginPause(now int64) {
 	switch {
+	// Skip the shorter pauses if a token endpoint, a KDC or AWS refused the credentials, or if no login at this address has
+	// ever worked.
 	case l.byIssuer, !l.haveWorked:
 		l.pause = longLoginPause
 	case now < l.refusedUntil: // keep the current length, because regular dials retry within seconds and must not raise it
@@ -84,16 +85,16 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 	return true
 }
 
-// loginSucceeded records a successful login at b. After a refused login, the pool pauses its periodic checks
-// of an address (see [logins.beginPause]). A success ends that pause for b, and may end it for other
-// addresses too. The caller holds c.mu.
+// loginSucceeded records a successful login at b. The pool can then resume the periodic checks that it had paused after a
+// refused login (see [logins.beginPause]). The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}
 
 	for _, other := range c.brokers {
-		// If b refused a login earlier, the credentials work again, so all addresses may be tried. A token endpoint, a KDC or
-		// AWS serves all addresses alike, so any successful login shows that its refusal is over.
+		// One success can end the pause at other addresses too. If b refused a login earlier and has accepted one now, the
+		// credentials evidently work again. A refusal by a token endpoint, a KDC or AWS is over as well, because these serve
+		// all addresses alike.
 		if hadRefused || other.logins.byIssuer {
 			other.logins.refusedUntil = 0
 		}

@@ -67,10 +67,11 @@ func (w *Want) accepts(b *broker) bool {
 	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether b is a better choice than another broker of the same rank (see [Cluster.rank]). If only one of
-// the two is in w.Avoid, that one loses, so that a retry goes elsewhere even if all brokers are unhealthy. Otherwise the
-// result is lessBusy, which says whether b is the less busy of the two.
+// prefers breaks a tie between two brokers of the same rank (see [Cluster.rank]), and reports whether b wins. The less
+// busy broker normally wins, and the argument lessBusy says whether that is b.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
+	// Unhealthy brokers all have the same rank, whether or not they are in w.Avoid. Check w.Avoid here, so that a retry goes
+	// to a different broker even if all are unhealthy.
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried
 	}

@@ -25,11 +25,11 @@ type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decode
 //
 //   - Low-priority callers together may hold three quarters of MaxConnectionsPerBroker at each broker: 3 of 4, for
 //     example, and never less than 1. At that limit, the next one waits for a free connection until its context ends.
-//   - They queue behind all ordinary callers, and their number is limited separately. MaxWaiters of them may wait in a
-//     cluster of up to 99 brokers, twice as many with 100 to 199 brokers, and so on.
-//   - The pool may abort a low-priority request, with an error of kind [Exhausted], to free its connection for an
-//     ordinary caller. The ordinary caller must have waited for half a second, or for AcquireTimeout if that is shorter.
-//     All connections to the broker must be busy, and none of them with another ordinary caller.
+//   - They queue behind all ordinary callers, and have their own limit on the length of the queue. That limit is
+//     MaxWaiters in a cluster of up to 99 brokers, twice as much with 100 to 199 brokers, and so on.
+//   - The pool may abort a low-priority request once an ordinary caller has waited half a second, or AcquireTimeout if
+//     that is shorter. The aborted request fails with an error of kind [Exhausted]. This happens only at a broker whose
+//     connections are all held by low-priority callers or by the pool itself.
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
