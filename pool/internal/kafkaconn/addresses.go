@@ -103,7 +103,8 @@ func (d *Dialer) allFailed(addresses []string, errs []error) error {
 	if len(errs) == 1 {
 		return errs[0]
 	}
-	// If coordsvc ran out of file descriptors, report only that, because the address that it couldn't try may work.
+	// An address may be fine even though coordsvc had no file descriptor left to dial it. So report the shortage instead of
+	// saying that all addresses have failed.
 	if shortage := openfiles.Shortage(errors.Join(errs...)); shortage != nil {
 		return shortage
 	}

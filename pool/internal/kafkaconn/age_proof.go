@@ -13,33 +13,33 @@ import (
 // a paused broker and a load balancer without a backend all look just like such an old broker, so only a response can
 // prove that a broker is old.
 
-// GuessedFor is how long a guess that a server is older than Kafka 0.10 normally stays valid (see [negotiation.guess]).
-// The time is short because the guess may be wrong. It is also the maximum lifetime of each connection that relies on the
-// guess (see [Versions.Guessed]).
+// GuessedFor is how long the Dialer normally relies on a guess that a server is older than Kafka 0.10 (see
+// [negotiation.guess]). The guess may be wrong, so the time is short. Connections that are based on the guess also expire
+// after this time (see [Versions.Guessed]).
 const GuessedFor = 20 * time.Second
 
 var (
-	// errAgeUnproven means that the server responded to Metadata v0, but not to v1. That suggests Kafka before 0.10, but
-	// proves nothing, because a lost connection looks the same. Connect never returns this error: the negotiation replaces
-	// the broken connection, and assumes that the server is old.
+	// errAgeUnproven means that the server responded to Metadata v0, but not to v1. Either the server is older than Kafka
+	// 0.10, or the connection was lost by chance. The negotiation handles this error itself, by opening a new connection and
+	// guessing that the server is old.
 	errAgeUnproven = errors.New("the server responds only to Metadata v0")
 
 	errAPIVersionsLost = Advise(errors.New("the broker runs Kafka 0.10 or later, but ApiVersions requests get no response"),
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge is for a server that has not responded to ApiVersions. It uses Metadata requests to find out whether the server
-// is older than Kafka 0.10, and if so returns noAPIVersions. A newer server gets one last ApiVersions request, in v0, and
-// the result is 0 if that request succeeds.
+// proveAge finds out whether a server has ignored ApiVersions because it is older than Kafka 0.10. For such a server, it
+// returns the pseudo-version noAPIVersions. If the server turns out to be newer, proveAge tries ApiVersions v0 once more,
+// and returns version 0 on success.
 //
-// The proof is a Metadata v1 request that the server answers in the format of Metadata v0 (see ageProof). FindCoordinator
-// would be an unsafe test, because it can create a topic.
+// A server proves that it is old by answering a Metadata v1 request in the v0 format (see ageProof). FindCoordinator would
+// be an unsafe test, because it can create a topic.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
 
-	// First check with Metadata v0 that the server is up. An old server may hang up when it gets Metadata v1, and would then
-	// seem to be down.
+	// The test below sends Metadata v1, which may make an old server hang up as if it were down. So first use Metadata v0 to
+	// check that the server is up.
 	if _, err := c.Brokers(ctx); err != nil {
 		return 0, asNotKafka(err)
 	}
@@ -72,19 +72,19 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess decides how firmly the Dialer should believe that a server is older than Kafka 0.10, when there is no proof. The
-// usual result is guessedNoAPIVersions, which the Dialer soon forgets (see [GuessedFor]).
+// guess returns the pseudo-version to remember for a server that seems older than Kafka 0.10, but has not proved it. The
+// Dialer forgets guessedNoAPIVersions soon (see [GuessedFor]), and remembers noAPIVersions for longer.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
-		// The server seemed old last time too, and each negotiation with it delays lookups by seconds, because requests time
-		// out. So treat the guess as certain, which makes the Dialer remember it for longer.
+		// Requests to this server time out, so each negotiation delays lookups by seconds. The previous negotiation also found
+		// the server to be old, so return the result that the Dialer remembers for longer.
 		return noAPIVersions
 	}
 	return guessedNoAPIVersions
 }
 
-// An ageProof is the response to a Metadata v1 request that asks for no topics. If the response has the v0 format, the
-// broker is older than Kafka 0.10, and so doesn't support ApiVersions.
+// An ageProof is a Metadata response that shows whether the broker is older than Kafka 0.10, and so lacks ApiVersions. The
+// request is Metadata v1 for no topics. Only such an old broker answers that request in the v0 format.
 type ageProof struct {
 	kafkawire.MetadataResponse
 
@@ -99,8 +99,8 @@ func (p *ageProof) Decode(src []byte, v kafkawire.Version) error {
 		return nil
 	}
 
-	// This is not the expected v1 response, so try the v0 format. A damaged v1 response can begin like v0, so the server
-	// counts as old only if all the topics decode too.
+	// A broker older than Kafka 0.10 may have answered in the Metadata v0 format, so try that next. Decode all the way
+	// through the topics, because the start of a damaged v1 response can look like v0.
 	p.isOld = p.DecodeEachTopic(src, 0, func(*kafkawire.MetadataTopic) {}) == nil
 	if p.isOld {
 		return nil

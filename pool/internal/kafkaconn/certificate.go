@@ -19,7 +19,8 @@ func FailedVerification(err error) bool {
 	return errors.As(err, new(*tls.CertificateVerificationError))
 }
 
-// markRejections lets FailedVerification recognize the errors of cfg.VerifyConnection, such as a revoked certificate.
+// markRejections makes cfg.VerifyConnection wrap its errors, such as for a revoked certificate, in a
+// [tls.CertificateVerificationError]. That is the only type of error that [FailedVerification] recognizes.
 func markRejections(cfg *tls.Config) {
 	verify := cfg.VerifyConnection
 	if verify == nil {

@@ -99,10 +99,11 @@ func (c *Conn) Versions() *Versions { return c.versions }
 // Session returns the connection's latest SASL session.
 func (c *Conn) Session() Session { return c.session }
 
-// Accepted reports whether the broker has shown that it will serve this connection, by accepting the SASL login or by
-// responding to a request. ApiVersions doesn't count, because a broker answers it even without a login. If the broker
-// doesn't offer Metadata, the pool has no request to test the connection with, so Accepted returns true.
+// Accepted reports whether we can assume that the broker will serve this connection. The usual evidence is a successful
+// SASL login, or a response to a request. ApiVersions doesn't count, because a broker answers it even without a login.
 func (c *Conn) Accepted() bool {
+	// The pool tests connections with Metadata. A broker that doesn't offer Metadata can't be tested, so
+	// assume that it works.
 	return c.served || c.session.Mechanism != "" || c.versions.metadata < 0
 }
 
@@ -121,9 +122,8 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited describes the connection's last wait for a response. The first result is when the wait began, which is only after
-// any throttling by the broker has ended. The second result is how long the wait had lasted when a read or write failed,
-// or 0 if none has failed.
+// Waited returns when the connection's last wait for a response began, and how long it took that wait to fail. The
+// duration is 0 if no read or write has failed. If the broker throttles us, a wait begins only when the throttling ends.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
 // maxThrottle caps the throttle time that a broker can ask for. Real throttle times are normally much shorter, because

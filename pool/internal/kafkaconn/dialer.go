@@ -45,8 +45,9 @@ type Config struct {
 // An Observer learns what happens on the connections to one address. Its methods are called by the
 // goroutines that use the connections, and must not block.
 type Observer interface {
-	// Begin and End are called before and after an exchange, unless [Conn.Slow] is set. In between, the broker is
-	// expected to respond.
+	// Begin and End mark the time during which a connection is waiting for the broker, so that the observer
+	// can notice a silent broker. The connection skips both calls if [Conn.Slow] is set, because even a
+	// healthy broker may then take long.
 	Begin()
 	End()
 	// Sent reports that requests have been written to a connection.
@@ -221,7 +222,7 @@ func (d *Dialer) addrSetting() string {
 func (d *Dialer) orCorrectAddress(advice string) string {
 	switch {
 	case d.preferred.Load() != nil:
-		// The Dialer has reached a broker at this address before, so the address is probably right.
+		// Don't suggest correcting the address, because the Dialer has reached a broker there before.
 		return advice
 	case d.Advertised:
 		// Don't suggest changing advertised.listeners. That would affect all clients, and the address may work for them.
@@ -241,8 +242,8 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit helps to list the likely causes of a failed negotiation in an error message. It returns the given text, such as
-// limitThatCloses, followed by a comma. The result is empty if a connection limit can't be the cause.
+// orLimit formats the description of a Kafka connection limit as one item in an error message's list of likely causes. It
+// returns the description followed by a comma, or "" if a connection limit can't be the cause.
 func (d *Dialer) orLimit(limit string) string {
 	// Kafka applies its connection limits before the TLS handshake, so they can't explain a failure after the handshake.
 	if d.cfg.TLS != nil {

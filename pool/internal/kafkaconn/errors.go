@@ -45,8 +45,8 @@ func (k ErrorKind) String() string {
 // Error is the error that packages pool and kafkaconn return when a connection or a request fails. A canceled request
 // usually returns an error of another type, so test for cancellation with errors.Is(err, context.Canceled).
 type Error struct {
-	// Kind classifies the failure. It is Exhausted if an [Admit] function has refused to read a large response, even if the
-	// reason was a cancellation.
+	// Kind classifies the failure. If an [Admit] function returns an error, Kind is Exhausted, even if that error is
+	// context.Canceled.
 	Kind ErrorKind
 	// Addr is the broker's address, as host:port. It may be empty, even if the error concerns only one broker.
 	Addr string
@@ -65,8 +65,8 @@ func (e *Error) Error() string {
 	return e.Addr + ": " + e.text()
 }
 
-// text returns the error message without the address. The message normally begins with the operation that failed. That
-// prefix is left out if the message already names the cause and says what to do (see [Advised]).
+// text returns the error message without the address, normally as "operation: cause". It leaves out the operation if e.Err
+// already explains what went wrong and what to do (see [Advised]).
 func (e *Error) text() string {
 	if e.Op == "" || Advised(e.Err) {
 		return e.Err.Error()

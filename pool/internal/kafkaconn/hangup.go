@@ -36,11 +36,12 @@ func (c *Conn) hungUp(api kafkawire.APIKey, err error) error {
 // broker's list of API versions, although they can't parse all of those versions.
 const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 
-// ClosedOn reports whether err means that the peer closed the connection during a request. If so, it also returns that
-// request's API. A close that is blamed on SASL, such as [ErrLoginClosed], doesn't count. Neither does an error that
-// combines several failed attempts (see [Causes]), because the close may belong to an earlier request.
+// ClosedOn reports whether err means that the peer hung up during a request, and if so returns that request's API. It
+// returns false for errors that blame the hang-up on SASL, such as [ErrLoginClosed].
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) {
 	hangUp, closed := errors.AsType[*hangUpError](err)
+
+	// [Causes] combines the errors of several attempts, so a hang-up in it may belong to an earlier request.
 	if !closed || errors.As(err, new(Causes)) {
 		return 0, false
 	}

@@ -28,9 +28,8 @@ func (cfg *Config) NamedError(err error) error {
 	return &named
 }
 
-// NamedLike prepares a text that is shown next to err, so that both call the settings by the same names. In err,
-// [Config.NamedError] may have replaced names such as kafka.brokers with the names that the user wrote. If so, NamedLike
-// makes the same replacements in the text.
+// NamedLike renames settings such as kafka.brokers in text, in the same way that [Config.NamedError] has renamed them in
+// err. Use it for advice that is shown next to the error, so that the advice uses the same names.
 func NamedLike(err error, text string) string {
 	var named *namedError
 	if !errors.As(err, &named) {

@@ -30,8 +30,8 @@ func isRefusal(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || strings.Contains(err.Error(), "connection refused")
 }
 
-// takeRetry reports whether to dial again after a connection was refused or closed. A negotiation gets at most one retry,
-// and only for its first failure.
+// takeRetry reports whether to dial again after a connection was refused or closed. Only the first failure in a
+// negotiation can be retried, so all later calls return false.
 func (n *negotiation) takeRetry() bool {
 	// Don't retry if the Dialer's previous Connect has also failed (d.failing). A broker that stays down should be dialed
 	// only as often as the pool's backoff allows.
@@ -40,11 +40,12 @@ func (n *negotiation) takeRetry() bool {
 	return isFirstFailure
 }
 
-// mayRepeatCheck reports whether err is a connection loss during [Config.Check] that Connect should retry once. It returns
-// false with SASL, to avoid a second login. It also returns false if the previous call to Connect failed.
+// mayRepeatCheck reports whether Connect should dial once more because the connection was lost during [Config.Check].
 func (d *Dialer) mayRepeatCheck(err error) bool {
 	api, wasClosed := ClosedOn(err)
 	wasLost := wasClosed && api == kafkawire.APIKeyMetadata || errors.Is(err, errMayRequireSASL)
 
+	// Don't retry with SASL, because that would repeat the login. Don't retry a broker that was already failing either, so
+	// that a real outage is reported quickly.
 	return wasLost && d.cfg.SASL == nil && !d.failing.Load()
 }

@@ -210,8 +210,8 @@ func (h *handshake) explainName(err x509.HostnameError, addrSetting string) diag
 			"or set kafka.tls.server-name unless " + routesBySNI}
 }
 
-// routesBySNI is a phrase for error messages, and describes the case in which kafka.tls.server-name does harm. That
-// setting gives every connection the same server name, so a proxy that routes by SNI would always pick the same broker.
+// routesBySNI completes the advice about when not to set kafka.tls.server-name. With that setting, every connection sends
+// the same server name, so a proxy that routes by SNI would always pick the same broker.
 const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).
@@ -247,9 +247,9 @@ func (h *handshake) explainAlert(err error) error {
 	errors.As(err, &op)
 	alert := op.Err.Error()
 	aboutCertificate := strings.Contains(alert, "certificate") || strings.Contains(alert, "access denied")
-	// A TLS alert can be about the client certificate without saying so. If the certificate is missing,
-	// OpenSSL and Java send "handshake failure". Java 17 encrypts the alert with outdated keys, which Go's tls
-	// package reports as a "local error".
+	// If the broker has asked for a client certificate, two vague errors can also be about that certificate. One is the
+	// alert "handshake failure", which OpenSSL and Java send if the certificate is missing. The other is Go's "local error"
+	// for an alert that it can't decrypt, because Java 17 encrypts the alert with outdated keys.
 	aboutRequest := h.requested && (aboutCertificate || op.Op == "local error" || strings.Contains(alert, "handshake failure"))
 
 	switch {

@@ -139,8 +139,8 @@ func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
 	isFirst := !negotiating && !c.served && !c.versions.Assumed
 
-	// A proxy may also hang up, to block an API. So blame SASL only if the API is one that no client can do without (see
-	// [IsEssential]).
+	// A hang-up can also come from a proxy that blocks the request's API. So suspect missing SASL only for an API that every
+	// client needs (see [IsEssential]).
 	return isFirst && IsEssential(key) && c.session.Mechanism == "" && c.in.buffered() == 0
 }
 
