@@ -99,9 +99,9 @@ func (b *batch) deliver(brokerCount int) {
 		switch {
 		case b.decide(i, brokerCount) == final:
 			l.deliver(r)
-		// The key will be retried, so record its error as provisional. A hedged batch has already queued its keys again, so
-		// its timeout or connection error could overwrite the error of a newer attempt. Such a batch therefore records only
-		// errors that Kafka itself returned, which are more informative.
+		// The key will be retried, so keep its error in case the call runs out of time. If this batch was so slow that its
+		// keys were already queued again (b.hedged), a newer attempt may have recorded an error. Only an error from Kafka
+		// itself is informative enough to replace that one.
 		case !b.hedged || r.Err.Kafka:
 			l.noteError(r)
 		}

@@ -15,21 +15,22 @@ import "time"
 //   - The late time is for all other cases. The batch is hedged halfway to the latest deadline of its calls. That wait is
 //     at least 1 s, but RequestTimeout caps it.
 //
-// Hedging doesn't cancel the original request. Several calls may be waiting for its response, so the request runs until
-// the latest of their deadlines. The request gets at least minExchange, but RequestTimeout caps its duration.
+// Hedging doesn't cancel the original request, because its response may still arrive first. Several calls can share that
+// request, so it normally runs until the last of their deadlines (see also minExchange). It never runs longer than
+// RequestTimeout.
 //
-// For example, suppose that a call has a timeout of 5 s. If its broker sends nothing on any connection, the keys go to
-// another broker after 1 s. If the broker is still answering other requests, the keys go after 2.5 s. At 5 s, a key
-// without a final result gets the error of an earlier attempt, or DEADLINE_EXCEEDED.
+// For example, take a call with a timeout of 5 s. If the broker is completely silent, the Finder asks a second broker
+// after 1 s, the upper limit for that case. If the broker still answers other requests, the Finder waits 2.5 s, which is
+// half of the timeout.
 //
 // A batch of suspects (keys that may be breaking their requests; see finder_isolate.go) is never hedged.
 
 const (
 	minHedge = 250 * time.Millisecond
 	maxHedge = time.Second
-	// minExchange is how long a batch waits for a response even if its calls' deadlines come sooner. The pool closes a
-	// connection whose request times out, so an impatient call could otherwise cost a healthy connection. The upper limits
-	// from RequestTimeout and [pending.isolate] take precedence.
+	// minExchange protects healthy connections from calls with short deadlines. The pool closes a connection whose request
+	// times out, so a batch waits this long for a response even if its calls give up sooner. RequestTimeout and
+	// [pending.isolate] can still shorten the wait.
 	minExchange = time.Second
 )
 
@@ -56,12 +57,14 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// timeLeft looks at all calls that wait for the lookups, and returns the time until their earliest and their latest
-// deadline. A call without a deadline counts as having requestTimeout left. The first result is capped at requestTimeout.
+// timeLeft reports how urgent the lookups are. Each call that waits for them has some time left until its deadline, and
+// timeLeft returns the shortest and the longest of these times.
 func timeLeft(lookups []*lookup, now time.Time, requestTimeout time.Duration) (shortest, longest time.Duration) {
+	// This starting value also caps shortest at requestTimeout.
 	shortest = requestTimeout
 	for _, l := range lookups {
 		for _, s := range l.slots {
+			// A call without a deadline counts as having requestTimeout left.
 			left := requestTimeout
 			if deadline := s.call.deadline; !deadline.IsZero() {
 				left = deadline.Sub(now)

@@ -8,10 +8,10 @@ import (
 // One bad key can make a broker or a proxy close the connection, send an invalid response, or go silent. Such a request
 // is called lost, and none of its keys gets a result. This file isolates the bad key, so that the other keys succeed.
 //
-// A key becomes a suspect when two of its requests in a row are lost. One loss is not enough, because every restart of a
-// broker closes connections. Suspects are sent separately from other keys, one batch per key type at a time, so that they
-// can't tie up many connections. After each loss, a suspect's next batch has an eighth as many keys, until the suspect is
-// alone. A key stops being a suspect as soon as a broker answers for it, however late.
+// The Finder can't tell which key is bad, so it narrows the keys down. After two lost requests in a row, a key becomes a
+// suspect. Suspects are sent apart from ordinary keys, one batch per key type at a time, so that they can't tie up many
+// connections. Their batches shrink with each loss, for example from 64 keys to 8 and then to 1. A valid response for a
+// key, however late, clears the suspicion.
 //
 // While a suspect is in flight, new calls for that key wait until its batch has ended. Otherwise each new call would
 // put the bad key into a batch with good keys again.
@@ -44,6 +44,7 @@ func (s *suspicion) countLoss(keyCount int, now time.Time) {
 		s.since = now
 	}
 	s.lost++
+	// One lost request is not enough to suspect a key, because every restart of a broker closes connections.
 	if s.lost >= suspectAfter {
 		s.atMost = (keyCount + splitFactor - 1) / splitFactor
 	}
@@ -51,8 +52,9 @@ func (s *suspicion) countLoss(keyCount int, now time.Time) {
 
 func (s *suspicion) suspect() bool { return s.lost >= suspectAfter }
 
-// isolation holds the state for retrying suspects, which are keys that may be breaking their requests. It determines how
-// long the next batch of suspects is delayed, and how long that batch waits for a response.
+// isolation holds the timing for retries of suspects. A suspect is a key whose requests keep failing,
+// perhaps because the key itself makes a broker hang up or go silent. These retries have their own timeout,
+// and a backoff after repeated failures.
 type isolation struct {
 	timeout  time.Duration // how long the next batch waits for a response
 	failures int           // how many batches of suspects in a row got no valid response
@@ -62,16 +64,16 @@ type isolation struct {
 	lateTook time.Duration
 }
 
-// timeoutAfter derives a timeout from the duration of a recent request, so that slow brokers get more time, up to
-// maxSuspectTimeout. The timeout is for retrying keys that may be breaking their requests (see [isolation]).
+// timeoutAfter gives slow brokers more time when the Finder retries keys whose requests keep failing (see [isolation]). It
+// returns the timeout for such a retry, given how long a recent request took.
 func timeoutAfter(took time.Duration) time.Duration {
 	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
 }
 
 // timeoutFor returns the timeout for a batch of suspects (keys whose requests keep getting no valid response).
 //
-// After a recent slow response, it allows more time, up to maxSuspectTimeout, because the keys may be fine and the broker
-// merely slow. Timing out too early would close a working connection, and make the pool avoid a healthy broker.
+// The requests may have failed only because the brokers are slow, so a recent slow response extends the timeout, up to
+// maxSuspectTimeout. Timing out too early would close a working connection, and make the pool avoid a healthy broker.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -88,9 +90,9 @@ func (s *isolation) pause() time.Duration {
 	return backoff(min(s.failures-failuresBeforePause, 2))
 }
 
-// isolate prepares a batch of suspects. A suspect is a key that may be the reason why its requests get no
-// valid response. isolate caps the batch's timeout, and makes new calls for these keys wait until the batch
-// has ended. The caller holds Finder.mu.
+// isolate limits the harm from retrying suspects, the keys that may be making brokers hang up or go silent. It caps the
+// timeout of their batch. New calls for these keys wait until the batch has ended, so that a bad key isn't mixed with good
+// keys again. The caller holds Finder.mu.
 func (p *pending) isolate(b *batch) {
 	b.times.deadline = b.times.began.Add(min(p.isolation.timeoutFor(b.lookups), b.times.deadline.Sub(b.times.began)))
 	for _, l := range b.lookups {
@@ -114,9 +116,9 @@ func (p *pending) mergeHeldCalls(l *lookup) {
 	}
 }
 
-// stopHolding releases the calls that [pending.isolate] held back while l was in flight, by queuing an ordinary lookup of
-// the key for them. Call it whenever l won't be retried as a suspect (a key that may be breaking its requests). Otherwise
-// the held calls may never get a result. The caller holds Finder.mu.
+// stopHolding keeps calls from being stranded. While a possibly bad key is retried in isolation, new calls for that key
+// wait (see [pending.isolate]). Call stopHolding whenever l gets no further retry in isolation, to queue an ordinary
+// lookup for those calls. The caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -189,9 +191,9 @@ func (b *batch) blame(lost []*lookup) {
 	}
 }
 
-// adapt learns from the finished batch b how patient to be with suspects (keys that may be breaking their requests). Slow
-// responses lengthen the timeout for the next batch of suspects, and repeated failures delay its start. The parameter loss
-// is b's error if one bad key could have caused it (see breaksRequests), and nil otherwise.
+// adapt uses the outcome of the finished batch b to tune the retries of possibly bad keys (see [isolation]). Slow
+// responses lengthen the timeout, and repeated failures add a backoff. The argument loss is nil unless b failed in a way
+// that one bad key could explain (see breaksRequests).
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded

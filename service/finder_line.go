@@ -64,8 +64,8 @@ func (n *line) remove(l *lookup) {
 	}
 }
 
-// leave is called when a call stops waiting, with that call's results. For each key that has no final result, it removes
-// the queued lookup, unless another call is still waiting for the same lookup.
+// leave removes the queued lookups that nobody needs anymore after a call has stopped waiting. The argument holds that
+// call's results so far. A lookup stays in the queue if another call is still waiting for it.
 func (n *line) leave(results []Result) {
 	for i := range results {
 		if results[i].final {

@@ -77,8 +77,8 @@ func (p *pending) add(c *call) {
 	p.dispatch()
 }
 
-// joinable returns a lookup of the key that has not been sent yet, so that a new call can share it, or nil if there is
-// none. The second result is the queue that holds the lookup, or else the queue to which a new lookup should be added.
+// joinable lets calls for the same key share one request. It returns the key's unsent lookup, or nil if there is none.
+// Either way, it also returns the queue in which the key belongs.
 func (p *pending) joinable(key string) (*lookup, *line) {
 	if suspect := p.suspects.keys[key]; suspect != nil {
 		return suspect, &p.suspects
@@ -114,9 +114,8 @@ func (p *pending) addAgain(l *lookup) {
 	}
 }
 
-// addLater queues retries after a pause. The pause normally doesn't delay a new call for one of these keys, because that
-// call gets a lookup of its own. Only a key that may be breaking its requests makes new calls wait too (see
-// [pending.isolate]).
+// addLater queues the lookups for a retry once the pause is over. A new call for one of these keys normally doesn't wait
+// for that retry, but is sent separately. See [pending.isolate] for the exception.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -139,7 +138,8 @@ func (p *pending) dispatch() {
 		p.endLinger()
 	}
 
-	// Many batches can be in flight. But if one has yet to take its keys (p.taking), let the queued keys go with that batch.
+	// Start a batch for the queued keys. Skip that if an earlier batch is still waiting to be filled (p.taking), because the
+	// keys can join that batch.
 	if p.fresh.queued > 0 && !p.taking {
 		p.taking = true
 		p.startBatch(&p.fresh)
@@ -217,19 +217,21 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	return min(p.f.cfg.PipelineWindow, max(minKeys, evenShare))
 }
 
-// keysToSpread returns how many keys [pending.capacity] divides among the connections. The caller holds Finder.mu.
+// keysToSpread returns the total that [pending.capacity] divides by the number of connections to get a batch size. The
+// caller holds Finder.mu.
 //
-// The count determines the batch sizes. With 100 keys and 4 connections, counting the keys in flight too gives four
-// batches of 25, and so few round trips. Counting only the queued keys gives shrinking batches: 25, 19, 14 and so on.
+// For example, take 100 keys and 4 connections. If the total includes the keys already in flight, each batch gets 25 keys.
+// If the total includes only the queued keys, the batches shrink: 25, 19, 14 and so on.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 
-	// Use shrinking batches, so that a slow broker can't hold up many of the last keys. They are also better on a fast link,
-	// where extra round trips cost less than waiting for the slowest large batch.
+	// Count only the queued keys, so that each batch is smaller than the last. A slow broker then holds up fewer keys. On a
+	// fast link, the extra round trips cost less than waiting for the slowest large batch.
 	if lease.Latency() < fastLink || lease.IsSlower() {
 		return from.queued
 	}
 
+	// Counting the keys in flight keeps the batches equally large, which saves round trips.
 	return from.queued + p.inFlight
 }
 

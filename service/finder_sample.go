@@ -16,14 +16,13 @@ type sample struct {
 	chosen     []int                  // the keys of the sample, as indexes into the call's keys
 }
 
-// maxChance is the accepted risk of wrongly trusting a [sample]. Some brokers may assign keys to partitions by other rules
-// than coordsvc expects. Even then, every sampled key could get the expected coordinator by pure luck (see
-// [sample.proves]).
+// maxChance is the accepted probability that a misleading [sample] looks correct. If the brokers hash keys differently
+// from coordsvc, the sampled keys could still all get the expected coordinators by luck (see [sample.proves]).
 const maxChance = 1e-9
 
-// newSample chooses a few keys from each partition, whose results can stand in for the other keys. The sample must be
-// large enough to show that coordsvc computes each key's partition correctly (see [sample.proves]). newSample returns nil
-// if half of the keys are not enough for that.
+// newSample chooses a few keys from each partition, so that the Finder needn't look up all keys. It adds keys until there
+// are enough to test coordsvc's hashing against the brokers' (see [sample.proves]). It returns nil if no sample of at most
+// half the keys is large enough.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {
@@ -44,8 +43,8 @@ func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition)
 
 // choose puts up to perPartition distinct keys of each partition into the sample.
 //
-// The internal topic may have gained partitions since s.topic was read, and the sample should reveal that. So choose
-// prefers keys that share a partition now, but would not if the partition count doubled. If the topic has grown, such keys
+// The sample should reveal whether the internal topic has gained partitions since s.topic was read. So the preferred keys
+// are those that would land in different partitions if the partition count doubled. In a topic that has grown, such keys
 // are likely to get different coordinators.
 func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
@@ -72,9 +71,9 @@ func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 // the same way. A key is confirmed if its coordinator is the leader of the partition that coordsvc computed for it.
 // confirmedKeys holds indexes into the call's keys.
 //
-// Even if the brokers hash keys differently, a key can be confirmed by luck. For example, if its partition's leader leads
-// a third of all partitions, the chance is one in three. So proves returns true only if the chance that all keys were
-// confirmed by luck is at most maxChance.
+// One confirmed key is weak evidence. With 3 brokers that lead equally many partitions, even a wrongly computed partition
+// has the right leader one time in three. The result is true only if the chance of such luck for all the confirmed keys is
+// at most maxChance.
 func (s *sample) proves(confirmedKeys []int) bool {
 	led := map[int32]int{}
 	for i := range s.topic {

@@ -38,9 +38,9 @@ type Contract struct {
 	// Kafka is true if the reason is a Kafka error code, which is then in Code.
 	Kafka bool
 	Code  kafkawire.ErrorCode
-	// Retriable means that the same lookup may succeed later without any change. The Finder retries such a key until the
-	// caller's timeout, unless the reason is SHUTTING_DOWN. It doesn't retry a call that it refuses as a whole, for example
-	// with [ErrTooManyWaiting].
+	// Retriable means that the failure may be temporary, so repeating the same lookup later may succeed. The Finder itself
+	// retries a key with such a failure until the caller's timeout. The exceptions are SHUTTING_DOWN and errors that reject
+	// the whole call, such as [ErrTooManyWaiting].
 	Retriable bool
 	// GRPC and HTTP are the statuses of a GetCoordinator call that fails with this reason.
 	GRPC codes.Code

@@ -70,9 +70,9 @@ type Reserve func(bytes int64) (release func())
 
 type reserveKey struct{}
 
-// WithReserve returns a context that limits the memory in which ListKeys keeps key lists for later pages. ListKeys asks
-// the given function for memory, and doesn't keep a list for which it gets none. Without WithReserve, the service keeps up
-// to 16 lists of any size.
+// WithReserve returns a context that limits how much memory ListKeys uses between pages. To serve later pages, ListKeys
+// keeps the list of keys, but only if the given function grants the memory. Without WithReserve, the service keeps up to
+// 16 lists of any size.
 func WithReserve(ctx context.Context, reserve Reserve) context.Context {
 	return context.WithValue(ctx, reserveKey{}, reserve)
 }

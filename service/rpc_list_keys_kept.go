@@ -18,11 +18,11 @@ const (
 // keptListings keeps the key lists that ListKeys has read from Kafka, to serve their later pages
 // (docs/adr/0001-no-cache.md).
 //
-// To save memory, callers that ask for the same key type, brokers and partitions share the newest list. Each shared list
-// is stored in a slot with a random id. An incomplete list gets a separate slot from a complete one.
+// To save memory, callers that ask for the same key type, brokers and partitions can share one [listingSlot]. When one of
+// them reads a newer list, that list replaces the older one in the slot (see [keptListings.keep]).
 //
-// A caller must not get older data on a later page than on the first page. So a caller can reuse a kept list only after
-// ListKeys has read from Kafka for that caller. The page token proves this by carrying the id of the list's slot.
+// A later page must never have older data than the caller's first page. So ListKeys always reads from Kafka for a first
+// page, and puts the slot's random id in the page token. Only a caller whose token has that id is served from the slot.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first
@@ -36,8 +36,9 @@ type listingSlot struct {
 	expiry    *time.Timer
 }
 
-// find returns the kept listing for a selection (see keyQuery.selection), or nil. It looks only in the slots with the
-// given ids, which come from the page token.
+// find returns the list of keys from which to serve a later page, or nil if ListKeys must read from Kafka again. The list
+// must have been read for the same key type, brokers and partitions (see [keyQuery.selection]). Its slot must also have
+// one of the given ids, which come from the caller's page token.
 func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -52,8 +53,8 @@ func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 // keep stores a listing for later pages, and returns the id of its slot. It never overwrites a newer listing of the same
 // selection. If memory is short, it drops the oldest listings, and returns false if that doesn't free enough.
 //
-// A complete listing and an incomplete one never replace each other. Otherwise, a caller with a short timeout could
-// replace the full list that other callers are paging through with a partial one.
+// A caller with a short timeout may have read only some of the keys. Its listing must not replace a complete one that
+// other callers are paging through, so complete and incomplete listings get separate slots.
 func (k *keptListings) keep(selection string, listing *inspect.Listing, reserve Reserve) (id uint64, kept bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -23,8 +23,8 @@ type query struct {
 	// staleSource is set if one of the results came from a broker that is cut off from the controllers. It holds that
 	// broker's address. The response then gets a warning.
 	//
-	// The address is saved as soon as the results arrive. A broker that is cut off later, while the response is being built,
-	// causes no warning, because it is then too late to ask another broker.
+	// The field is set as soon as the results arrive, while there is still time to ask another broker. It is not updated if
+	// a broker is cut off later, while the response is being built.
 	staleSource string
 }
 

@@ -8,12 +8,12 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// guardInternalTopic decides whether a lookup may be sent, given that FindCoordinator makes the broker create a missing
-// internal topic such as __consumer_offsets. A read-only lookup must not cause that. And while the creation is stuck on
-// ZooKeeper, each further lookup would block one of the broker's request handler threads.
+// guardInternalTopic refuses a lookup that could have an unwanted side effect. FindCoordinator makes the broker create a
+// missing internal topic such as __consumer_offsets, and a read-only lookup must not cause that. Other lookups are refused
+// if creating the topic hangs on ZooKeeper, because each would block one of the broker's request handler threads.
 //
-// guardInternalTopic returns nil, nil to allow the lookup. A refusal is either one failed Result per key, or a gRPC status
-// error for the whole call.
+// If the lookup may be sent, both return values are nil. Otherwise guardInternalTopic returns either one failed Result per
+// key, or a gRPC status error for the whole call.
 func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) ([]Result, error) {
 	switch {
 	case q.readOnly:

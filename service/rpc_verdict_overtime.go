@@ -29,8 +29,8 @@ func withOvertime(caller context.Context, end time.Time) (context.Context, conte
 		left := time.Until(deadline)
 		margin := left - withMargin(left)
 
-		// The RPC's other requests stop one margin before the caller's deadline. Let this context last half a margin longer,
-		// so that the RPC has time to check the cluster one last time.
+		// Requests to Kafka normally stop up to 100 ms before the caller's deadline, so that the response arrives in time (see
+		// withMargin). Give the RPC half of that margin to check the cluster one last time.
 		limit = min(limit, left-margin/2)
 	}
 
